@@ -1,5 +1,5 @@
-//! The pauses between attempts. Whatever repeats a call to a cluster waits here, so `retry.backoff.*` and
-//! `reconnect.backoff.*` hold for all of it.
+//! Computes the pauses between attempts. All code that repeats a call to a cluster uses [`Backoff`], so the properties
+//! `retry.backoff.*` and `reconnect.backoff.*` apply everywhere.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::props::Properties;
 
 /// The first pause of [`Backoff::for_polling`].
 const FIRST_POLL: Duration = Duration::from_millis(5);
-/// With the default pauses, these take longer than a leader change needs to reach all brokers.
+/// With the default pauses, this many failures in a row take longer than a leader change needs to reach all brokers.
 const PERSISTENT_FAILURES: u32 = 4;
 
 /// Pauses that double with each failure in a row, with Kafka's 20% of jitter.
@@ -26,16 +26,20 @@ pub struct Backoff {
 
 impl Backoff {
     pub fn new(props: &Properties) -> Self {
-        // If they cannot be resolved, the client that gets them says why.
+        // If the properties cannot be resolved, the defaults apply. The client that gets the same properties reports
+        // the error.
         Self::of_effective(&config_def::effective(props).unwrap_or_default())
     }
 
+    /// Like [`Self::new`], for properties that `config_def::effective` has already resolved.
     pub(crate) fn of_effective(props: &Properties) -> Self {
         let waits = Waits::new(props);
-        let first_poll = match props.contains_key("retry.backoff.ms") {
-            true => waits.retry_backoff,
-            false => FIRST_POLL,
+        let first_poll = if props.contains_key("retry.backoff.ms") {
+            waits.retry_backoff
+        } else {
+            FIRST_POLL
         };
+
         Self {
             retry: Exponential::new(waits.retry_backoff, waits.retry_backoff_max),
             reconnect: Exponential::new(waits.reconnect_backoff, waits.reconnect_backoff_max),
@@ -44,8 +48,8 @@ impl Backoff {
         }
     }
 
-    /// For waits that usually take milliseconds, such as that for a new topic. Unless `retry.backoff.ms` is set, the
-    /// first pauses are short.
+    /// Returns a backoff for polling a state that usually arrives within milliseconds, such as a new topic. The first
+    /// pauses are short, unless the user has set `retry.backoff.ms`.
     #[must_use]
     pub fn for_polling(self) -> Self {
         Self {
@@ -54,7 +58,7 @@ impl Backoff {
         }
     }
 
-    /// For attempts to reach any node, which only `reconnect.backoff.*` paces.
+    /// Returns a backoff for attempts to reach any node. It uses only `reconnect.backoff.*`.
     pub(crate) fn for_connecting(self) -> Self {
         Self {
             retry: self.reconnect,
@@ -62,12 +66,12 @@ impl Backoff {
         }
     }
 
-    /// After a success.
+    /// Starts again with the shortest pause. Call this after a success.
     pub fn reset(&mut self) {
         self.failures = 0;
     }
 
-    /// Whether so many attempts in a row have failed that the metadata behind them is suspect.
+    /// Whether so many attempts in a row have failed that the metadata which routed them is probably stale.
     pub(crate) fn is_persistent(&self) -> bool {
         self.failures >= PERSISTENT_FAILURES
     }

@@ -1,7 +1,7 @@
-//! The metadata that the clients of a cluster have received (Kafka: `Metadata`).
+//! Caches the metadata that the clients of a cluster have received (Kafka: `Metadata`).
 //!
-//! The cache routes requests: if it is out of date, a broker says so. What a command reports comes from a request that
-//! the command has made.
+//! The cache is only used to route requests, where a stale entry is harmless because the broker responds with an error.
+//! Cached leaders route only a first attempt. Retries and the results that a command prints use fresh metadata.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -14,7 +14,8 @@ use parking_lot::Mutex;
 use super::metadata::{self, Answer, Prefetch, Topic};
 use super::view::{NodeInfo, View};
 
-/// How long metadata is used by default. A leader that has vanished costs a whole timeout, and a lookup only a round trip.
+/// How long cached metadata is used by default. The time is short because a request to a vanished leader costs a whole
+/// timeout, while a new lookup costs only a round trip.
 pub(crate) const RECENT: Duration = Duration::from_secs(2);
 /// Topics are evicted after the default of Java's `metadata.max.idle.ms`.
 const MAX_IDLE: Duration = Duration::from_secs(300);
@@ -41,7 +42,8 @@ impl<T> Received<T> {
 #[derive(Debug, Default)]
 struct State {
     view: Option<Received<Arc<View>>>,
-    /// Stays when `view` is invalidated. Its brokers may outlive the bootstrap servers.
+    /// The latest view, which is kept when `view` is invalidated. The client can fetch metadata from its brokers if the
+    /// bootstrap servers are gone.
     last_view: Option<Arc<View>>,
     topics: HashMap<Arc<str>, Received<Arc<Topic>>>,
     prefetched: Option<(Prefetch, Received<MetadataResponse>)>,
@@ -67,8 +69,8 @@ impl MetadataCache {
         let mut state = self.0.lock();
         state.view = Some(Received::now(view.clone()));
 
-        let before = state.last_view.replace(view.clone());
-        if before.is_some_and(|before| before.cluster_id != view.cluster_id) {
+        let previous = state.last_view.replace(view.clone());
+        if previous.is_some_and(|previous| previous.cluster_id != view.cluster_id) {
             state.topics.clear();
         }
     }
@@ -77,7 +79,8 @@ impl MetadataCache {
         self.0.lock().view = None;
     }
 
-    /// A new client must not report brokers that another one saw long ago.
+    /// Drops the view unless it is recent, so that a new client does not report brokers that an earlier client saw long
+    /// ago.
     pub fn invalidate_old_view(&self) {
         self.0.lock().view.take_if(|view| !view.is_within(RECENT));
     }
@@ -90,6 +93,8 @@ impl MetadataCache {
 
     pub fn set_topic(&self, name: &str, topic: Topic) {
         let topics = &mut self.0.lock().topics;
+
+        // Old topics are evicted only when the map would otherwise have to grow.
         if topics.len() == topics.capacity() && !topics.contains_key(name) {
             topics.retain(|_, topic| topic.is_within(MAX_IDLE));
         }
@@ -114,6 +119,7 @@ impl MetadataCache {
         }
     }
 
+    /// Caches the topics of a response, and drops the view if the response has a new or moved broker.
     pub fn update(&self, response: &MetadataResponse) {
         for topic in &response.topics {
             let Some(name) = &topic.name else { continue };
@@ -123,7 +129,8 @@ impl MetadataCache {
             }
         }
 
-        // A failed connection does not always show that a broker has moved: another may listen at its old address.
+        // The client cannot rely on a failed connection to notice that a broker has moved, because another broker may
+        // listen at the old address.
         let Some(view) = self.view() else { return };
         let is_known = |broker: NodeInfo| view.nodes.get(&broker.id).map(NodeInfo::address) == Some(broker.address());
         if !response.brokers.iter().map(NodeInfo::from_metadata).all(is_known) {
@@ -136,9 +143,10 @@ impl MetadataCache {
         self.0.lock().prefetched = Some((prefetch, Received::now(response)));
     }
 
-    /// A prefetched response replaces one request.
-    pub fn take_prefetched(&self, wanted: &Prefetch) -> Option<MetadataResponse> {
-        let (_, response) = self.0.lock().prefetched.take_if(|(prefetch, _)| prefetch == wanted)?;
+    /// Removes and returns the prefetched response, if it is recent and was fetched for `expected`. It saves one
+    /// request.
+    pub fn take_prefetched(&self, expected: &Prefetch) -> Option<MetadataResponse> {
+        let (_, response) = self.0.lock().prefetched.take_if(|(prefetch, _)| prefetch == expected)?;
         response.is_within(RECENT).then_some(response.value)
     }
 }

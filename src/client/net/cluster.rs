@@ -1,4 +1,7 @@
-//! What the Admin clients, consumers and producers of one cluster share: a connection pool and a metadata cache.
+//! Lets the admin clients, consumers and producers of a cluster share one connection pool and one metadata cache.
+//!
+//! Clients share them only if they have the same [`Observer`](super::reach::Observer), and connect and authenticate in
+//! the same way.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -9,7 +12,7 @@ use super::pool::Pool;
 use crate::config_def;
 use crate::props::Properties;
 
-/// Of Kafka's keys, those with these prefixes decide where a connection leads, and as whom.
+/// The prefixes of the Kafka properties that decide where a client connects to, and how it authenticates.
 const CONNECTION_KEYS: [&str; 6] = ["bootstrap.", "client.id", "client.dns.", "sasl.", "security.", "ssl."];
 
 #[derive(Debug, Default)]
@@ -25,7 +28,8 @@ struct SharingKey(BTreeMap<String, String>);
 
 impl SharingKey {
     fn of(props: &Properties) -> Self {
-        // Tunnels and the login modules of cloud providers have keys that Kafka does not define.
+        // Keys that Kafka does not define count as well, because they configure tunnels and the login modules of cloud
+        // providers.
         let matters =
             |key: &str| !config_def::is_defined(key) || CONNECTION_KEYS.iter().any(|prefix| key.starts_with(prefix));
 
@@ -45,11 +49,12 @@ impl std::fmt::Debug for SharingKey {
 #[derive(Debug, Default)]
 pub(crate) struct Clusters {
     in_use: BTreeMap<SharingKey, Weak<Cluster>>,
-    /// Keeps connections open from one client of a command to the next.
+    /// Keeps the last cluster alive, so that the next client of a command can reuse its connections.
     latest: Option<Arc<Cluster>>,
 }
 
 impl Clusters {
+    /// Returns the shared state for a client with these properties, and creates it for the first such client.
     pub fn join(&mut self, props: &Properties) -> Arc<Cluster> {
         self.in_use.retain(|_, cluster| cluster.strong_count() > 0);
 

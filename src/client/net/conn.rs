@@ -1,7 +1,7 @@
 //! A connection to one node. Requests are pipelined, and responses matched by correlation id (Kafka: `NetworkClient`).
 //!
-//! [`Conn::open`] connects, encrypts, authenticates, and gets the node's API versions. A node that does not know our
-//! version of ApiVersions responds in version 0 with `UNSUPPORTED_VERSION`, and we retry in that version (KIP-511).
+//! [`Conn::open`] connects over TCP, and then runs a sequential handshake: TLS, ApiVersions, and SASL. After the
+//! handshake, the `in_flight` module takes over the socket, and any number of callers can use [`Conn::call`] at once.
 
 mod in_flight;
 
@@ -33,10 +33,11 @@ use kt_formats::wire::frame::{self, FrameError, MAX_RESPONSE_BYTES};
 use kt_formats::wire::login::{SendRequest, Server};
 use kt_formats::wire::{ErrorCode, api};
 
-/// Of ApiVersions. A later one would cost older brokers a round trip, and some hosted services close a connection that
-/// opens with it. `node_check` uses a later one where a broker offers it.
+/// The version of ApiVersions that opens a connection. A newer version would cost older brokers a round trip, and some
+/// hosted services close a connection that opens with it. `node_check` uses a newer version where a broker offers it.
 const HANDSHAKE_VERSION: i16 = 3;
-/// Of TxnOffsetCommit. Callers name topics, and later versions would drop the names.
+/// The last version of TxnOffsetCommit that carries topic names. Callers identify topics by name, so a newer version
+/// would lose the topics.
 const LAST_WITH_TOPIC_NAMES: i16 = 5;
 /// From this round-trip time on, latency limits throughput more than the broker does.
 const FAR_ROUND_TRIP: Duration = Duration::from_millis(5);
@@ -57,18 +58,20 @@ pub struct ConnSettings {
 }
 
 impl ConnSettings {
+    /// Reads the settings. This blocks while the first OAuth token or Kerberos ticket is obtained.
+    ///
     /// # Errors
-    /// That of [`ConnSecurity::from_props`], as the cause of `Failed to create new KafkaAdminClient`.
+    /// The error of [`ConnSecurity::from_props`], wrapped in `Failed to create new KafkaAdminClient`.
     pub fn new(config: &ClientConfig) -> Result<Self, ApiError> {
-        Self::with(config, ConnSecurity::from_props(&config.props))
+        Self::with_security(config, ConnSecurity::from_props(&config.props))
     }
 
-    /// Like [`Self::new`], but leaves getting a token or a ticket to the first connection, so that it never blocks.
+    /// Like [`Self::new`], but never blocks: the first connection obtains the token or ticket.
     pub(crate) fn deferred(config: &ClientConfig) -> Result<Self, ApiError> {
-        Self::with(config, ConnSecurity::read(&config.props))
+        Self::with_security(config, ConnSecurity::read(&config.props))
     }
 
-    fn with(config: &ClientConfig, security: Result<ConnSecurity, ApiError>) -> Result<Self, ApiError> {
+    fn with_security(config: &ClientConfig, security: Result<ConnSecurity, ApiError>) -> Result<Self, ApiError> {
         let security = security.map_err(|e| {
             let network = ApiError::kafka("Failed to create new NetworkClient").caused_by(e);
             ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(network)
@@ -93,11 +96,11 @@ impl ConnSecurity {
     /// Reads `security.protocol`, `ssl.*` and `sasl.*`. Like Java's clients, waits for the first token or ticket.
     ///
     /// # Errors
-    /// That of [`Security::from_props`], or a `LoginException`.
+    /// The error of [`Security::from_props`], or a `LoginException`.
     pub fn from_props(props: &Properties) -> Result<Self, ApiError> {
-        let read = Self::read(props)?;
-        read.credentials.iter().try_for_each(security::prepare)?;
-        Ok(read)
+        let conn_security = Self::read(props)?;
+        conn_security.credentials.iter().try_for_each(security::prepare)?;
+        Ok(conn_security)
     }
 
     fn read(props: &Properties) -> Result<Self, ApiError> {
@@ -130,6 +133,7 @@ impl ApiRange {
         Self { key: R::KEY, versions }
     }
 
+    /// Narrows the range to the versions that are also in `usable`.
     pub fn within(self, usable: VersionRange) -> Self {
         Self {
             versions: self.versions.intersect(&usable),
@@ -184,35 +188,41 @@ impl Handshake {
     async fn send_raw_request<R: Request>(&mut self, request: &R, version: i16) -> Result<Bytes, ApiError> {
         let id = self.next_id;
         self.next_id += 1;
-        let out = frame::encode_request(request, version, id, Some(&self.client_id))?;
-        self.stream.write_all(&out).await.map_err(|e| io_error(&e))?;
+
+        let encoded = frame::encode_request(request, version, id, Some(&self.client_id))?;
+        self.stream.write_all(&encoded).await.map_err(|e| io_error(&e))?;
         self.stream.flush().await.map_err(|e| io_error(&e))?;
-        let frame = frame::read_frame(&mut self.stream, MAX_RESPONSE_BYTES)
-            .await
-            .map_err(|e| match e {
-                FrameError::Io(e) => io_error(&e),
-                e => e.into(),
-            })?;
-        let frame = frame.ok_or_else(|| ApiError::disconnected("the node closed the connection"))?;
+
+        let frame = match frame::read_frame(&mut self.stream, MAX_RESPONSE_BYTES).await {
+            Ok(Some(frame)) => frame,
+            Ok(None) => return Err(ApiError::disconnected("the node closed the connection")),
+            Err(FrameError::Io(e)) => return Err(io_error(&e)),
+            Err(e) => return Err(e.into()),
+        };
         if frame::correlation_id(&frame) != Some(id) {
             return Err(ApiError::kafka("the node responded with an unexpected correlation id"));
         }
         Ok(frame)
     }
 
+    /// Requests the API versions that the node supports.
+    ///
+    /// A node that does not know our version of ApiVersions responds in version 0 with `UNSUPPORTED_VERSION`. The
+    /// request is then repeated in the newest version that the node names, or in version 0 (KIP-511).
     pub(crate) async fn api_versions(&mut self) -> Result<NodeVersions, ApiError> {
         let mut version = HANDSHAKE_VERSION;
         loop {
             let frame = self.send_raw_request(&api_versions_request(), version).await?;
-            let answer = frame::decode_response::<ApiVersionsRequest>(frame.clone(), version)
+            let response = frame::decode_response::<ApiVersionsRequest>(frame.clone(), version)
                 .or_else(|_| frame::decode_response::<ApiVersionsRequest>(frame, 0))?;
-            match ErrorCode::from(answer.error_code) {
-                ErrorCode::NONE => return Ok(node_versions(&answer)),
+
+            match ErrorCode::from(response.error_code) {
+                ErrorCode::NONE => return Ok(node_versions(&response)),
                 ErrorCode::UNSUPPORTED_VERSION if version > 0 => {
-                    let theirs = node_versions(&answer)
+                    let node_max = node_versions(&response)
                         .get(&(ApiKey::ApiVersions as i16))
-                        .map_or(0, |r| r.max);
-                    version = theirs.clamp(0, version - 1);
+                        .map_or(0, |range| range.max);
+                    version = node_max.clamp(0, version - 1);
                 }
                 code => return Err(code.into()),
             }
@@ -220,7 +230,7 @@ impl Handshake {
     }
 }
 
-/// Describes a node to a login.
+/// Returns what SASL authentication needs to know about a node: its host name and API versions.
 pub(crate) fn login_server(address: &Address, versions: &NodeVersions) -> Result<Server, ApiError> {
     Ok(Server::new(&address.host, |key| versions.get(&key).copied())?)
 }
@@ -231,12 +241,12 @@ pub(super) fn api_versions_request() -> ApiVersionsRequest {
         .with_client_software_version(StrBytes::from_static_str(env!("CARGO_PKG_VERSION")))
 }
 
-fn node_versions(answer: &ApiVersionsResponse) -> NodeVersions {
+fn node_versions(response: &ApiVersionsResponse) -> NodeVersions {
     let range = |min, max| VersionRange { min, max };
-    answer
+    response
         .api_keys
         .iter()
-        .map(|k| (k.api_key, range(k.min_version, k.max_version)))
+        .map(|api| (api.api_key, range(api.min_version, api.max_version)))
         .collect()
 }
 
@@ -265,9 +275,9 @@ pub struct Conn {
     versions: NodeVersions,
     /// When to replace the connection, because its session expires soon. `None` if sessions are unlimited.
     renew_at: Option<Instant>,
-    /// The cluster and the node at the other end, as far as they have been checked.
+    /// The cluster and node at the other end, as far as `node_check` has verified them.
     pub(super) reached: tokio::sync::Mutex<Option<NodeIdentity>>,
-    /// Keeps the thread alive that serves the socket. Without one, the runtime that opened the connection serves it.
+    /// Keeps the thread that serves the socket alive. If `None`, the runtime that opened the connection serves it.
     pub(super) thread: Option<Arc<RuntimeThread>>,
 }
 
@@ -290,12 +300,13 @@ impl Conn {
         Self::open_by(&Route::default(), address, settings).await
     }
 
+    /// Like [`Conn::open`], but through the tunnel or address map of `route`.
     pub(crate) async fn open_by(route: &Route, address: &Address, settings: &ConnSettings) -> Result<Conn, ApiError> {
         let tcp = connect_tcp(route, address, settings.setup_timeout).await?;
         Self::from_tcp(tcp, address, settings).await
     }
 
-    /// The part of [`Conn::open`] after TCP.
+    /// Runs the handshake on a TCP connection: TLS, ApiVersions, and SASL.
     pub(crate) async fn from_tcp(tcp: TcpStream, address: &Address, settings: &ConnSettings) -> Result<Conn, ApiError> {
         let opening = async {
             let mut handshake = Handshake::start(tcp, address, &settings.security, settings.client_id.clone()).await?;
@@ -345,17 +356,19 @@ impl Conn {
         self.in_flight.is_closed()
     }
 
-    /// Whether new calls should use another connection, because this one is closed or its session expires soon. Kafka's
-    /// own clients re-authenticate on the same connection (KIP-368). To the broker, a new one is just as good.
+    /// Whether new calls should use another connection, because this connection is closed or its SASL session expires
+    /// soon. Kafka's own clients re-authenticate on the same connection (KIP-368), but the broker accepts a new
+    /// connection just as well.
     pub fn is_stale(&self) -> bool {
         self.is_closed() || self.renew_at.is_some_and(|at| Instant::now() >= at)
     }
 
-    /// For how long no request has been in flight. `None` while one is.
+    /// How long the connection has been idle, or `None` while a request is in flight.
     pub(crate) fn idle_time(&self) -> Option<Duration> {
         self.in_flight.idle_time()
     }
 
+    /// Whether the node check has verified the node id, and not only the cluster id.
     pub(super) fn has_checked_node(&self) -> bool {
         let reached = self.reached.try_lock();
 
@@ -393,18 +406,19 @@ impl Conn {
         let name = api::constant_name(key);
         let ours = api.versions;
         let unsupported = |text| ApiError::with_text(ErrorCode::UNSUPPORTED_VERSION, text);
-        let theirs = self
+        let supported_by_node = self
             .versions
             .get(&api.key)
             .ok_or_else(|| unsupported(format!("The node does not support {name}")))?;
-        let both = ours.intersect(theirs);
-        if both.is_empty() {
+
+        let common = ours.intersect(supported_by_node);
+        if common.is_empty() {
             return Err(unsupported(format!(
                 "The node does not support {name} with version in range [{},{}]. The supported range is [{},{}].",
-                ours.min, ours.max, theirs.min, theirs.max
+                ours.min, ours.max, supported_by_node.min, supported_by_node.max
             )));
         }
-        Ok(both.max)
+        Ok(common.max)
     }
 
     /// Sends a request and waits for its response. Other calls may be in flight on the same connection.
@@ -431,7 +445,8 @@ impl Conn {
         Ok(frame::decode_response::<R>(response, version)?)
     }
 
-    /// The part of [`Self::call`] that is the same for every API. Requests are written in the order of their `encode`.
+    /// The part of [`Self::call`] that is the same for every API. Concurrent requests are written in the order in which
+    /// their `encode` functions are called.
     pub(crate) async fn call_encoded(&self, encode: &Encode<'_>, timeouts: Timeouts) -> Result<Bytes, ApiError> {
         self.wait_while_throttled().await;
 
@@ -450,7 +465,7 @@ impl Conn {
         response
     }
 
-    /// Sends a request to which the node does not respond, which is a Produce request with `acks=0`.
+    /// Sends a request that gets no response, namely a Produce request with `acks=0`.
     pub(crate) async fn send<R: Request>(&self, request: &R, version: i16, timeout: Duration) -> Result<(), ApiError> {
         let correlation_id = self.in_flight.next_correlation_id();
         let request = frame::encode_request(request, version, correlation_id, Some(&self.client_id))?;
@@ -473,7 +488,7 @@ impl Conn {
         self.in_flight.close();
     }
 
-    /// All requests on the connection fail with this error.
+    /// Closes the connection. Requests in flight and later requests fail with `reason`.
     pub(crate) fn close_because(&self, reason: ApiError) {
         self.in_flight.close_because(reason);
     }
@@ -519,22 +534,28 @@ async fn connect_by(route: &Route, address: &Address, timeout: Duration) -> Resu
     if route.diverts(address) {
         let connected = tokio::time::timeout(timeout, route.connect(address)).await;
         let connected = connected.map_err(|_| unreachable(address, "timed out"))?;
-        return connected.map_err(|e| match route.is_rejected() {
-            true => ApiError::kafka(e.to_string()),
-            false => unreachable(address, &e.to_string()),
+        return connected.map_err(|e| {
+            if route.is_rejected() {
+                // The proxy has rejected the password, so this error must not be retriable.
+                ApiError::kafka(e.to_string())
+            } else {
+                unreachable(address, &e.to_string())
+            }
         });
     }
+
     let resolved = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
     let resolved = resolved.map_err(|e| unreachable(address, &e.to_string()))?;
-    let mut last = unreachable(address, "the host name has no IP address");
+
+    let mut last_error = unreachable(address, "the host name has no IP address");
     for socket in resolved {
         match tokio::time::timeout(timeout, connect_socket(socket, address)).await {
             Ok(Ok(stream)) => return Ok(stream),
-            Ok(Err(e)) => last = e,
-            Err(_) => last = unreachable(address, "timed out"),
+            Ok(Err(e)) => last_error = e,
+            Err(_) => last_error = unreachable(address, "timed out"),
         }
     }
-    Err(last)
+    Err(last_error)
 }
 
 /// Connects to `socket`, one of the addresses of `address`.

@@ -1,4 +1,4 @@
-//! Topics and the leaders of their partitions, as the consumer and the producer look them up.
+//! Looks up topics and the leaders of their partitions, for the consumer and the producer.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
@@ -17,15 +17,15 @@ use crate::error::ApiError;
 /// The first Metadata version in which a client can forbid the creation of topics.
 const FIRST_WITH_CREATION_FLAG: i16 = 4;
 
-/// Whether two ids are known to be those of different topics. Before Kafka 2.8, ids are nil.
-pub fn is_other_topic(one: Uuid, other: Uuid) -> bool {
-    one != other && !one.is_nil() && !other.is_nil()
+/// Whether two topic ids prove that the topics differ. A nil id proves nothing: brokers before Kafka 2.8 send no ids.
+pub fn is_other_topic(id: Uuid, other_id: Uuid) -> bool {
+    id != other_id && !id.is_nil() && !other_id.is_nil()
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Leader {
     pub broker: i32,
-    /// -1 before Kafka 2.1.
+    /// The leader epoch, or -1 before Kafka 2.1.
     pub epoch: i32,
 }
 
@@ -33,7 +33,7 @@ pub(crate) struct Leader {
 pub(crate) struct Topic {
     pub id: Uuid,
     pub is_internal: bool,
-    /// One for each partition.
+    /// Indexed by partition number. An entry is `None` while the partition has no leader.
     pub leaders: Vec<Option<Leader>>,
 }
 
@@ -47,14 +47,15 @@ impl Topic {
     }
 }
 
-/// What a broker says about a name.
+/// What a Metadata response says about one topic.
 #[derive(Clone, Debug)]
 pub(crate) enum Answer {
     Exists(Topic),
-    /// The broker has no such topic. It may lag behind the others.
+    /// The broker does not know the topic. Its metadata may lag behind that of other brokers.
     Absent,
-    /// It cannot tell yet, for example because the topic is being created.
+    /// The broker cannot describe the topic yet, for example because the topic is being created.
     Pending,
+    /// The error is not retriable, for example a missing permission or an invalid name.
     Refused(ApiError),
 }
 
@@ -63,7 +64,7 @@ pub(crate) enum Answer {
 pub(crate) enum TopicScope<'a> {
     All,
     Named(&'a [Arc<str>]),
-    /// Brokers with `auto.create.topics.enable` create those that are missing.
+    /// Like `Named`, but brokers with `auto.create.topics.enable` create the missing topics.
     NamedOrNew(&'a [Arc<str>]),
 }
 
@@ -85,7 +86,8 @@ impl TopicScope<'_> {
     }
 }
 
-/// What a command will need first. A client requests it together with the list of brokers, which saves a round trip.
+/// The metadata that a command will need first. The client requests it together with the list of brokers, which saves a
+/// round trip.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Prefetch {
@@ -99,7 +101,7 @@ pub enum Prefetch {
 }
 
 impl Prefetch {
-    pub(super) fn wanted(&self) -> TopicScope<'_> {
+    pub(super) fn scope(&self) -> TopicScope<'_> {
         match self {
             Self::AllTopics => TopicScope::All,
             Self::Topic(topic) => TopicScope::Named(std::slice::from_ref(topic)),
@@ -118,21 +120,29 @@ impl Metadata {
     /// Returns `None` unless the cache has recent metadata for all these topics.
     pub fn cached(admin: &Admin, names: &[Arc<str>]) -> Option<Self> {
         let view = admin.router.cache().view()?;
-        let topic = |name: &Arc<str>| Some((name.clone(), Answer::Exists(Topic::clone(&*admin.cached_topic(name)?))));
+
+        let mut topics = BTreeMap::new();
+        for name in names {
+            let topic = admin.cached_topic(name)?;
+            topics.insert(name.clone(), Answer::Exists(Topic::clone(&topic)));
+        }
 
         Some(Self {
             brokers: view.nodes.keys().copied().collect(),
-            topics: names.iter().map(topic).collect::<Option<_>>()?,
+            topics,
         })
     }
 
-    pub async fn fetch(admin: &Admin, wanted: TopicScope<'_>) -> Result<Self, ApiError> {
-        let make = |version| wanted.request(version);
+    /// Sends a Metadata request to any broker, and updates the cache from the response.
+    pub async fn fetch(admin: &Admin, scope: TopicScope<'_>) -> Result<Self, ApiError> {
+        let make = |version| scope.request(version);
         let response = admin.request("metadata", Target::Any, make, judge).await?;
         admin.update_cache(&response);
 
         let mut metadata = Self::default();
-        metadata.brokers.extend(response.brokers.iter().map(|b| b.node_id.0));
+        metadata
+            .brokers
+            .extend(response.brokers.iter().map(|broker| broker.node_id.0));
         for topic in &response.topics {
             if let Some(name) = &topic.name {
                 metadata.topics.insert(name.as_str().into(), answer(name, topic));
@@ -142,7 +152,7 @@ impl Metadata {
     }
 }
 
-/// A broker that has just started knows neither brokers nor topics.
+/// Retries a response without brokers. It comes from a broker that has just started, and knows no topics either.
 fn judge(response: &MetadataResponse) -> Verdict {
     if response.brokers.is_empty() {
         return Verdict::Retry(ErrorCode::LEADER_NOT_AVAILABLE.into());
@@ -151,6 +161,7 @@ fn judge(response: &MetadataResponse) -> Verdict {
     Verdict::Done
 }
 
+/// Interprets one topic's entry in a Metadata response.
 pub(crate) fn answer(name: &str, topic: &MetadataResponseTopic) -> Answer {
     match ErrorCode::from(topic.error_code) {
         ErrorCode::NONE if !topic.partitions.is_empty() => {}
@@ -159,17 +170,19 @@ pub(crate) fn answer(name: &str, topic: &MetadataResponseTopic) -> Answer {
         code if code.is_retriable() => return Answer::Pending,
         code => return Answer::Refused(refusal(code, name)),
     }
+
     let mut leaders = vec![None; topic.partitions.len()];
     for partition in &topic.partitions {
-        let is_led = partition.leader_id.0 >= 0 && partition.error_code != ErrorCode::LEADER_NOT_AVAILABLE.code();
+        let has_leader = partition.leader_id.0 >= 0 && partition.error_code != ErrorCode::LEADER_NOT_AVAILABLE.code();
         let index = usize::try_from(partition.partition_index).unwrap_or(usize::MAX);
-        if let Some(leader) = leaders.get_mut(index).filter(|_| is_led) {
+        if has_leader && let Some(leader) = leaders.get_mut(index) {
             *leader = Some(Leader {
                 broker: partition.leader_id.0,
                 epoch: partition.leader_epoch,
             });
         }
     }
+
     Answer::Exists(Topic {
         id: topic.topic_id,
         is_internal: topic.is_internal,

@@ -1,4 +1,20 @@
-//! The way to a cluster: connections, what is known about its nodes and topics, routing, and the pauses between attempts.
+//! The network layer that the admin client, the consumer and the producer share.
+//!
+//! Read the modules in this order:
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | [`conn`] | Opens one connection to one node, and pipelines requests on it. |
+//! | `cluster` | Holds what the clients of a cluster share: the connection `pool` and the metadata `cache`. |
+//! | [`view`], [`metadata`] | Describe the nodes of a cluster, and the leaders of its partitions. |
+//! | [`router`] | Picks the node for a call, sends the request, and retries until the deadline. |
+//! | [`backoff`] | Computes the pause before every retry. |
+//! | `node_check` | Verifies that a connection has reached the expected cluster and broker. |
+//! | [`reach`] | Reports to the command whether the cluster has responded yet. |
+//! | [`probe`] | Finds out why a cluster does not respond. |
+//! | [`route`] | Opens TCP connections through the tunnels of `--via` and to the addresses of `--map`. |
+//! | [`relay`] | Adds TLS and SASL to the connections of librdkafka and `kt proxy`. |
+//! | `thread` | Runs a Tokio runtime on a separate thread. |
 
 pub mod backoff;
 pub(crate) mod cache;

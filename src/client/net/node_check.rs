@@ -1,7 +1,8 @@
-//! Checks that a connection has reached the cluster and the node that the metadata advertises at its address (KIP-1242).
+//! Checks that a connection has reached the cluster and the node that the metadata advertises at its address
+//! (KIP-1242).
 //!
-//! A wrong port forward or a reused address leads to another broker, which responds without an error: it lists only the
-//! groups that it coordinates, or deletes its own cluster's topic.
+//! A wrong port forward or a reused address leads to another broker, and that broker responds without an error. It
+//! would list the wrong groups, or delete a topic of the wrong cluster.
 //!
 //! The check follows authentication, because brokers reveal nothing about themselves before it.
 
@@ -24,6 +25,7 @@ const FIRST_WITH_NODE_ID: i16 = 5;
 /// Metadata lists a dead broker for 9 seconds by default, and another broker may take its address meanwhile.
 const STALE_METADATA_TIME: Duration = Duration::from_secs(10);
 
+/// The cluster and node that a connection has reached, or is expected to reach.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct NodeIdentity {
     pub cluster_id: String,
@@ -37,6 +39,7 @@ impl NodeIdentity {
     }
 }
 
+/// What a connection has reached in place of the expected node.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Mismatch {
     #[error("another cluster ({found}, not {expected})")]
@@ -45,6 +48,7 @@ pub(super) enum Mismatch {
     Node,
 }
 
+/// The check of one connection.
 pub(super) struct NodeCheck<'a> {
     pub conn: &'a Conn,
     pub expected: &'a NodeIdentity,
@@ -55,7 +59,8 @@ pub(super) struct NodeCheck<'a> {
 }
 
 impl NodeCheck<'_> {
-    /// Sends no request if the connection has passed before.
+    /// Returns `None` if the connection has reached the expected node. Sends no request if the connection has passed
+    /// this check before.
     pub async fn find_mismatch(&self) -> Result<Option<Mismatch>, ApiError> {
         let mut reached = self.conn.reached.lock().await;
         if reached.as_ref().is_some_and(|reached| reached.satisfies(self.expected)) {
@@ -78,6 +83,7 @@ impl NodeCheck<'_> {
         Ok(mismatch)
     }
 
+    /// Has the broker itself compare the expected cluster id and node id with its own.
     async fn by_api_versions(&self, node_id: i32) -> Result<Option<Mismatch>, ApiError> {
         let request = api_versions_request()
             .with_cluster_id(Some(StrBytes::from_string(self.expected.cluster_id.clone())))
@@ -90,12 +96,16 @@ impl NodeCheck<'_> {
         match ErrorCode::from(response.error_code) {
             ErrorCode::NONE => Ok(None),
             // The error does not say which of the two ids differs.
-            ErrorCode::REBOOTSTRAP_REQUIRED => Ok(self.by_metadata().await.unwrap_or(None).or(Some(Mismatch::Node))),
+            ErrorCode::REBOOTSTRAP_REQUIRED => {
+                let cluster_mismatch = self.by_metadata().await.unwrap_or(None);
+                Ok(Some(cluster_mismatch.unwrap_or(Mismatch::Node)))
+            }
             // A gateway may allow only one ApiVersions request on a connection.
             _ => self.by_metadata().await,
         }
     }
 
+    /// Compares only the cluster id, because metadata does not say which node has sent it.
     async fn by_metadata(&self) -> Result<Option<Mismatch>, ApiError> {
         let view = View::fetch(self.conn, self.is_controller, self.timeouts).await?;
         let other_id = view.cluster_id.filter(|id| *id != self.expected.cluster_id);
@@ -106,8 +116,11 @@ impl NodeCheck<'_> {
         }))
     }
 
-    /// An older broker refuses to describe another broker's configuration. The request needs a permission, and a denial
-    /// shows up in audit logs, so it is only sent where an address is likely to be wrong.
+    /// Checks the node id of a broker that is too old for [`Self::by_api_versions`]. This works because a broker
+    /// refuses to describe another broker's configuration.
+    ///
+    /// The request needs a permission, and a denial shows up in audit logs. It is therefore only sent on forwarded
+    /// connections, where an address is likely to be wrong.
     async fn by_broker_config(&self, node_id: i32) -> Result<Option<Mismatch>, ApiError> {
         let Ok(version) = self.conn.version_of::<DescribeConfigsRequest>() else {
             return Ok(None);
@@ -120,7 +133,8 @@ impl NodeCheck<'_> {
         let request = DescribeConfigsRequest::default().with_resources(vec![resource]);
         let response = self.conn.call_within(&request, version, self.timeouts).await?;
 
-        // The code is INVALID_REQUEST, which services that hide their brokers' configuration use as well.
+        // Only the message identifies a wrong broker. The error code is INVALID_REQUEST, which hosted services also use
+        // to hide their brokers' configuration.
         let mut messages = response
             .results
             .iter()
@@ -130,6 +144,7 @@ impl NodeCheck<'_> {
     }
 }
 
+/// Whether a node's address has ever passed the check.
 #[derive(Debug)]
 enum History {
     Matched,
@@ -145,7 +160,8 @@ impl Mismatches {
         self.0.lock().insert((node.id, expected), History::Matched);
     }
 
-    /// The error is retriable while newer metadata may resolve the mismatch.
+    /// Returns the error for a mismatch. It is retriable while newer metadata may resolve the mismatch, and final once
+    /// an address that never matched has been wrong for [`STALE_METADATA_TIME`].
     pub fn error(&self, node: &NodeInfo, expected: NodeIdentity, mismatch: &Mismatch) -> ApiError {
         let text = format!(
             "broker {} advertises {}, but that address leads to {mismatch}; check advertised.listeners, port forwards \

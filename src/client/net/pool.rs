@@ -1,4 +1,4 @@
-//! The connections to a cluster.
+//! Pools the connections to a cluster, so that its admin clients, consumers and producers can share them.
 //!
 //! A broker handles the requests of a connection one at a time, so a long poll or a stuck write would block other
 //! clients. A client therefore pipelines its requests on one connection per broker, and another client takes that
@@ -19,7 +19,7 @@ use super::thread::{RuntimeThread, Task};
 use crate::config::Address;
 use crate::error::ApiError;
 
-/// A client, as the pool knows it.
+/// Identifies a client to the pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Borrower {
     id: u64,
@@ -28,7 +28,8 @@ pub(super) struct Borrower {
 }
 
 impl Borrower {
-    /// Gateways drop idle connections without notifying either end, so a request on one would wait for its timeout.
+    /// Whether the connection is open and has not been idle for too long. Gateways drop idle connections without
+    /// notifying either end, so a request on such a connection would wait until it times out.
     pub fn can_use(&self, conn: &Conn) -> bool {
         !conn.is_stale() && conn.idle_time().is_none_or(|idle| idle <= self.max_idle)
     }
@@ -42,43 +43,46 @@ struct Entry {
 }
 
 impl Entry {
+    /// Whether anyone besides the pool holds the connection.
     fn is_borrowed(&self) -> bool {
         Arc::strong_count(&self.conn) > 1
     }
 
-    /// Whether a request is in flight that nobody waits for. Its response may take any time.
+    /// Whether a request is in flight whose caller has given up. A new request would queue behind it for an unknown
+    /// time.
     fn is_abandoned(&self) -> bool {
         !self.is_borrowed() && self.conn.idle_time().is_none()
     }
 
     fn is_available_to(&self, borrower: Borrower) -> bool {
-        let is_free = self.borrower == borrower || !(self.is_borrowed() || self.is_abandoned());
+        let is_free = self.borrower == borrower || (!self.is_borrowed() && !self.is_abandoned());
         is_free && borrower.can_use(&self.conn)
     }
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Pool {
-    /// By address, so that a bootstrap server that turns out to be a broker is connected only once.
+    /// Keyed by address and not by node id, so that the connection to a bootstrap server also serves the broker at that
+    /// address.
     entries: Mutex<HashMap<Address, Vec<Entry>>>,
-    /// Starts with the first connection.
+    /// The thread that serves all sockets. It starts with the first connection.
     thread: Mutex<Option<Arc<RuntimeThread>>>,
-    borrowers: AtomicU64,
+    next_borrower_id: AtomicU64,
 }
 
 impl Pool {
     pub fn new_borrower(&self, max_idle: Duration) -> Borrower {
         Borrower {
-            id: self.borrowers.fetch_add(1, Ordering::Relaxed),
+            id: self.next_borrower_id.fetch_add(1, Ordering::Relaxed),
             max_idle,
         }
     }
 
-    /// Returns the connection that this client has used last, or else an idle one. One that has passed the node
-    /// check saves a round trip.
+    /// Returns the connection that this client used last, or else an idle connection. Among those, it prefers a
+    /// connection that has passed the node check, which saves a round trip.
     pub fn borrow(&self, address: &Address, borrower: Borrower) -> Option<Arc<Conn>> {
-        let mut all = self.entries.lock();
-        let entries = all.get_mut(address)?;
+        let mut by_address = self.entries.lock();
+        let entries = by_address.get_mut(address)?;
         entries.retain(|entry| entry.borrower.can_use(&entry.conn));
 
         let available = entries.iter_mut().filter(|entry| entry.is_available_to(borrower));
@@ -90,8 +94,8 @@ impl Pool {
 
     /// The addresses to which this client can send without connecting.
     pub fn connected(&self, borrower: Borrower) -> Vec<Address> {
-        let all = self.entries.lock();
-        let connected = all
+        let by_address = self.entries.lock();
+        let connected = by_address
             .iter()
             .filter(|(_, entries)| entries.iter().any(|entry| entry.is_available_to(borrower)));
         connected.map(|(address, _)| address.clone()).collect()
@@ -104,21 +108,22 @@ impl Pool {
 
     /// The time of the fastest response on any connection.
     pub fn round_trip(&self) -> Duration {
-        let all = self.entries.lock();
-        let times = all.values().flatten().map(|entry| entry.conn.round_trip());
+        let by_address = self.entries.lock();
+        let times = by_address.values().flatten().map(|entry| entry.conn.round_trip());
 
         times.min().unwrap_or_default()
     }
 
+    /// Adds a new connection, and drops all connections that are unusable or abandoned.
     pub fn add(&self, address: &Address, conn: Conn, borrower: Borrower) -> Arc<Conn> {
-        let mut all = self.entries.lock();
-        all.retain(|_, entries| {
+        let mut by_address = self.entries.lock();
+        by_address.retain(|_, entries| {
             entries.retain(|entry| entry.borrower.can_use(&entry.conn) && !entry.is_abandoned());
             !entries.is_empty()
         });
 
         let conn = Arc::new(conn);
-        all.entry(address.clone()).or_default().push(Entry {
+        by_address.entry(address.clone()).or_default().push(Entry {
             conn: conn.clone(),
             borrower,
         });

@@ -1,4 +1,8 @@
-//! Finds out why a cluster cannot be reached: asks its servers and, if one hangs up, which protocol it expects.
+//! Finds out why a cluster cannot be reached.
+//!
+//! [`Servers::survey`] requests metadata from all bootstrap servers, and then from the brokers that they advertise. If
+//! a server closes the connection or sends garbage, the probe reconnects to find out which `security.protocol` the port
+//! expects.
 
 use std::fmt;
 use std::io;
@@ -29,13 +33,13 @@ pub struct Servers {
     pub settings: ConnSettings,
 }
 
-/// What the servers said.
+/// The result of probing a cluster.
 #[derive(Clone, Debug)]
 pub enum Finding {
     Up(View),
-    /// No bootstrap server answered.
+    /// No bootstrap server responded.
     Down(Vec<FailedProbe>),
-    /// A bootstrap server answered, but none of the brokers that it named.
+    /// A bootstrap server responded, but none of the brokers that it advertises did.
     BrokersUnreachable {
         server: Address,
         view: View,
@@ -43,13 +47,14 @@ pub enum Finding {
     },
 }
 
-/// An address without a usable answer, and why.
+/// An address that gave no usable response, and the reason.
 #[derive(Clone, Debug)]
 pub struct FailedProbe {
     pub address: Address,
     pub refusal: Refusal,
 }
 
+/// Why a server gave no usable response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
     /// The host name cannot exist.
@@ -76,17 +81,17 @@ pub enum Refusal {
 }
 
 impl Finding {
-    /// Whether waiting cannot help.
+    /// Whether the failure is permanent, so that retrying cannot help.
     pub fn is_final(&self) -> bool {
-        matches!(self, Finding::Down(answers) if answers.iter().any(|a| a.refusal.is_final()))
+        matches!(self, Finding::Down(failures) if failures.iter().any(|failure| failure.refusal.is_final()))
     }
 
-    /// What each server said.
+    /// Describes the failures for the user, with one line for each server.
     pub fn lines(&self) -> Vec<String> {
-        let lines = |answers: &[FailedProbe]| answers.iter().map(ToString::to_string).collect::<Vec<_>>();
+        let lines = |failures: &[FailedProbe]| failures.iter().map(ToString::to_string).collect::<Vec<_>>();
         match self {
             Finding::Up(_) => Vec::new(),
-            Finding::Down(answers) => lines(answers),
+            Finding::Down(failures) => lines(failures),
             Finding::BrokersUnreachable { server, brokers, .. } => {
                 let first = format!("{server}: responds, but the brokers that it advertises do not");
                 std::iter::once(first).chain(lines(brokers)).collect()
@@ -96,7 +101,7 @@ impl Finding {
 }
 
 impl Refusal {
-    /// Whether waiting cannot help.
+    /// Whether the failure is permanent, so that retrying cannot help.
     pub fn is_final(&self) -> bool {
         use Refusal::{Expects, InvalidName, Login, NotKafka, Tls};
         matches!(self, InvalidName | Expects(..) | NotKafka | Tls(_) | Login(_))
@@ -129,12 +134,21 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// How many of the brokers named by a bootstrap server are asked.
+/// How many of the advertised brokers are probed.
 const MAX_BROKERS: usize = 10;
-/// Servers get at least this long, so that on a busy machine the ones that refuse connections still say so.
+/// The minimum time for a probe, so that a refused connection is not mistaken for silence on a busy machine.
 const SHORTEST_SURVEY: Duration = Duration::from_millis(200);
 /// How long to look for the reason after a server has hung up.
 const EXPLAIN_LIMIT: Duration = Duration::from_secs(1);
+
+/// The step at which a probe failed, after its TCP connection was established.
+#[derive(Clone, Copy)]
+enum Stage {
+    /// TLS, ApiVersions or SASL.
+    Handshake,
+    /// The request for the list of nodes.
+    Metadata,
+}
 
 impl Servers {
     pub fn new(config: &ClientConfig, settings: ConnSettings) -> Self {
@@ -145,89 +159,98 @@ impl Servers {
         }
     }
 
+    /// Reads the servers and their settings without connecting.
+    ///
     /// # Errors
-    /// As [`crate::admin::Admin::connect`] for invalid properties.
+    /// The properties are invalid. The errors are those of [`crate::admin::Admin::connect`].
     pub fn from_connect(connect: &ConnectConfig) -> Result<Self, ApiError> {
         let config = ClientConfig::for_admin(connect)?;
         Ok(Self::new(&config, ConnSettings::deferred(&config)?))
     }
 
-    /// Asks all servers at once, until one answers or the time is up.
+    /// Probes all servers concurrently, until a server responds or `until` has passed.
     #[boxed]
     pub async fn survey(&self, until: Instant) -> Finding {
         self.survey_by(&Route::default(), until).await
     }
 
-    /// The same through a tunnel, or with other addresses.
+    /// Like [`Self::survey`], but through the tunnel or address map of `route`.
     #[doc(hidden)]
     #[boxed]
     pub async fn survey_by(&self, route: &Route, until: Instant) -> Finding {
         let until = until.max(Instant::now() + SHORTEST_SURVEY);
-        let (server, view) = match self.first_answer(route, &self.addresses, until).await {
+        let (server, view) = match self.probe_all(route, &self.addresses, until).await {
             Ok(found) => found,
-            Err(answers) => return Finding::Down(answers),
+            Err(failures) => return Finding::Down(failures),
         };
+
         let brokers = view.nodes.values().take(MAX_BROKERS).map(NodeInfo::address);
         let brokers: Vec<Address> = brokers.collect();
         if brokers.contains(&server) {
             return Finding::Up(view);
         }
+
         let until = until.max(Instant::now() + EXPLAIN_LIMIT);
-        match self.first_answer(route, &brokers, until).await {
+        match self.probe_all(route, &brokers, until).await {
             Ok(_) => Finding::Up(view),
             Err(brokers) => Finding::BrokersUnreachable { server, view, brokers },
         }
     }
 
-    async fn first_answer(
+    /// Probes the addresses concurrently. Returns the first that responds, or else all failures in the order of
+    /// `addresses`.
+    async fn probe_all(
         &self,
         route: &Route,
         addresses: &[Address],
         until: Instant,
     ) -> Result<(Address, View), Vec<FailedProbe>> {
-        let probe = |(i, address)| async move { (i, self.probe(route, address, until).await) };
-        let mut asked: FuturesUnordered<_> = addresses.iter().enumerate().map(probe).collect();
-        let mut refusals = Vec::new();
-        while let Some((i, answer)) = asked.next().await {
-            match answer {
-                Ok(view) => return Ok((addresses[i].clone(), view)),
-                Err(refusal) => refusals.push((i, refusal)),
+        let probe = |(index, address)| async move { (index, self.probe(route, address, until).await) };
+        let mut in_flight: FuturesUnordered<_> = addresses.iter().enumerate().map(probe).collect();
+
+        let mut failures = Vec::new();
+        while let Some((index, result)) = in_flight.next().await {
+            let address = addresses[index].clone();
+            match result {
+                Ok(view) => return Ok((address, view)),
+                Err(refusal) => failures.push((index, FailedProbe { address, refusal })),
             }
         }
-        refusals.sort_by_key(|(i, _)| *i);
-        let answer = |(i, refusal): (usize, Refusal)| FailedProbe {
-            address: addresses[i].clone(),
-            refusal,
-        };
-        Err(refusals.into_iter().map(answer).collect())
+
+        failures.sort_by_key(|(index, _)| *index);
+        Err(failures.into_iter().map(|(_, failure)| failure).collect())
     }
 
+    /// Connects to one address and requests the list of nodes.
     async fn probe(&self, route: &Route, address: &Address, until: Instant) -> Result<View, Refusal> {
-        let silent = |connected| Refusal::Silent { connected };
-        let tcp = timeout_at(until, connect(route, address))
-            .await
-            .map_err(|_| silent(false))??;
-        let asking = async {
-            let conn = Conn::from_tcp(tcp, address, &self.settings)
-                .await
-                .map_err(|e| (e, false))?;
-            let view = View::fetch(&conn, self.are_controllers, self.settings.request_timeout.into()).await;
-            view.map_err(|e| (e, true))
+        let Ok(connected) = timeout_at(until, connect(route, address)).await else {
+            return Err(Refusal::Silent { connected: false });
         };
-        match timeout_at(until, asking).await {
-            Err(_) => Err(silent(true)),
+        let tcp = connected?;
+
+        let fetch_view = async {
+            let opened = Conn::from_tcp(tcp, address, &self.settings).await;
+            let conn = opened.map_err(|e| (e, Stage::Handshake))?;
+
+            let view = View::fetch(&conn, self.are_controllers, self.settings.request_timeout.into()).await;
+            view.map_err(|e| (e, Stage::Metadata))
+        };
+
+        match timeout_at(until, fetch_view).await {
+            Err(_) => Err(Refusal::Silent { connected: true }),
             Ok(Ok(view)) if view.nodes.is_empty() => Err(Refusal::NoBrokers),
             Ok(Ok(view)) => Ok(view),
-            Ok(Err((error, is_open))) => Err(self.explain(route, address, &error, is_open).await),
+            Ok(Err((error, stage))) => Err(self.explain(route, address, &error, stage).await),
         }
     }
 
-    /// Finds the reason for an error. `is_open`: whether the handshakes had succeeded.
-    async fn explain(&self, route: &Route, address: &Address, error: &ApiError, is_open: bool) -> Refusal {
+    /// Finds the reason for an error that a probe got at `stage`.
+    async fn explain(&self, route: &Route, address: &Address, error: &ApiError, stage: Stage) -> Refusal {
         let security = &self.settings.security;
-        let is_tls = security.tls.is_some();
+
         if error.code == ErrorCode::ILLEGAL_SASL_STATE {
-            return Refusal::Expects(SecurityProtocol::new(is_tls, false), Vec::new());
+            // The client has started SASL on a port that does not use it.
+            return Refusal::Expects(SecurityProtocol::new(security.tls.is_some(), false), Vec::new());
         }
         if error.exception() == "SslAuthenticationException" {
             return Refusal::Tls(error.cause().unwrap_or(error).text().to_owned());
@@ -235,25 +258,56 @@ impl Servers {
         if error.is_authentication() {
             return Refusal::Login(error.text().to_owned());
         }
+
+        // A response that cannot be decoded is a plain `KafkaException`. With OAuth, that exception may also come
+        // from fetching the token, so it says nothing about the port.
         let is_garbled = error.exception() == "KafkaException";
-        let gets_token = matches!(security.credentials, Some(Credentials::OauthBearer(_)));
-        if (is_garbled && gets_token) || !(is_garbled || error.code == ErrorCode::NETWORK_EXCEPTION) {
+        let uses_oauth = matches!(security.credentials, Some(Credentials::OauthBearer(_)));
+        let may_be_wrong_protocol = if is_garbled {
+            !uses_oauth
+        } else {
+            error.code == ErrorCode::NETWORK_EXCEPTION
+        };
+        if !may_be_wrong_protocol {
             return Refusal::Other(error.text().to_owned());
         }
-        let expected = async {
-            if is_open {
-                let mechanisms = self.mechanisms(route, address, security.tls.clone()).await?;
-                (!mechanisms.is_empty()).then_some((is_tls, mechanisms))
-            } else if is_tls {
-                Some((false, self.mechanisms(route, address, None).await?))
-            } else {
-                speaks_tls(route, address).await.then(|| (true, Vec::new()))
-            }
+
+        match timeout(EXPLAIN_LIMIT, self.detect_protocol(route, address, stage)).await {
+            Ok(Some(expects)) => expects,
+            _ if is_garbled => Refusal::NotKafka,
+            _ => Refusal::HungUp,
+        }
+    }
+
+    /// Reconnects to find out whether the port expects another `security.protocol`, and returns
+    /// [`Refusal::Expects`] if it does.
+    async fn detect_protocol(&self, route: &Route, address: &Address, stage: Stage) -> Option<Refusal> {
+        let tls = &self.settings.security.tls;
+        let expects = |uses_tls, mechanisms: Vec<String>| {
+            Refusal::Expects(SecurityProtocol::new(uses_tls, !mechanisms.is_empty()), mechanisms)
         };
-        match timeout(EXPLAIN_LIMIT, expected).await.ok().flatten() {
-            Some((tls, mechanisms)) => Refusal::Expects(SecurityProtocol::new(tls, !mechanisms.is_empty()), mechanisms),
-            None if is_garbled => Refusal::NotKafka,
-            None => Refusal::HungUp,
+
+        match stage {
+            // The handshake has succeeded, so the TLS setting is right, but the port may require SASL.
+            Stage::Metadata => {
+                let mechanisms = self.mechanisms(route, address, tls.clone()).await?;
+                if mechanisms.is_empty() {
+                    return None;
+                }
+                Some(expects(tls.is_some(), mechanisms))
+            }
+            // The handshake has failed with TLS, so try without it.
+            Stage::Handshake if tls.is_some() => {
+                let mechanisms = self.mechanisms(route, address, None).await?;
+                Some(expects(false, mechanisms))
+            }
+            // The handshake has failed without TLS, so try with it.
+            Stage::Handshake => {
+                if !speaks_tls(route, address).await {
+                    return None;
+                }
+                Some(expects(true, Vec::new()))
+            }
         }
     }
 
@@ -267,17 +321,16 @@ impl Servers {
     ) -> Option<Vec<String>> {
         let security = ConnSecurity { tls, credentials: None };
         let tcp = connect(route, address).await.ok()?;
-        let handshake = Handshake::start(tcp, address, &security, self.settings.client_id.clone()).await;
-        // No port supports a mechanism without a name. The error response lists those that it does support.
-        let answer = handshake
-            .ok()?
-            .send_request(&SaslHandshakeRequest::default(), 1)
-            .await
-            .ok()?;
-        Some(answer.mechanisms.iter().map(ToString::to_string).collect())
+        let client_id = self.settings.client_id.clone();
+        let mut handshake = Handshake::start(tcp, address, &security, client_id).await.ok()?;
+
+        // The request names no mechanism, so the port rejects it and lists the mechanisms that it supports.
+        let response = handshake.send_request(&SaslHandshakeRequest::default(), 1).await.ok()?;
+        Some(response.mechanisms.iter().map(ToString::to_string).collect())
     }
 }
 
+/// Opens a TCP connection, and classifies a failure.
 async fn connect(route: &Route, address: &Address) -> Result<TcpStream, Refusal> {
     if !is_valid_name(&address.host) {
         return Err(Refusal::InvalidName);
@@ -288,13 +341,15 @@ async fn connect(route: &Route, address: &Address) -> Result<TcpStream, Refusal>
             .await
             .map_err(|e| Refusal::Unreachable(e.to_string()));
     }
+
     let found = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
     let mut last = Refusal::Unresolved;
     for socket in found.map_err(|_| Refusal::Unresolved)? {
         match TcpStream::connect(socket).await {
             Ok(tcp) => return Ok(tcp),
             Err(e) if e.kind() == io::ErrorKind::ConnectionRefused => last = Refusal::Refused,
-            // "localhost" often has an IPv6 address that nobody uses.
+            // "Connection refused" is the more useful reason: "localhost" often also has an IPv6 address that nobody
+            // uses.
             Err(_) if last == Refusal::Refused => {}
             Err(e) => {
                 let text = e.to_string().to_lowercase();
@@ -308,22 +363,25 @@ async fn connect(route: &Route, address: &Address) -> Result<TcpStream, Refusal>
 /// Whether `host` is an IP address or a name that DNS allows.
 fn is_valid_name(host: &str) -> bool {
     let labels = host.strip_suffix('.').unwrap_or(host).split('.');
-    host.contains(':') || (host.len() <= 254 && labels.into_iter().all(|l| (1..=63).contains(&l.len())))
+    host.contains(':') || (host.len() <= 254 && labels.into_iter().all(|label| (1..=63).contains(&label.len())))
 }
 
-/// Whether a port answers a TLS handshake. Trusts no certificate, so the handshake fails once the port sends one.
+/// Whether a port responds to a TLS handshake. The probe trusts no certificate, so a rejected certificate or a TLS
+/// alert counts as a response.
 async fn speaks_tls(route: &Route, address: &Address) -> bool {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let versions = rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let (Ok(builder), Ok(tcp)) = (versions, connect(route, address).await) else {
         return false;
     };
+
     let config = builder.with_root_certificates(rustls::RootCertStore::empty());
     let name = rustls::pki_types::ServerName::try_from(address.host.clone());
     let name = name.unwrap_or(rustls::pki_types::ServerName::IpAddress(
         std::net::Ipv4Addr::LOCALHOST.into(),
     ));
     let connector = tokio_rustls::TlsConnector::from(Arc::new(config.with_no_client_auth()));
+
     match connector.connect(name, tcp).await {
         Ok(_) => true,
         Err(e) => matches!(

@@ -1,8 +1,12 @@
-//! Whether a cluster answers. Its clients report to an [`Observer`], whose listener decides how long they wait for the
-//! first answer, and says what is wrong.
+//! Lets clients report whether their cluster is reachable.
 //!
-//! Until that answer, clients with a listener keep trying and return no connection errors. Without a listener, as when
-//! `kt` is called by a script's name, they fail after Kafka's timeouts.
+//! Clients report to the [`Observer`] in their properties. A command can listen to the observer ([`Observer::listen`]).
+//! This *listener* decides how long to wait for the cluster's first response, and tells the user what is wrong.
+//!
+//! Until the first response, clients with a listener keep retrying and return no connection errors. Clients without a
+//! listener, as when `kt` runs under the name of a Kafka script, fail after Kafka's timeouts.
+//!
+//! The observer also collects the [`diagnostics`](crate::diagnostics) of its clients.
 
 mod process_wide;
 
@@ -30,21 +34,22 @@ pub use process_wide::{is_awaited, listen, process_wide, reached};
 /// With TLS and SCRAM, the first response on a new connection takes up to this many round trips.
 pub(crate) const ROUND_TRIPS_TO_CONNECT: u32 = 10;
 
+/// An event that a client sends to the listener.
 #[derive(Debug)]
 pub enum Report {
     /// A client is about to connect to these servers.
     Started(Box<Servers>),
-    /// A node answered.
+    /// A node has responded.
     Reached,
     /// A connection failed.
     Failed,
 }
 
-/// What the clients of one cluster have found out, for whoever tells the user. Clones share it.
+/// Collects what the clients of one cluster have to report to the user. Clones share their state.
 ///
-/// A client gets it with its properties ([`crate::props::Properties::observed_by`]), and passes it on to the clients
-/// inside it. So one process can have many clusters, each with its own. Clients with the same observer and the same
-/// credentials share connections and metadata.
+/// A client gets its observer with its properties ([`crate::props::Properties::observed_by`]), and passes it on to the
+/// clients that it creates. One process can therefore talk to many clusters, each with its own observer. Clients with
+/// the same observer and the same credentials share connections and metadata.
 #[derive(Clone, Debug, Default)]
 pub struct Observer(pub(crate) Arc<Observed>);
 
@@ -52,26 +57,39 @@ pub struct Observer(pub(crate) Arc<Observed>);
 pub(crate) struct Observed {
     listener: OnceLock<mpsc::UnboundedSender<Report>>,
     is_reached: AtomicBool,
-    /// Also keeps the tunnels open from one client of a command to the next.
+    /// The route of the first client. Holding it keeps the tunnels open for the later clients of a command.
     route: OnceLock<Route>,
     brokers: Mutex<Vec<Address>>,
-    /// As of the last metadata. Unlike the connections, it outlasts an outage.
+    /// The round-trip time as of the last metadata response. It is stored here because an outage closes the connections
+    /// that measured it.
     round_trip: Mutex<Duration>,
     pub clusters: Mutex<Clusters>,
     pub prefetch: Mutex<Option<Prefetch>>,
     rejected_credentials: OnceLock<FailedProbe>,
+    /// What the calls in progress are waiting for.
     pub waits: Waits,
+    /// The leaders and coordinators that producers and consumers depend on.
     pub needs: Mutex<BTreeSet<Need>>,
+    /// A warning for each incomplete list of groups or transactions.
     pub gaps: Mutex<BTreeSet<String>>,
+    /// The requests that the cluster was too old for.
     pub missed: Missed,
 }
 
 impl Observer {
-    /// The observer of a client that may have been given one.
+    /// Picks a client's observer. In order of preference: the given observer if it has a listener, the process-wide
+    /// observer if it has a listener, the given observer, or a new observer.
     pub(crate) fn choose(given: Option<&Self>) -> Self {
-        let heard = given.filter(|observer| observer.has_listener()).cloned();
-        let heard = heard.or_else(process_wide::if_listened_to);
-        heard.or_else(|| given.cloned()).unwrap_or_default()
+        if let Some(observer) = given
+            && observer.has_listener()
+        {
+            return observer.clone();
+        }
+        if let Some(observer) = process_wide::if_listened_to() {
+            return observer;
+        }
+
+        given.cloned().unwrap_or_default()
     }
 
     /// Receives the reports from now on. Returns `None` if there is a listener already.
@@ -80,35 +98,36 @@ impl Observer {
         self.0.listener.set(sender).ok().map(|()| reports)
     }
 
-    /// Whether a listener still waits for the first answer.
+    /// Whether a listener is still waiting for the cluster's first response.
     pub fn is_awaited(&self) -> bool {
         self.has_listener() && !self.0.is_reached.load(Ordering::Acquire)
     }
 
-    /// Ends the wait for the first answer.
+    /// Ends the wait for the first response, and notifies the listener.
     pub fn reached(&self) {
         self.0.is_reached.store(true, Ordering::Release);
         self.report(|| Report::Reached);
     }
 
-    /// Has the request that waits for the first answer fetch more than the brokers.
+    /// Makes the client's first metadata request also fetch what `prefetch` names.
     #[doc(hidden)]
     pub fn prefetch(&self, prefetch: Prefetch) {
         *self.0.prefetch.lock() = Some(prefetch);
     }
 
-    /// The server that has rejected the credentials before the first answer. Sending them again may lock the account.
+    /// Returns the server that has rejected the credentials during the wait for the first response. Sending them again
+    /// may lock the account.
     #[doc(hidden)]
     pub fn rejected_credentials(&self) -> Option<FailedProbe> {
         self.0.rejected_credentials.get().cloned()
     }
 
-    /// The brokers that a client learned of last. They may outlive the bootstrap servers.
+    /// The brokers in the latest metadata. They may still be reachable when the bootstrap servers are gone.
     pub fn known_brokers(&self) -> Vec<Address> {
         self.0.brokers.lock().clone()
     }
 
-    /// What a short timeout must add for a distant cluster.
+    /// Estimates how long a new connection takes. Callers add this to short timeouts, to allow for a distant cluster.
     #[doc(hidden)]
     pub fn time_to_connect(&self) -> Duration {
         *self.0.round_trip.lock() * ROUND_TRIPS_TO_CONNECT
@@ -118,18 +137,20 @@ impl Observer {
         *self.0.round_trip.lock() = time;
     }
 
-    /// A listener that has gone does not count, so that no client waits for its decision.
+    /// Whether a listener receives the reports. A listener that has stopped does not count, because clients would wait
+    /// for its decision forever.
     pub(crate) fn has_listener(&self) -> bool {
         self.0.listener.get().is_some_and(|listener| !listener.is_closed())
     }
 
+    /// Records the brokers for [`Self::known_brokers`].
     pub(crate) fn learned(&self, brokers: &[Address]) {
         if self.has_listener() {
             *self.0.brokers.lock() = brokers.to_vec();
         }
     }
 
-    /// That of the first client.
+    /// The route of the first client, or a direct route if no client has started.
     #[doc(hidden)]
     pub fn route(&self) -> Route {
         self.0.route.get().cloned().unwrap_or_default()
@@ -140,12 +161,15 @@ impl Observer {
         self.report(|| Report::Started(Box::new(servers.clone())));
     }
 
-    /// Like [`Self::failed`], and notes if the credentials were the reason.
+    /// Reports a failed connection. Also records if the proxy or the broker has rejected the credentials.
     pub(crate) fn connection_failed(&self, address: &Address, route: &Route, error: &ApiError) {
         let text = error.text().to_owned();
-        let refusal = match route.is_rejected() {
-            true => Some(Refusal::Unreachable(text)),
-            false => (error.exception() == "SaslAuthenticationException").then_some(Refusal::Login(text)),
+        let refusal = if route.is_rejected() {
+            Some(Refusal::Unreachable(text))
+        } else if error.exception() == "SaslAuthenticationException" {
+            Some(Refusal::Login(text))
+        } else {
+            None
         };
 
         if let Some(refusal) = refusal

@@ -1,4 +1,8 @@
-//! Relays a connection between a client without TLS and SASL and a broker, and authenticates again before a session ends (KIP-368).
+//! Relays bytes between a plaintext client and a broker that requires TLS or SASL. The client is librdkafka, which kt
+//! builds without TLS and SASL, or a client of `kt proxy`.
+//!
+//! The relay does not decode the client's requests, and only tracks where each frame ends. Before the SASL session
+//! expires, it pauses the requests between two frames and re-authenticates on the same connection (KIP-368).
 
 use std::io;
 use std::time::Duration;
@@ -20,12 +24,12 @@ use crate::security::Credentials;
 
 /// Bytes read at once. A TLS record has at most 16 KiB.
 const BUFFER_BYTES: usize = 256 * 1024;
-/// A client's correlation ids are not negative.
+/// The relay's own requests use negative correlation ids, which cannot collide with the client's.
 const FIRST_CORRELATION_ID: i32 = i32::MIN;
 /// Limits the time that the client's requests wait for a new authentication.
 const RENEWAL_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A session that ends unless the client authenticates again.
+/// When and how to re-authenticate, for a SASL session that expires.
 pub(crate) struct Renewal {
     pub at: Instant,
     pub server: Server,
@@ -43,6 +47,7 @@ pub(crate) async fn secure(
     let Some(credentials) = &security.credentials else {
         return Ok((handshake, None));
     };
+
     let server = login_server(address, &handshake.api_versions().await?)?;
     let renew_at = credentials.log_in_to(&server, &mut handshake).await?;
     let renewal = renew_at.map(|at| Renewal {
@@ -53,10 +58,11 @@ pub(crate) async fn secure(
     Ok((handshake, renewal))
 }
 
-/// Opens a connection for another client's requests, which stays logged in.
+/// Opens an encrypted and authenticated stream to a broker, to carry another client's requests. If the SASL session
+/// expires, a background task re-authenticates.
 ///
 /// # Errors
-/// As for [`crate::conn::Conn::open`].
+/// The same as for [`crate::conn::Conn::open`].
 #[boxed]
 pub async fn open(route: &Route, address: &Address, settings: &ConnSettings) -> Result<Box<dyn Stream>, ApiError> {
     let tcp = connect_tcp(route, address, settings.setup_timeout).await?;
@@ -66,13 +72,16 @@ pub async fn open(route: &Route, address: &Address, settings: &ConnSettings) -> 
     if renewal.is_none() {
         return Ok(handshake.into_stream());
     }
-    let (near, far) = tokio::io::duplex(BUFFER_BYTES);
-    tokio::spawn(run(Box::new(far), handshake, renewal, false));
-    Ok(Box::new(near) as Box<dyn Stream>)
+
+    let (caller_end, relay_end) = tokio::io::duplex(BUFFER_BYTES);
+    tokio::spawn(run(Box::new(relay_end), handshake, renewal, false));
+    Ok(Box::new(caller_end) as Box<dyn Stream>)
 }
 
-/// Relays until either side closes the connection. With `drains`, it then waits until the broker has read what the client
-/// has sent, and fails if it has not.
+/// Relays until either side closes the connection.
+///
+/// If `drains` is set and the client closes first, the relay waits until the broker has read all requests of the
+/// client, and fails if it cannot confirm that.
 pub(crate) async fn run(
     local: Box<dyn Stream>,
     handshake: Handshake,
@@ -81,9 +90,11 @@ pub(crate) async fn run(
 ) -> Result<(), ApiError> {
     let (mut from_client, mut to_client) = tokio::io::split(local);
     let (mut from_broker, mut to_broker) = tokio::io::split(handshake.into_stream());
-    let (mut requests, mut responses) = (Pipe::new(), Pipe::new());
+    let mut requests = Pipe::new();
+    let mut responses = Pipe::new();
+
     loop {
-        let renew_at = renewal.as_ref().map(|r| r.at);
+        let renew_at = renewal.as_ref().map(|renewal| renewal.at);
         let end = tokio::select! {
             end = requests.run(&mut from_client, &mut to_broker, renew_at) => end,
             end = responses.run(&mut from_broker, &mut to_client, None) => match end {
@@ -95,9 +106,10 @@ pub(crate) async fn run(
             },
         };
 
-        // Tunnels and proxies buffer megabytes, which are lost when they end. A response shows that all has arrived.
+        // Tunnels and proxies buffer megabytes, which are lost when they close. The broker handles requests in order,
+        // so its response to one more request proves that it has read all of the client's requests.
         if drains && !matches!(end, Ok(End::Renew)) && requests.frames.is_complete() {
-            let mut exchange = Interjection {
+            let mut exchange = RelayRequests {
                 to_broker: &mut to_broker,
                 from_broker: &mut from_broker,
                 to_client: &mut tokio::io::sink(),
@@ -107,23 +119,23 @@ pub(crate) async fn run(
             exchange.send_request(&ApiVersionsRequest::default(), 0).await?;
         }
 
-        let (
-            Ok(End::Renew),
-            Some(Renewal {
-                server, credentials, ..
-            }),
-        ) = (end, renewal.take())
+        let Ok(End::Renew) = end else { break };
+        let Some(Renewal {
+            server, credentials, ..
+        }) = renewal.take()
         else {
             break;
         };
-        let mut exchange = Interjection {
+
+        let mut exchange = RelayRequests {
             to_broker: &mut to_broker,
             from_broker: &mut from_broker,
             to_client: &mut to_client,
             responses: &mut responses,
             next_id: FIRST_CORRELATION_ID,
         };
-        // If the broker refuses, it also closes the connection. The next one reports why.
+        // If re-authentication fails, the broker closes the connection. The client's next connection reports the
+        // reason.
         let renewed = tokio::time::timeout(RENEWAL_TIMEOUT, credentials.log_in_to(&server, &mut exchange)).await;
         let Ok(Ok(renew_at)) = renewed else { break };
         renewal = renew_at.map(|at| Renewal {
@@ -132,6 +144,7 @@ pub(crate) async fn run(
             credentials,
         });
     }
+
     // Sends TLS's close_notify. Fails if the broker has disconnected.
     let _ = to_broker.shutdown().await;
     Ok(())
@@ -161,6 +174,7 @@ impl Pipe {
         }
     }
 
+    /// Copies bytes until `from` closes, or until `renew_at` has passed and the current frame is complete.
     async fn run(
         &mut self,
         from: &mut (impl AsyncRead + Unpin),
@@ -169,23 +183,26 @@ impl Pipe {
     ) -> io::Result<End> {
         loop {
             self.write_pending(to).await?;
-            let due = renew_at.is_some_and(|at| Instant::now() >= at);
-            if due && self.frames.is_complete() {
+
+            let is_due = renew_at.is_some_and(|at| Instant::now() >= at);
+            if is_due && self.frames.is_complete() {
                 return Ok(End::Renew);
             }
-            // Once due, do not read beyond the current frame.
-            let limit = if due {
-                self.frames.known_left().min(BUFFER_BYTES)
+
+            // Once re-authentication is due, the pipe must stop at the end of the current frame.
+            let limit = if is_due {
+                self.frames.bytes_to_boundary().min(BUFFER_BYTES)
             } else {
                 BUFFER_BYTES
             };
             let read = tokio::select! {
                 read = from.read(&mut self.buffer[..limit]) => read?,
-                () = sleep_until(renew_at), if !due => continue,
+                () = sleep_until(renew_at), if !is_due => continue,
             };
             if read == 0 {
                 return Ok(End::Closed);
             }
+
             self.frames.advance(&self.buffer[..read]);
             self.pending = 0..read;
         }
@@ -218,44 +235,50 @@ async fn sleep_until(at: Option<Instant>) {
 struct FrameTracker {
     length: [u8; 4],
     /// How many bytes of `length` are known.
-    known: usize,
+    length_bytes_seen: usize,
     /// Bytes of content still to come, once `length` is known.
-    left: usize,
+    content_left: usize,
 }
 
 impl FrameTracker {
+    /// Whether the stream is between two frames.
     fn is_complete(&self) -> bool {
-        self.known == 0
+        self.length_bytes_seen == 0
     }
 
-    /// The number of bytes that certainly belong to the current frame.
-    fn known_left(&self) -> usize {
-        if self.known < 4 { 4 - self.known } else { self.left }
+    /// The number of bytes up to the end of the length prefix or, once the length is known, up to the end of the frame.
+    fn bytes_to_boundary(&self) -> usize {
+        if self.length_bytes_seen < 4 {
+            4 - self.length_bytes_seen
+        } else {
+            self.content_left
+        }
     }
 
     fn advance(&mut self, mut bytes: &[u8]) {
         while !bytes.is_empty() {
-            let take = self.known_left().min(bytes.len());
+            let take = self.bytes_to_boundary().min(bytes.len());
             let (head, rest) = bytes.split_at(take);
-            if self.known < 4 {
-                self.length[self.known..self.known + take].copy_from_slice(head);
-                self.known += take;
-                if self.known == 4 {
-                    self.left = u32::from_be_bytes(self.length) as usize;
+            if self.length_bytes_seen < 4 {
+                self.length[self.length_bytes_seen..self.length_bytes_seen + take].copy_from_slice(head);
+                self.length_bytes_seen += take;
+                if self.length_bytes_seen == 4 {
+                    self.content_left = u32::from_be_bytes(self.length) as usize;
                 }
             } else {
-                self.left -= take;
+                self.content_left -= take;
             }
-            if self.known == 4 && self.left == 0 {
-                self.known = 0;
+            if self.length_bytes_seen == 4 && self.content_left == 0 {
+                self.length_bytes_seen = 0;
             }
             bytes = rest;
         }
     }
 }
 
-/// Sends requests of our own on a connection in use. Brokers answer in order, so responses to the client may come first.
-struct Interjection<'a, W> {
+/// Sends the relay's own requests on the client's connection. The broker responds in order, so responses for the client
+/// may arrive first, and are passed on.
+struct RelayRequests<'a, W> {
     to_broker: &'a mut WriteHalf<Box<dyn Stream>>,
     from_broker: &'a mut ReadHalf<Box<dyn Stream>>,
     to_client: &'a mut W,
@@ -263,28 +286,33 @@ struct Interjection<'a, W> {
     next_id: i32,
 }
 
-impl<W: AsyncWrite + Send + Unpin> SendRequest for Interjection<'_, W> {
+impl<W: AsyncWrite + Send + Unpin> SendRequest for RelayRequests<'_, W> {
     type Error = ApiError;
 
     async fn send_request<R: Request>(&mut self, request: &R, version: i16) -> Result<R::Response, ApiError> {
         let lost = |e: io::Error| ApiError::disconnected(e.to_string());
         let id = self.next_id;
         self.next_id += 1;
-        let out = frame::encode_request(request, version, id, Some(""))?;
-        self.to_broker.write_all(&out).await.map_err(lost)?;
+
+        let encoded = frame::encode_request(request, version, id, Some(""))?;
+        self.to_broker.write_all(&encoded).await.map_err(lost)?;
         self.to_broker.flush().await.map_err(lost)?;
-        // Already due, so this returns as soon as a partly relayed response is complete.
+
+        // Finish a partly relayed response. With a time that has already come, the pipe stops at the end of the frame.
         let due = Some(Instant::now());
         self.responses
             .run(self.from_broker, self.to_client, due)
             .await
             .map_err(lost)?;
+
         loop {
             let response = frame::read_frame(self.from_broker, MAX_RESPONSE_BYTES).await?;
             let response = response.ok_or_else(|| ApiError::disconnected("the node closed the connection"))?;
             if frame::correlation_id(&response) == Some(id) {
                 return Ok(frame::decode_response::<R>(response, version)?);
             }
+
+            // This response belongs to the client.
             let length = u32::try_from(response.len()).unwrap_or(u32::MAX).to_be_bytes();
             self.to_client.write_all(&length).await.map_err(lost)?;
             self.to_client.write_all(&response).await.map_err(lost)?;

@@ -1,6 +1,14 @@
-//! Access to a cluster: bootstrap, metadata, routing, retries and deadlines (Kafka: `KafkaAdminClient`).
+//! Sends a request to the right node of a cluster, and retries it (Kafka: `KafkaAdminClient`).
 //!
-//! The deadline of a [`CallSpec`] covers everything: finding nodes, connecting, and retries with exponential backoff.
+//! A *call* is one request together with its retries. The deadline in its [`CallSpec`] covers everything: fetching
+//! metadata, connecting, waiting for responses, and the exponential backoff between attempts.
+//!
+//! Start reading at [`Router::call`]. Each attempt picks a node from the cached metadata, gets a connection, checks
+//! that the connection has reached that node, and sends the request. The caller then returns a [`Verdict`] on the
+//! response. The `nodes` module fetches the metadata and opens the connections.
+//!
+//! The router does not know partition leaders or coordinators. Callers look those up, try the call once
+//! ([`Admin::once`](crate::admin::Admin::once)), and repeat the lookup if the call fails.
 
 mod nodes;
 #[cfg(test)]
@@ -31,7 +39,7 @@ use kt_formats::wire::messages::InitProducerIdResponse;
 use kt_formats::wire::protocol::{Request, VersionRange};
 use tokio::time::Instant;
 
-use crate::config::ClientConfig;
+use crate::config::{Address, ClientConfig};
 use crate::error::ApiError;
 use crate::net::conn::{ApiRange, Conn, ConnSettings, Timeouts};
 use crate::net::probe::Servers;
@@ -44,6 +52,7 @@ use kt_formats::wire::frame::{self, FrameError};
 /// The node a call goes to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
+    /// Whichever node responds first.
     Any,
     /// The active controller (or the broker that forwards to it).
     Controller,
@@ -57,8 +66,8 @@ pub struct CallSpec {
     pub name: &'static str,
     pub target: Target,
     pub deadline: Instant,
-    /// The usable request versions, inclusive. Older ones may lack a field, newer ones may require ids where the caller
-    /// has names.
+    /// The request versions that the caller can use, inclusive. An older version may lack a field, and a newer version
+    /// may require topic ids where the caller has only names.
     pub versions: VersionRange,
 }
 
@@ -75,7 +84,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// Returns `Done` unless the code is retriable.
+    /// Retries after a retriable error code. Any other code ends the call, and the caller finds it in the response.
     pub fn of_code(code: i16) -> Verdict {
         match ErrorCode::from(code) {
             ErrorCode::NOT_CONTROLLER => Verdict::Relocate(ErrorCode::NOT_CONTROLLER.into()),
@@ -85,20 +94,21 @@ impl Verdict {
     }
 }
 
-/// Encodes a request in a version, with a correlation id and a client id.
+/// Encodes a request. The arguments are the API version, the correlation id and the client id.
 type Encode<'a> = dyn Fn(i16, i32, &str) -> Result<BytesMut, FrameError> + Send + Sync + 'a;
 
 /// Sends the calls of an `Admin`. Clones share connections and metadata.
 #[derive(Clone, Debug)]
 pub struct Router {
     nodes: Arc<Nodes>,
+    /// Counts the requests that may change the cluster, and their responses.
     changes: Arc<Changes>,
     is_read_only: bool,
     /// Whether a call ends with its first failure, because the caller has a better way to retry.
     tries_once: bool,
-    /// The node that gets the calls which any node could answer.
+    /// If set, calls for [`Target::Any`] go to this node.
     only_node: Option<i32>,
-    /// With this, no call is sent. It is set by the first.
+    /// If present, every call fails without being sent, and sets the flag to show that a call was attempted.
     offline: Option<Arc<AtomicBool>>,
 }
 
@@ -109,32 +119,35 @@ impl Router {
     /// `ConfigException: No resolvable bootstrap urls given in bootstrap.servers`.
     #[boxed]
     pub async fn new(mut config: ClientConfig) -> Result<Self, ApiError> {
-        let (settings, observer) = (ConnSettings::new(&config), config.props.observer());
+        let settings = ConnSettings::new(&config);
+        let observer = config.props.observer();
         let route = Route::of(&config.props)?;
+
+        // An error in the settings is returned last, so an unresolvable bootstrap server takes precedence.
         if let Ok(settings) = &settings {
             if !route.is_direct() {
-                let (route, servers) = (route.clone(), config.bootstrap.clone());
+                let route = route.clone();
+                let servers = config.bootstrap.clone();
                 unblock(move || route.prepare(&servers)).await??;
             }
             observer.started(&Servers::new(&config, settings.clone()), &route);
         }
-        let (mut resolvable, mut warnings) = (Vec::new(), Vec::new());
+
+        let mut resolvable = Vec::new();
+        let mut warnings = Vec::new();
         for address in &config.bootstrap {
-            if route.diverts(address) {
+            // The name of a tunneled or mapped server need not resolve on this machine.
+            if route.diverts(address) || resolves(address).await {
                 resolvable.push(address.clone());
-                continue;
-            }
-            match tokio::net::lookup_host((address.host.as_str(), address.port))
-                .await
-                .map(|mut all| all.next())
-            {
-                Ok(Some(_)) => resolvable.push(address.clone()),
-                _ => warnings.push(format!(
+            } else {
+                warnings.push(format!(
                     "Couldn't resolve server {address} from bootstrap.servers as DNS resolution failed for {}",
                     address.host
-                )),
+                ));
             }
         }
+
+        // If no name resolves but a listener waits for the cluster, the client keeps all names and keeps trying.
         if !resolvable.is_empty() {
             config.bootstrap = resolvable;
             config.warnings.extend(warnings);
@@ -163,18 +176,19 @@ impl Router {
         }
     }
 
-    /// Keeps trying until a node answers, if the [`Observer`] waits for that. The first call then has its whole
-    /// timeout.
+    /// Requests metadata until a node responds, for as long as the listener of the [`Observer`] waits for the cluster.
+    /// This wait does not count against the timeout of the first call.
     pub async fn wait_for_first_answer(&self) {
         let mut backoff = self.backoff().for_connecting();
         let mut prefetch = self.observer().0.prefetch.lock().take();
 
         while self.observer().is_awaited() {
-            // Directories lock an account after a few wrong passwords. The listener is about to report this one.
+            // Rejected credentials are not sent again, because directory services lock an account after a few wrong
+            // passwords. The listener is about to report the rejection.
             if self.observer().rejected_credentials().is_none() {
                 match self.nodes.refresh(None, prefetch.take().as_ref()).await {
                     Err(e) if !e.is_refusal() => self.observer().failed(),
-                    // If a node refused, the next call returns its error.
+                    // A refusal also ends the wait. The next call returns it as its error.
                     _ => return self.observer().reached(),
                 }
             }
@@ -183,17 +197,20 @@ impl Router {
         }
     }
 
-    /// The broker after the one that serves this client's metadata. A broker that is cut off from the controller keeps
-    /// serving its last metadata, which only another broker can reveal.
+    /// Returns the next broker, in order of id, after the broker that serves this client's metadata.
+    ///
+    /// A broker that is cut off from the controller keeps serving stale metadata. The client can only notice that by
+    /// comparing with another broker.
     pub(crate) fn other_broker(&self) -> Option<i32> {
         let view = self.cache().last_view()?;
         let current = (*self.nodes.preferred.lock())?;
 
-        let later = view.nodes.keys().filter(|id| **id > current);
-        later.chain(view.nodes.keys()).copied().find(|id| *id != current)
+        let higher_ids = view.nodes.keys().filter(|id| **id > current);
+        let mut wrapping_around = higher_ids.chain(view.nodes.keys()).copied();
+        wrapping_around.find(|id| *id != current)
     }
 
-    /// Sends the next requests for any node to [`Self::other_broker`].
+    /// Sends later calls for [`Target::Any`] to [`Self::other_broker`].
     pub(crate) fn switch_broker(&self) {
         if let Some(other) = self.other_broker() {
             *self.nodes.preferred.lock() = Some(other);
@@ -251,16 +268,19 @@ impl Router {
         }
     }
 
-    pub(crate) fn offline(self, is_asked: Arc<AtomicBool>) -> Self {
+    /// Returns a router that fails every call without sending it, and then sets `call_attempted`.
+    pub(crate) fn offline(self, call_attempted: Arc<AtomicBool>) -> Self {
         Self {
-            offline: Some(is_asked),
+            offline: Some(call_attempted),
             ..self
         }
     }
 
     fn check_online(&self) -> Result<(), ApiError> {
-        let Some(is_asked) = &self.offline else { return Ok(()) };
-        is_asked.store(true, Ordering::Relaxed);
+        let Some(call_attempted) = &self.offline else {
+            return Ok(());
+        };
+        call_attempted.store(true, Ordering::Relaxed);
         Err(ApiError::with_class(
             "java.lang.IllegalStateException",
             "this client does not connect",
@@ -275,7 +295,7 @@ impl Router {
         }
     }
 
-    /// Returns a router that sends this node the calls which any node could answer.
+    /// Returns a router that sends the calls for [`Target::Any`] to this node.
     pub(crate) fn at_node(&self, id: i32) -> Self {
         Self {
             only_node: Some(id),
@@ -283,6 +303,7 @@ impl Router {
         }
     }
 
+    /// Returns a router whose requests never queue behind the requests of `self`.
     pub(crate) fn with_separate_connections(&self) -> Self {
         Self {
             nodes: Arc::new(self.nodes.with_separate_connections()),
@@ -312,7 +333,7 @@ impl Router {
         }
     }
 
-    /// Fetches the current metadata. Other calls use the cached metadata meanwhile, and so lose no round trip.
+    /// Fetches the current metadata. The cache stays valid meanwhile, so concurrent calls do not have to wait.
     #[boxed]
     pub(crate) async fn fresh_view(&self, spec: &CallSpec) -> Result<Arc<View>, ApiError> {
         self.check_online()?;
@@ -321,18 +342,20 @@ impl Router {
         self.fetch_view(spec, outdated.as_ref()).await
     }
 
+    /// Retries the metadata request until the deadline. A cached view other than `outdated` is returned as it is.
     async fn fetch_view(&self, spec: &CallSpec, outdated: Option<&Arc<View>>) -> Result<Arc<View>, ApiError> {
         let mut backoff = self.backoff().for_connecting();
-        let no_node = || ApiError::unassigned(spec.name);
+
         loop {
             match within(spec.deadline, self.nodes.refresh(outdated, None)).await {
-                None => return Err(no_node()),
+                None => return Err(ApiError::unassigned(spec.name)),
                 Some(Ok(view)) => return Ok(view),
                 Some(Err(e)) if !e.is_retriable() => return Err(e),
                 Some(Err(_)) => {}
             }
+
             if !back_off(backoff.next_pause(None), spec.deadline).await {
-                return Err(no_node());
+                return Err(ApiError::unassigned(spec.name));
             }
         }
     }
@@ -342,8 +365,10 @@ impl Router {
         self.cache().invalidate_view();
     }
 
-    /// Sends a request to the call's target, in the newest version both sides support. Retries after retriable errors,
-    /// until `judge` accepts the response.
+    /// Sends a request to the call's target, in the newest version that both sides support.
+    ///
+    /// `make` builds the request for that version. `judge` inspects each response and decides whether to retry. The
+    /// router itself retries after retriable failures such as a lost connection.
     ///
     /// # Errors
     /// `Call(callName=...) timed out at ...` caused by the last error, one of Kafka's two `Timed out waiting ...`
@@ -354,20 +379,21 @@ impl Router {
         F: Fn(i16) -> R + Send + Sync,
         J: Fn(&R::Response) -> Verdict + Send + Sync,
     {
-        let mut accepted = None;
+        let mut last_response = None;
         let encode = |version, id, client_id: &str| frame::encode_request(&make(version), version, id, Some(client_id));
         let mut accept = |response: Bytes, version| {
             let response = frame::decode_response::<R>(response, version)?;
             let verdict = judge(&response);
-            accepted = Some(response);
+            last_response = Some(response);
             Ok(verdict)
         };
+
         self.run(spec, ApiRange::of::<R>().within(spec.versions), &encode, &mut accept)
             .await?;
-        accepted.ok_or_else(|| ErrorCode::UNKNOWN_SERVER_ERROR.into())
+        last_response.ok_or_else(|| ErrorCode::UNKNOWN_SERVER_ERROR.into())
     }
 
-    /// The part of [`Self::call`] that is the same for every API.
+    /// The retry loop of [`Self::call`], which is the same for every API. `accept` decodes and judges a response.
     #[boxed]
     async fn run<'a>(
         &'a self,
@@ -389,7 +415,9 @@ impl Router {
         let wait = Wait::begin(self.observer());
         loop {
             let response = self.attempt(&spec, api, encode, &wait).await;
-            let error = match response.and_then(|(bytes, version)| accept(bytes, version).map_err(Failure::of)) {
+            let verdict = response.and_then(|(bytes, version)| accept(bytes, version).map_err(Failure::of));
+
+            let error = match verdict {
                 Ok(Verdict::Done) => return Ok(()),
                 Ok(Verdict::Retry(e)) => e,
                 Ok(Verdict::Relocate(e)) | Err(Failure::Lost(e)) => {
@@ -398,11 +426,14 @@ impl Router {
                 }
                 Err(Failure::Final(e)) => return Err(e),
             };
+
             wait.explain(&error);
             attempts.wait_to_retry(error).await?;
         }
     }
 
+    /// Sends the request once, and returns the undecoded response with its version. Each step records in `wait` what
+    /// the call is waiting for, so that a slow call can be explained to the user.
     async fn attempt(
         &self,
         spec: &CallSpec,
@@ -413,9 +444,11 @@ impl Router {
         let connected = self.connection(spec, wait).await?;
         let Connected { node, conn, .. } = &connected;
 
+        // If the node is too old for the request, `explain` records which Kafka release the request needs.
         let fits = |version| encode(version, 0, "").is_ok();
         let explain = |e| self.observer().note_missing(too_old::explain(e, conn, api, &fits));
         let version = conn.newest_version(api).map_err(explain).map_err(Failure::Final)?;
+
         wait.set(
             || wording::broker(node),
             || "it throttles this client, which has exceeded a quota".to_owned(),
@@ -423,6 +456,7 @@ impl Router {
         if within(spec.deadline, conn.wait_while_throttled()).await.is_none() {
             return Err(not_sent(spec));
         }
+
         let is_forwarded = spec.target == Target::Controller || (spec.target == Target::Any && is_change(api.key));
         let hint = if is_forwarded {
             ", which needs an active controller"
@@ -439,7 +473,8 @@ impl Router {
         let encode = |id, client_id: &str| encode(version, id, client_id);
         let exchange = self.exchange(conn, api, &encode, timeouts);
 
-        // A read is pipelined behind the check. A change waits for it, and so does Metadata, which can create topics.
+        // A read is pipelined behind the node check, which saves a round trip. A change must not reach the wrong
+        // cluster, so it waits for the result of the check. So does Metadata, which can create topics.
         let response = if is_change(api.key) || api.key == ApiKey::Metadata as i16 {
             check.await.map_err(Failure::of)?;
             exchange.await
@@ -452,6 +487,8 @@ impl Router {
         Ok((response.map_err(explain).map_err(Failure::of)?, version))
     }
 
+    /// Sends the request and waits for its response. A request that may change the cluster is also counted, and drops
+    /// the cached topics that it may have changed.
     async fn exchange(
         &self,
         conn: &Conn,
@@ -481,14 +518,18 @@ impl Router {
     async fn connection(&self, spec: &CallSpec, wait: &Wait) -> Result<Connected, Failure> {
         let view = self.view(spec).await.map_err(Failure::Final)?;
         let no_assignment = || ApiError::unassigned(spec.name);
-        let only = |id: Option<i32>| view.nodes.get(&id?).cloned();
+
         let candidates: Vec<NodeInfo> = match spec.target {
             Target::Any => view.nodes.values().cloned().collect(),
-            Target::Controller => only(view.controller_id).into_iter().collect(),
-            Target::Node(id) => only(Some(id)).into_iter().collect(),
+            Target::Controller => {
+                let controller = view.controller_id.and_then(|id| view.nodes.get(&id));
+                controller.cloned().into_iter().collect()
+            }
+            Target::Node(id) => view.nodes.get(&id).cloned().into_iter().collect(),
         };
+
         match (spec.target, candidates.first()) {
-            // If none answers, the whole cluster is away, which `reach` reports.
+            // If no node responds, the whole cluster is unreachable, and the `reach` module reports that.
             (Target::Any, _) => wait.clear(),
             (_, Some(node)) => wait.set(|| wording::broker(node), || "it does not respond".to_owned()),
             (Target::Controller, None) => wait.set(|| "the controller".to_owned(), || "there is none".to_owned()),
@@ -539,6 +580,7 @@ impl Router {
         self.checked(Connected { node, conn, expected }, spec).await
     }
 
+    /// Returns the connection once it has passed the node check. A failed check drops the cached metadata.
     async fn checked(&self, connected: Connected, spec: &CallSpec) -> Result<Arc<Conn>, ApiError> {
         let checked = self.nodes.check(&connected, self.timeouts(spec)).await;
         checked.inspect_err(|_| self.invalidate())?;
@@ -549,9 +591,17 @@ impl Router {
 /// Whether other clients may use a connection before and after the caller.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Reuse {
+    /// The connection comes from the pool, and stays there afterwards.
     Pooled,
-    /// For state that the broker ties to the connection, such as a share session.
+    /// The connection is new and never enters the pool. Use this for state that the broker ties to the connection, such
+    /// as a share session.
     Never,
+}
+
+/// Whether the host name has at least one IP address.
+async fn resolves(address: &Address) -> bool {
+    let resolved = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
+    resolved.is_ok_and(|mut sockets| sockets.next().is_some())
 }
 
 fn not_sent(spec: &CallSpec) -> Failure {
@@ -587,19 +637,24 @@ impl Failure {
 pub(crate) struct Attempts {
     spec: CallSpec,
     tries: i32,
-    /// `None` if failures go to the caller as they are.
+    /// The `retries` property, or `None` if the first failure is returned to the caller unchanged.
     max_retries: Option<i32>,
     backoff: Backoff,
 }
 
 impl Attempts {
     pub(crate) fn new(router: &Router, spec: CallSpec) -> Self {
-        let (config, backoff) = (router.config(), router.backoff());
+        let max_retries = if router.tries_once {
+            None
+        } else {
+            Some(router.config().retries)
+        };
+
         Self {
             spec,
             tries: 0,
-            max_retries: (!router.tries_once).then_some(config.retries),
-            backoff,
+            max_retries,
+            backoff: router.backoff(),
         }
     }
 
@@ -616,22 +671,31 @@ impl Attempts {
         let Some(max_retries) = self.max_retries else {
             return Err(error);
         };
+
         self.tries = self.tries.saturating_add(1);
-        if self.tries > max_retries || !back_off(self.backoff.next_pause(Some(&error)), self.spec.deadline).await {
+        if self.tries > max_retries {
+            return Err(self.timed_out(error));
+        }
+
+        let pause = self.backoff.next_pause(Some(&error));
+        if !back_off(pause, self.spec.deadline).await {
             return Err(self.timed_out(error));
         }
         Ok(())
     }
 
+    /// Wraps the last error in the timeout message of Kafka's admin client, unless it is a timeout already.
     fn timed_out(&self, cause: ApiError) -> ApiError {
         if cause.code == ErrorCode::REQUEST_TIMED_OUT {
             return cause;
         }
+
         let now = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default()
             .as_millis();
         let left = self.spec.deadline.saturating_duration_since(Instant::now()).as_millis();
+
         ApiError::timeout(format!(
             "Call(callName={}, deadlineMs={}, tries={}, nextAllowedTryMs={}) timed out at {now} after {} attempt(s)",
             self.spec.name,

@@ -1,4 +1,4 @@
-//! A runtime on a separate thread, for work that must continue while the caller's thread is blocked.
+//! Runs a Tokio runtime on a separate thread, for work that must continue while the caller's thread is blocked.
 
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
@@ -6,7 +6,7 @@ use tokio::task::JoinHandle;
 
 use crate::error::ApiError;
 
-/// The thread ends when this is dropped.
+/// A thread with its own runtime. The thread ends when this value is dropped.
 #[derive(Debug)]
 pub(crate) struct RuntimeThread {
     pub handle: Handle,

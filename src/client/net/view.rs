@@ -1,4 +1,5 @@
-//! The nodes of a cluster, as reported by one of them (Kafka: `Node`, `Cluster`).
+//! The list of a cluster's nodes, as one node reports it (Kafka: `Node`, `Cluster`). Topics and their leaders are in
+//! [`super::metadata`].
 
 use std::collections::BTreeMap;
 
@@ -12,6 +13,9 @@ use crate::net::conn::{ApiRange, Conn, Timeouts};
 use crate::net::metadata::TopicScope;
 use crate::too_old;
 
+/// Makes DescribeCluster list the controllers in place of the brokers.
+const CONTROLLER_ENDPOINT_TYPE: i8 = 2;
+
 /// A broker or controller (Kafka: `org.apache.kafka.common.Node`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeInfo {
@@ -23,27 +27,27 @@ pub struct NodeInfo {
 }
 
 impl NodeInfo {
-    pub(crate) fn from_metadata(b: &MetadataResponseBroker) -> Self {
-        let rack = b.rack.as_ref().map(|r| r.to_string());
-        let port = u16::try_from(b.port).unwrap_or(0);
+    pub(crate) fn from_metadata(broker: &MetadataResponseBroker) -> Self {
+        let rack = broker.rack.as_ref().map(|rack| rack.to_string());
+        let port = u16::try_from(broker.port).unwrap_or(0);
         NodeInfo {
-            id: b.node_id.0,
-            host: b.host.to_string(),
+            id: broker.node_id.0,
+            host: broker.host.to_string(),
             port,
             rack,
             is_fenced: false,
         }
     }
 
-    pub(crate) fn from_describe_cluster(b: &DescribeClusterBroker) -> Self {
-        let rack = b.rack.as_ref().map(|r| r.to_string());
-        let port = u16::try_from(b.port).unwrap_or(0);
+    pub(crate) fn from_describe_cluster(broker: &DescribeClusterBroker) -> Self {
+        let rack = broker.rack.as_ref().map(|rack| rack.to_string());
+        let port = u16::try_from(broker.port).unwrap_or(0);
         NodeInfo {
-            id: b.broker_id.0,
-            host: b.host.to_string(),
+            id: broker.broker_id.0,
+            host: broker.host.to_string(),
             port,
             rack,
-            is_fenced: b.is_fenced,
+            is_fenced: broker.is_fenced,
         }
     }
 
@@ -67,7 +71,7 @@ impl std::fmt::Display for NodeInfo {
     }
 }
 
-/// The latest metadata.
+/// The cluster's id and nodes, as of one metadata response.
 #[derive(Clone, Debug, Default)]
 pub struct View {
     pub cluster_id: Option<String>,
@@ -76,7 +80,7 @@ pub struct View {
 }
 
 impl View {
-    /// Asks a node for the brokers of its cluster, or for the controllers.
+    /// Requests the list of brokers from a node, or the list of controllers if `controllers` is set.
     pub(crate) async fn fetch(conn: &Conn, controllers: bool, timeouts: Timeouts) -> Result<Self, ApiError> {
         if controllers {
             return Self::fetch_controllers(conn, timeouts).await;
@@ -97,20 +101,19 @@ impl View {
     }
 
     async fn fetch_controllers(conn: &Conn, timeouts: Timeouts) -> Result<Self, ApiError> {
-        let explain = |e| {
-            too_old::explain(e, conn, ApiRange::of::<DescribeClusterRequest>(), &|version| {
-                version >= 1
-            })
-        };
+        let has_endpoint_type = |version| version >= 1;
+        let explain = |e| too_old::explain(e, conn, ApiRange::of::<DescribeClusterRequest>(), &has_endpoint_type);
+
         let version = conn.version_of::<DescribeClusterRequest>().map_err(explain)?;
-        let request = DescribeClusterRequest::default().with_endpoint_type(2);
-        let answer = conn.call_within(&request, version, timeouts).await.map_err(explain)?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())?;
-        let nodes = answer.brokers.iter().map(NodeInfo::from_describe_cluster);
+        let request = DescribeClusterRequest::default().with_endpoint_type(CONTROLLER_ENDPOINT_TYPE);
+        let response = conn.call_within(&request, version, timeouts).await.map_err(explain)?;
+        ApiError::check(response.error_code, response.error_message.as_deref())?;
+
+        let nodes = response.brokers.iter().map(NodeInfo::from_describe_cluster);
         Ok(View {
-            cluster_id: Some(answer.cluster_id.to_string()),
-            controller_id: Some(answer.controller_id.0).filter(|&id| id >= 0),
-            nodes: nodes.map(|n| (n.id, n)).collect(),
+            cluster_id: Some(response.cluster_id.to_string()),
+            controller_id: Some(response.controller_id.0).filter(|&id| id >= 0),
+            nodes: nodes.map(|node| (node.id, node)).collect(),
         })
     }
 

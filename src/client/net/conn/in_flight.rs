@@ -1,5 +1,5 @@
-//! The requests in flight on a connection, and the task that writes them and reads their responses (Kafka:
-//! `InFlightRequests`).
+//! Tracks the requests in flight on a connection (Kafka: `InFlightRequests`). Callers queue encoded requests, and a
+//! background task writes them to the socket and hands each response to its caller.
 //!
 //! A broker handles the requests of a connection one at a time. A request therefore times out only if the connection
 //! makes no progress, and not because it waits behind others on a slow link.
@@ -25,37 +25,42 @@ use super::{Stream, Timeouts};
 use crate::error::ApiError;
 use crate::net::thread::Task;
 
-/// Reading pauses while callers have not collected this much, so that deep pipelines take little memory.
+/// The task stops reading from the socket while this many bytes of responses wait for their callers. This bounds the
+/// memory of a deep pipeline.
 const MAX_UNCOLLECTED_BYTES: usize = 4 << 20;
 
+/// An encoded request on its way to the task that writes it.
 struct Request {
     correlation_id: i32,
     frame: BytesMut,
-    /// For a request that gets no response: tells its caller that the socket has taken it.
+    /// Set only if the request gets no response. It notifies the caller once the request is written to the socket.
     written: Option<oneshot::Sender<()>>,
 }
 
 struct Response {
     frame: Bytes,
+    /// Counts this response against [`MAX_UNCOLLECTED_BYTES`] until the caller has taken it.
     _memory: Option<OwnedSemaphorePermit>,
 }
 
+/// A request that awaits its response.
 struct Pending {
     correlation_id: i32,
-    /// With its version.
+    /// The API key and version, which are needed to find the throttle time in the response.
     api: Option<(ApiKey, i16)>,
     queued_at: Instant,
     caller: oneshot::Sender<Response>,
 }
 
+/// The state that the callers share with the background task.
 struct State {
-    /// The oldest first.
+    /// The requests that await a response, oldest first.
     pending: VecDeque<Pending>,
     is_closed: bool,
     has_sent_without_acks: bool,
-    /// Why this side has closed the connection, if its other users should know.
+    /// The error that all callers get, if the client has closed the connection for a specific reason.
     close_reason: Option<ApiError>,
-    /// When bytes of the oldest request or of a response last moved.
+    /// When the connection last made progress: it wrote bytes of the oldest request, or read bytes of a response.
     progress_at: Instant,
     throttled_until: Option<Instant>,
     /// The shortest time that a response has taken.
@@ -63,6 +68,7 @@ struct State {
 }
 
 impl State {
+    /// Marks the connection as closed. Dropping the pending requests wakes their callers.
     fn close(&mut self) {
         self.is_closed = true;
         self.pending.clear();
@@ -73,7 +79,7 @@ impl State {
         reason.unwrap_or_else(|| ApiError::disconnected("the connection was closed before the response came"))
     }
 
-    /// Returns the request that a response belongs to.
+    /// Removes and returns the request that a response belongs to. Also records the round-trip and throttle times.
     fn complete(&mut self, response: &Bytes) -> Option<Pending> {
         let id = frame::correlation_id(response)?;
         let index = self.pending.iter().position(|request| request.correlation_id == id)?;
@@ -188,6 +194,7 @@ impl InFlight {
         self.receive(is_written, timeouts).await
     }
 
+    /// Waits for a response, or for a write to finish. A timeout closes the connection.
     async fn receive<T>(&self, mut event: oneshot::Receiver<T>, timeouts: Timeouts) -> Result<T, ApiError> {
         let queued_at = Instant::now();
 
@@ -196,6 +203,7 @@ impl InFlight {
                 Ok(Ok(value)) => return Ok(value),
                 Ok(Err(_)) => return Err(self.state.lock().closed_error()),
                 Err(_) if self.time_left(queued_at, timeouts).is_zero() => break,
+                // The connection has made progress meanwhile, which extends the timeout.
                 Err(_) => {}
             }
         }
@@ -225,10 +233,12 @@ impl InFlight {
         Ok(response)
     }
 
+    /// How much longer a request may wait. The request timeout restarts whenever the connection makes progress, and
+    /// does not run while the broker throttles the client. The deadline never moves.
     fn time_left(&self, queued_at: Instant, timeouts: Timeouts) -> Duration {
         let state = self.state.lock();
-        let readable_at = state.throttled_until.unwrap_or(queued_at);
-        let stalled_since = queued_at.max(state.progress_at).max(readable_at);
+        let throttle_ends_at = state.throttled_until.unwrap_or(queued_at);
+        let stalled_since = queued_at.max(state.progress_at).max(throttle_ends_at);
         let left = timeouts.request.saturating_sub(stalled_since.elapsed());
 
         match timeouts.deadline {
@@ -238,12 +248,16 @@ impl InFlight {
     }
 }
 
-/// A request starts with its length, API key and version.
+/// Reads the API key and version of an encoded request. They follow its four-byte length.
 fn api_of(request: &[u8]) -> Option<(ApiKey, i16)> {
-    let number = |at: usize| Some(i16::from_be_bytes(*request.get(at..)?.first_chunk()?));
-    Some((ApiKey::try_from(number(4)?).ok()?, number(6)?))
+    let i16_at = |offset: usize| Some(i16::from_be_bytes(*request.get(offset..)?.first_chunk()?));
+
+    let key = ApiKey::try_from(i16_at(4)?).ok()?;
+    let version = i16_at(6)?;
+    Some((key, version))
 }
 
+/// The background task of a connection. It ends when reading or writing stops.
 async fn serve(stream: Box<dyn Stream>, requests: mpsc::UnboundedReceiver<Request>, guard: CloseOnDrop) {
     let (reader, writer) = tokio::io::split(stream);
 
@@ -265,7 +279,8 @@ async fn write_requests(
                 return Err(io::ErrorKind::WriteZero.into());
             }
 
-            // The socket's buffer takes later requests even if the broker is gone, so they show no progress.
+            // Only writing the oldest request counts as progress. The socket's buffer accepts later requests even if
+            // the broker is gone.
             let mut state = state.lock();
             let oldest = state.pending.front().map(|oldest| oldest.correlation_id);
             if oldest.is_none_or(|oldest| oldest == request.correlation_id) {
@@ -303,7 +318,7 @@ async fn read_responses(socket: ReadHalf<Box<dyn Stream>>, state: &Mutex<State>)
     }
 }
 
-/// Notes the time of each read.
+/// Records each read as progress, so that a large response on a slow link does not time out.
 struct ProgressReader<'a> {
     socket: ReadHalf<Box<dyn Stream>>,
     state: &'a Mutex<State>,

@@ -1,5 +1,7 @@
-//! One [`Observer`] for all clients that nobody else listens to, for programs that were written before there were
-//! others. It exists only once such a program asks for it.
+//! A process-wide [`Observer`], kept for programs that were written before each cluster had its own observer.
+//!
+//! It is created on first use. While it has a listener, it receives the reports of all clients whose own observer has
+//! no listener.
 
 use std::sync::OnceLock;
 

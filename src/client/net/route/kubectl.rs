@@ -1,4 +1,5 @@
-//! One `kubectl port-forward` for each address that is needed.
+//! Reaches brokers in Kubernetes by running one `kubectl port-forward` for each address. The advertised host name is
+//! matched against the running pods of the namespace to find the pod or service to forward to.
 
 use std::collections::HashMap;
 use std::io;
@@ -16,7 +17,7 @@ use crate::tie;
 #[derive(Debug)]
 pub(super) struct Kubectl {
     namespace: String,
-    /// Once it is looked up, it stays. The user may switch to another cluster while a command runs.
+    /// The kubectl context. It is looked up only once, because the user may switch contexts while a command runs.
     context: Mutex<Option<String>>,
     tunnels: Mutex<HashMap<Address, Arc<Tunnel>>>,
 }
@@ -30,6 +31,7 @@ impl Kubectl {
         }
     }
 
+    /// Returns the local port that is forwarded to `target`, and starts kubectl if necessary.
     pub fn port(&self, target: &Address) -> io::Result<u16> {
         let tunnel = self.tunnels.lock().entry(target.clone()).or_default().clone();
         tunnel.port(|| self.start(target))
@@ -67,22 +69,23 @@ impl Kubectl {
 
         let mut forward = self.command(&["port-forward", "--address=127.0.0.1"]);
         tie::leave_terminal(forward.args(["--", &resource, &format!(":{}", target.port)]));
-        Program::start(forward, LastOutput::default(), |line| {
-            line.strip_prefix("Forwarding from 127.0.0.1:")?
-                .split(' ')
-                .next()?
-                .parse()
-                .ok()
-        })
+        Program::start(forward, LastOutput::default(), forwarded_port)
     }
 }
 
+/// Finds the local port in a line such as `Forwarding from 127.0.0.1:41234 -> 9092`.
+fn forwarded_port(line: &str) -> Option<u16> {
+    let rest = line.strip_prefix("Forwarding from 127.0.0.1:")?;
+    rest.split(' ').next()?.parse().ok()
+}
+
+/// A row of the output of `kubectl get pods`.
 struct Pod<'a> {
     name: &'a str,
     ip: &'a str,
-    /// The first label of its DNS name.
+    /// The first label of the pod's DNS name.
     hostname: &'a str,
-    /// The headless service that gives it that name.
+    /// The headless service, which is the second label of the pod's DNS name.
     subdomain: Option<&'a str>,
 }
 
@@ -100,41 +103,49 @@ impl<'a> Pod<'a> {
         })
     }
 
-    /// DNS also knows a pod by its address, with dashes.
+    /// Whether `label` is the pod's IP address with dashes, such as `10-1-0-8`, which Kubernetes DNS also resolves.
     fn has_ip_label(&self, label: &str) -> bool {
         self.ip.replace(['.', ':'], "-") == label
     }
 
+    /// Whether `LABEL.SERVICE` names this pod.
     fn has_name(&self, label: &str, service: &str) -> bool {
         self.has_ip_label(label) || (self.hostname == label && self.subdomain.is_none_or(|name| name == service))
     }
 }
 
-/// The pod or service that a host stands for. `pods` is kubectl's table.
+/// Returns the argument for `kubectl port-forward` that reaches `host`: `pod/NAME` or `service/NAME`. `pods` is the
+/// output of `kubectl get pods`.
 fn resource(host: &str, namespace: &str, pods: &str) -> Option<String> {
     let host = host.trim_end_matches('.').to_ascii_lowercase();
     let labels: Vec<&str> = host.split('.').collect();
 
-    let pod = |matches: &dyn Fn(&Pod<'_>) -> bool| {
+    let find_pod = |matches: &dyn Fn(&Pod<'_>) -> bool| {
         let matching = pods.lines().filter_map(Pod::parse).filter(matches);
+
+        // A pod with a matching subdomain is a better match than a pod without a subdomain.
         let best = matching.min_by_key(|pod| pod.subdomain.is_none())?;
         Some(format!("pod/{}", best.name))
     };
     let service = |name: &str| Some(format!("service/{name}"));
 
     if host.parse::<IpAddr>().is_ok() {
-        return pod(&|pod| pod.ip == host);
+        return find_pod(&|pod| pod.ip == host);
     }
 
-    // Another namespace may have a cluster with the very same names.
-    match *labels.split(|label| *label == "svc").next()? {
-        [label, space, "pod", ..] if space == namespace => pod(&|pod| pod.has_ip_label(label)),
-        [label, subdomain, space] if space == namespace => pod(&|pod| pod.has_name(label, subdomain)),
-        [name] => pod(&|pod| pod.name == name)
-            .or_else(|| pod(&|pod| pod.hostname == name))
+    // A host in another namespace never matches, because that namespace may have a Kafka cluster with the same names.
+    let labels_before_svc = labels.split(|label| *label == "svc").next()?;
+    match *labels_before_svc {
+        [label, host_namespace, "pod", ..] if host_namespace == namespace => find_pod(&|pod| pod.has_ip_label(label)),
+        [label, subdomain, host_namespace] if host_namespace == namespace => {
+            find_pod(&|pod| pod.has_name(label, subdomain))
+        }
+        [name] => find_pod(&|pod| pod.name == name)
+            .or_else(|| find_pod(&|pod| pod.hostname == name))
             .or(service(name)),
+        // This is either `POD.SUBDOMAIN` or `SERVICE.NAMESPACE`.
         [first, second] => {
-            let by_subdomain = pod(&|pod| labels.len() == 2 && pod.has_name(first, second));
+            let by_subdomain = find_pod(&|pod| labels.len() == 2 && pod.has_name(first, second));
             let by_namespace = if second == namespace { service(first) } else { None };
             by_subdomain.or(by_namespace)
         }

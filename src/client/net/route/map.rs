@@ -1,4 +1,7 @@
-//! `kt.map`: rules such as `kafka-*:9092=localhost:1909*`. The first that matches counts.
+//! Rewrites advertised addresses by the rules in `kt.map`, such as `kafka-*:9092=localhost:1909*`.
+//!
+//! The first rule that matches applies. Each `*` on the right is replaced with the text that the corresponding `*` on
+//! the left has matched. A rule without a port on the right keeps the advertised port.
 
 use std::io;
 
@@ -16,6 +19,7 @@ struct Rule {
     to: Pattern,
 }
 
+/// One side of a rule: `HOST`, `HOST:PORT` or `[IPV6]:PORT`, where each part may contain stars.
 #[derive(Debug)]
 struct Pattern {
     host: String,
@@ -33,6 +37,7 @@ impl Pattern {
                 .split_once(':')
                 .map_or((text, None), |(host, port)| (host, Some(port))),
         };
+
         let is_port = |port: &str| !port.starts_with('+') && port.replace('*', "0").parse::<u16>().is_ok();
         let is_valid = super::is_plain_host(&host.replace('*', "x")) && port.is_none_or(is_port);
         is_valid.then(|| Self {
@@ -51,12 +56,13 @@ impl Rule {
         if to.matches('*').count() > from.matches('*').count() {
             return Err(format!("'{text}' has more stars on the right than on the left"));
         }
-        let (from, to) = Pattern::parse(from.trim())
-            .zip(Pattern::parse(to.trim()))
-            .ok_or_else(malformed)?;
-        let source = |part: &str| part.replace('.', r"\.").replace('*', "([^ ]*?)");
-        let port = from.port.as_deref().map_or("[0-9]+".to_owned(), source);
-        let from = Regex::new(&format!("(?i)^{} {port}$", source(&from.host))).map_err(|_| malformed())?;
+
+        let from = Pattern::parse(from.trim()).ok_or_else(malformed)?;
+        let to = Pattern::parse(to.trim()).ok_or_else(malformed)?;
+
+        let to_regex = |part: &str| part.replace('.', r"\.").replace('*', "([^ ]*?)");
+        let port = from.port.as_deref().map_or("[0-9]+".to_owned(), to_regex);
+        let from = Regex::new(&format!("(?i)^{} {port}$", to_regex(&from.host))).map_err(|_| malformed())?;
         Ok(Self { from, to })
     }
 }
@@ -71,6 +77,7 @@ impl Map {
         self.0.is_empty()
     }
 
+    /// Returns the rewritten address, or the same address if no rule matches.
     pub fn apply(&self, address: &Address) -> io::Result<Address> {
         let text = format!("{} {}", address.host, address.port);
         // A fully qualified name may end with a dot, which rules need not have.
@@ -81,17 +88,11 @@ impl Map {
             let Some(groups) = spellings.find_map(|text| rule.from.captures(text).ok()?) else {
                 continue;
             };
-            let mut stars = groups.iter().skip(1).flatten();
-            let mut fill = |pattern: &str| {
-                let mut parts = pattern.split('*');
-                let mut filled = parts.next().unwrap_or_default().to_owned();
-                for (part, star) in parts.zip(&mut stars) {
-                    filled.extend([star.as_str(), part]);
-                }
-                filled
-            };
-            let host = fill(&rule.to.host);
-            let port = match rule.to.port.as_deref().map(fill) {
+
+            let mut captures = groups.iter().skip(1).flatten().map(|group| group.as_str());
+            let host = fill_stars(&rule.to.host, &mut captures);
+            let port = rule.to.port.as_deref().map(|port| fill_stars(port, &mut captures));
+            let port = match port {
                 Some(port) => port
                     .parse()
                     .map_err(|_| io::Error::other(format!("--map gives it the invalid port '{port}'")))?,
@@ -101,6 +102,18 @@ impl Map {
         }
         Ok(address.clone())
     }
+}
+
+/// Replaces each star in `pattern` with the next of the `captures`.
+fn fill_stars<'a>(pattern: &str, captures: &mut impl Iterator<Item = &'a str>) -> String {
+    let mut parts = pattern.split('*');
+    let mut filled = parts.next().unwrap_or_default().to_owned();
+
+    for (part, capture) in parts.zip(captures) {
+        filled.push_str(capture);
+        filled.push_str(part);
+    }
+    filled
 }
 
 #[cfg(test)]

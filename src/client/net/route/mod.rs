@@ -1,6 +1,13 @@
-//! The way to the servers of a cluster: `kt.map` replaces their addresses, and `kt.via` names a tunnel or a proxy.
+//! Opens TCP connections to servers that cannot be reached at their advertised addresses.
 //!
-//! A route only yields TCP connections. TLS and logins come after it, and go by the server's own name.
+//! Two properties define a [`Route`]: `kt.map` (`--map`) rewrites addresses, and `kt.via` (`--via`) names a tunnel or a
+//! proxy. Because the route is read from the properties, code that passes the properties on needs no support for it.
+//! HTTP clients use the route as well.
+//!
+//! A route only yields TCP connections. TLS and SASL run on top, and use the server's advertised name.
+//!
+//! `map` has the rewriting rules, and `via` parses the URL of `kt.via`. `proxy` implements SOCKS5 and HTTP CONNECT.
+//! `ssh` and `kubectl` run those programs as tunnels, and `program` starts and restarts them.
 
 mod kubectl;
 mod map;
@@ -28,12 +35,14 @@ pub const VIA: &str = "kt.via";
 pub const MAP: &str = "kt.map";
 pub const KEYS: [&str; 2] = [VIA, MAP];
 
+/// How to reach the servers of a cluster. The default route connects directly.
 #[derive(Clone, Debug, Default)]
 pub struct Route {
     map: Arc<Map>,
     via: Option<Arc<Via>>,
 }
 
+/// Returns a property, unless it is empty or `none`.
 fn setting<'a>(props: &'a Properties, key: &str) -> Option<&'a str> {
     props
         .get(key)
@@ -41,12 +50,12 @@ fn setting<'a>(props: &'a Properties, key: &str) -> Option<&'a str> {
         .filter(|text| !matches!(*text, "" | "none"))
 }
 
-/// Whether an address means the same server under both properties.
+/// Whether both sets of properties have the same route, so that an address means the same server in both.
 pub fn is_same(ours: &Properties, theirs: &Properties) -> bool {
     KEYS.iter().all(|key| setting(ours, key) == setting(theirs, key))
 }
 
-/// The tunnel that a connection to an address takes under these properties, and the address at its other end.
+/// Returns the value of `kt.via`, and the address after `kt.map` has been applied.
 #[doc(hidden)]
 pub fn destination<'a>(props: &'a Properties, address: &Address) -> (Option<&'a str>, Address) {
     let map = Map::parse(setting(props, MAP).unwrap_or_default()).unwrap_or_default();
@@ -56,20 +65,25 @@ pub fn destination<'a>(props: &'a Properties, address: &Address) -> (Option<&'a 
     )
 }
 
-/// Whether a host has only the characters of names and IP addresses. A broker may advertise anything.
+/// Whether a host has only the characters of host names and IP addresses. A broker may advertise any string, so a host
+/// is checked before it is passed to a tunnel or proxy.
 pub fn is_plain_host(host: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-:".contains(c);
     (1..=255).contains(&host.len()) && !host.starts_with('-') && host.chars().all(is_plain)
 }
 
-/// `kafka` for `broker-0.brokers.kafka.svc.cluster.local`.
+/// Returns the namespace in a Kubernetes DNS name, such as `kafka` in `broker-0.brokers.kafka.svc.cluster.local`.
 pub fn kubernetes_namespace(host: &str) -> Option<&str> {
-    let labels = Vec::from_iter(host.split('.'));
-    labels.windows(3).find(|three| three[2] == "svc").map(|three| three[1])
+    let labels: Vec<&str> = host.split('.').collect();
+    labels.windows(3).find_map(|window| match window {
+        [_service, namespace, "svc"] => Some(*namespace),
+        _ => None,
+    })
 }
 
 impl Route {
-    /// Opens nothing yet. Routes with the same `kt.via` share their tunnels, which end with the last of them.
+    /// Reads the route from the properties, without opening anything. Routes with the same `kt.via` share their
+    /// tunnels, which close when the last of those routes is dropped.
     ///
     /// # Errors
     /// A setting is malformed.
@@ -86,7 +100,7 @@ impl Route {
         self.via.is_none() && self.map.is_empty()
     }
 
-    /// Whether it has a say in the way to this address, which then need not resolve here.
+    /// Whether connections to this address are tunneled or mapped. Such an address need not resolve on this machine.
     pub fn diverts(&self, address: &Address) -> bool {
         self.via.is_some() || self.map.apply(address).ok().as_ref() != Some(address)
     }
@@ -105,25 +119,34 @@ impl Route {
         self.map.apply(address).ok()
     }
 
-    /// Opens the tunnel to one of the servers, before any timeout runs: a person may have to type a password. Blocks.
+    /// Opens the tunnel to the first server for which that succeeds, and blocks meanwhile. Clients call this before any
+    /// timeout starts, because the user may have to type a password.
     pub(crate) fn prepare(&self, servers: &[Address]) -> Result<(), ApiError> {
         let Some(via) = &self.via else { return Ok(()) };
-        let mut last = Ok(());
+
+        let mut result = Ok(());
         for server in servers {
-            last = self.target(server).and_then(|target| via.entrance(&target)).map(drop);
-            if last.is_ok() {
+            result = self.target(server).and_then(|target| via.entrance(&target)).map(drop);
+            if result.is_ok() {
                 break;
             }
         }
-        last.map_err(|e| ApiError::kafka(e.to_string()))
+        result.map_err(|e| ApiError::kafka(e.to_string()))
     }
 
-    /// A broker would answer in another's place, for example with only its own groups.
+    /// Fails if `--map` sends two brokers to the same address. One broker would then respond in place of the other, and
+    /// for example list the wrong groups.
     pub(crate) fn check_distinct(&self, brokers: &[Address]) -> Result<(), ApiError> {
-        let mut seen = HashMap::new();
-        for broker in brokers.iter().filter(|_| !self.map.is_empty()) {
+        if self.map.is_empty() {
+            return Ok(());
+        }
+
+        let mut broker_by_target = HashMap::new();
+        for broker in brokers {
             let Ok(target) = self.map.apply(broker) else { continue };
-            if let Some(other) = seen.insert(target.clone(), broker).filter(|other| *other != broker) {
+            if let Some(other) = broker_by_target.insert(target.clone(), broker)
+                && other != broker
+            {
                 return Err(ApiError::config(format!(
                     "--map sends both {other} and {broker} to {target}; each broker needs an address of its own"
                 )));
@@ -132,17 +155,19 @@ impl Route {
         Ok(())
     }
 
+    /// Applies `kt.map` to an address, and checks that the result is safe to pass to a tunnel or proxy.
     fn target(&self, address: &Address) -> io::Result<Address> {
-        match self.map.apply(address)? {
-            target if self.via.is_some() && !is_plain_host(&target.host) => {
-                Err(io::Error::other("not a valid host name"))
-            }
-            target => Ok(target),
+        let target = self.map.apply(address)?;
+        if self.via.is_some() && !is_plain_host(&target.host) {
+            return Err(io::Error::other("not a valid host name"));
         }
+        Ok(target)
     }
 
+    /// Opens a TCP connection to the server that advertises `address`.
+    ///
     /// # Errors
-    /// The text says which part of the way has failed.
+    /// The message says which part of the route has failed.
     #[boxed]
     pub async fn connect(&self, address: &Address) -> io::Result<TcpStream> {
         let target = self.target(address)?;
@@ -156,7 +181,7 @@ impl Route {
         }
     }
 
-    /// What an HTTP client for this URL connects with, unless that is left to the client.
+    /// Returns the connector that an HTTP client must use for this URL, or `None` if the client can connect directly.
     pub fn for_url(&self, url: &str) -> Option<Arc<dyn Dial>> {
         let address = via::address_of(&url.parse().ok()?, 80)?;
         self.diverts(&address).then(|| Arc::new(self.clone()) as _)
@@ -177,11 +202,13 @@ impl Dial for Route {
         };
         self.prepare(std::slice::from_ref(&address))
             .map_err(|e| io::Error::other(e.text()))?;
+
         let connect = || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             runtime.block_on(async { tokio::time::timeout(limit, self.connect(&address)).await??.into_std() })
         };
-        // The caller may be inside a runtime, and those cannot be nested.
+
+        // The caller may be inside a runtime, and runtimes cannot be nested, so this connects on another thread.
         let stream = std::thread::scope(|scope| scope.spawn(connect).join()).expect("connecting does not panic")?;
         stream.set_nonblocking(false)?;
         Ok(stream)

@@ -1,4 +1,5 @@
-//! A program that keeps a local port open. It is started when the port is needed, and again if it has ended.
+//! Runs a program that forwards a local port, namely ssh or kubectl. A [`Tunnel`] starts its [`Program`] when the port
+//! is first needed, and restarts the program with a backoff if it has exited.
 
 use std::io;
 use std::process::{Child, Command, Stdio};
@@ -22,7 +23,7 @@ const STABLE_TIME: Duration = Duration::from_secs(90);
 pub(super) enum StartError {
     #[error("{0}")]
     Failed(String),
-    /// Another attempt could lock the account.
+    /// This error is never retried, because another attempt could lock the account.
     #[error("{0}")]
     PasswordRejected(String),
 }
@@ -31,18 +32,18 @@ pub(super) enum StartError {
 #[derive(Clone, Debug, Default)]
 pub(super) struct LastOutput(pub Arc<Mutex<String>>);
 
-/// Ends when it is dropped, or when this process does.
+/// A running tunnel program. It is killed when this value is dropped, or when kt exits.
 #[derive(Debug)]
 pub(super) struct Program {
     child: Child,
     _tie: Option<Tie>,
     port: u16,
-    /// What it printed until the port was open.
+    /// What the program printed until the port was open.
     pub start_output: String,
 }
 
 impl Program {
-    /// Waits for the line of output in which `port_in` finds the port.
+    /// Starts the program, and waits for a line of its output in which `port_in` finds the local port.
     pub fn start(
         mut command: Command,
         last_output: LastOutput,
@@ -50,7 +51,8 @@ impl Program {
     ) -> Result<Self, StartError> {
         let name = command.get_program().display().to_string();
 
-        // One pipe keeps stdout and stderr in order. Our own input may be records to produce.
+        // A single pipe keeps stdout and stderr in order. The program must not read kt's stdin, which may carry records
+        // to produce.
         let spawned = io::pipe().and_then(move |(reader, writer)| {
             command.stdin(Stdio::null()).stdout(writer.try_clone()?).stderr(writer);
             Ok((command.spawn()?, reader))
@@ -102,17 +104,18 @@ impl Program {
 
 impl Drop for Program {
     fn drop(&mut self) {
-        // These fail only if it has ended.
+        // These fail only if the program has already exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
+/// The latest attempt to start the program.
 #[derive(Debug)]
 struct Attempt {
     result: Result<Program, StartError>,
     finished_at: Instant,
-    /// How many attempts in a row had failed before it.
+    /// How many attempts in a row had failed before this attempt.
     earlier_failures: u32,
 }
 
@@ -120,19 +123,24 @@ struct Attempt {
 pub(super) struct Tunnel(Mutex<Option<Attempt>>);
 
 impl Tunnel {
-    /// Clients reconnect many times a second, and a bastion bans those who log in that often. So attempts back off.
+    /// Returns the local port of the running program, and calls `start` if no program is running.
+    ///
+    /// Restarts back off, because clients reconnect many times a second, and a bastion host bans users who authenticate
+    /// that often.
     pub fn port(&self, start: impl FnOnce() -> Result<Program, StartError>) -> io::Result<u16> {
         let mut last = self.0.lock();
         let mut earlier_failures = 0;
 
         if let Some(attempt) = last.as_mut() {
             let age = attempt.finished_at.elapsed();
-            let is_too_soon = age < Backoff::new(FIRST_BACKOFF, MAX_BACKOFF).before(attempt.earlier_failures);
+            let pause = Backoff::new(FIRST_BACKOFF, MAX_BACKOFF).before(attempt.earlier_failures);
+            let is_too_soon = age < pause;
             let has_ended = attempt.result.as_mut().is_ok_and(Program::has_ended);
 
             match &attempt.result {
                 Ok(program) if !has_ended => return Ok(program.port),
                 Ok(_) if is_too_soon => return Err(io::Error::other("the tunnel has closed")),
+                // The tunnel was stable before it closed, so the backoff starts over.
                 Ok(_) if age >= STABLE_TIME => {}
                 Err(e) if is_too_soon || matches!(e, StartError::PasswordRejected(_)) => {
                     return Err(io::Error::other(e.clone()));
@@ -141,7 +149,8 @@ impl Tunnel {
             }
         }
 
-        // The old program's id may be reused while the new one waits for a password.
+        // The old program is dropped first, because its process id may be reused while the new program waits for a
+        // password.
         *last = None;
         let result = start();
         let port = result

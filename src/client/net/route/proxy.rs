@@ -1,4 +1,4 @@
-//! Asks a proxy for a connection. The proxy resolves the name.
+//! Connects to a server through a SOCKS5 or HTTP proxy. The proxy resolves the server's host name.
 
 use std::io;
 use std::sync::OnceLock;
@@ -14,9 +14,11 @@ use tokio_socks::tcp::Socks5Stream;
 use crate::config::Address;
 
 const MAX_HEAD_BYTES: usize = 16 << 10;
-/// How long connections wait for the first one to try the password. Its target may be unreachable.
+/// How long other connections wait for the first connection to try the password. The wait is limited because the first
+/// connection's target may be unreachable.
 const FIRST_ATTEMPT_TIME: Duration = Duration::from_secs(2);
 
+/// The credentials for a proxy, and whether the proxy has accepted or rejected them.
 pub(super) struct Login {
     user: String,
     password: String,
@@ -40,22 +42,25 @@ impl Login {
         self.rejection.get().is_some()
     }
 
-    /// Runs an attempt to connect, unless the proxy has rejected the password. Directories lock an account after a few
-    /// wrong passwords.
+    /// Runs an attempt to connect, unless the proxy has already rejected the password. Until the proxy has accepted the
+    /// password, attempts take turns, because directory services lock an account after a few wrong passwords.
     pub async fn guard(&self, attempt: impl Future<Output = io::Result<TcpStream>>) -> io::Result<TcpStream> {
-        let mut alone = tokio::time::timeout(FIRST_ATTEMPT_TIME, self.first_attempt.lock())
+        let mut turn = tokio::time::timeout(FIRST_ATTEMPT_TIME, self.first_attempt.lock())
             .await
             .ok();
-        alone.take_if(|_| self.is_accepted.load(Ordering::Relaxed));
+        // Once the password is known to be right, the lock is released early so that attempts run concurrently.
+        turn.take_if(|_| self.is_accepted.load(Ordering::Relaxed));
 
-        match self.rejection.get() {
-            Some(reason) => Err(io::Error::other(reason.clone())),
-            None => attempt
-                .await
-                .inspect(|_| self.is_accepted.store(true, Ordering::Relaxed)),
+        if let Some(reason) = self.rejection.get() {
+            return Err(io::Error::other(reason.clone()));
         }
+
+        let stream = attempt.await?;
+        self.is_accepted.store(true, Ordering::Relaxed);
+        Ok(stream)
     }
 
+    /// Records that the proxy has rejected the credentials, and returns the error for it.
     fn reject(&self, response: impl std::fmt::Display) -> io::Error {
         let reason = || format!("it rejects the user name or password ({response})");
         io::Error::other(self.rejection.get_or_init(reason).clone())
@@ -95,16 +100,17 @@ pub(super) async fn http(mut proxy: TcpStream, login: Option<&Login>, target: &A
         );
     }
     proxy.write_all((request + "\r\n").as_bytes()).await?;
+
     let mut head = Vec::new();
-    // Kafka, TLS and HTTP let the client speak first, so this reads nothing of the target's.
+    // In Kafka's protocol, TLS and HTTP, the client speaks first, so this loop cannot consume bytes from the target.
     while head.len() < MAX_HEAD_BYTES && proxy.read_buf(&mut head).await? > 0 {
         let mut headers = [httparse::EMPTY_HEADER; 64];
-        let mut answer = httparse::Response::new(&mut headers);
-        match (answer.parse(&head), answer.code) {
+        let mut response = httparse::Response::new(&mut headers);
+        match (response.parse(&head), response.code) {
             (Ok(httparse::Status::Partial), _) => {}
             (Ok(_), Some(200..300)) => return Ok(proxy),
             (Ok(_), Some(code)) => {
-                let status = format!("{code} {}", answer.reason.unwrap_or_default());
+                let status = format!("{code} {}", response.reason.unwrap_or_default());
                 return Err(match (code, login) {
                     (401 | 407, Some(login)) => login.reject(status),
                     _ => io::Error::other(format!("it responded with {status}")),

@@ -1,4 +1,5 @@
-//! The user's own `ssh` as a SOCKS proxy. One login serves all brokers, and their names never become its arguments.
+//! Runs the user's own `ssh` as a SOCKS proxy (`ssh -D`). One ssh session serves all brokers, and the host names that
+//! brokers advertise never become arguments of ssh.
 
 use std::io;
 use std::net::{Ipv4Addr, TcpListener};
@@ -7,10 +8,11 @@ use std::process::Command;
 use super::program::{LastOutput, Program, StartError, Tunnel};
 use crate::tie;
 
-/// What ssh's `LocalCommand` prints. It runs after the login, once the port is open.
+/// The line that shows that the tunnel is open. ssh prints it through `LocalCommand`, which runs after authentication,
+/// once the port is open.
 const READY: &str = "kt-tunnel-is-open";
 
-/// These win over the user's configuration.
+/// These options override the user's ssh configuration.
 const OPTIONS: [&str; 9] = [
     // Another session may hold the ports of the user's `LocalForward` and `RemoteForward`.
     "ExitOnForwardFailure=no",
@@ -48,13 +50,15 @@ impl Ssh {
         }
     }
 
+    /// Returns the local SOCKS port, and starts ssh if necessary.
     pub fn port(&self) -> io::Result<u16> {
         self.tunnel.port(|| {
             for _ in 0..2 {
-                // ssh cannot choose a port itself, and another program may take ours during the login.
+                // ssh cannot choose a free port itself, and another program may take our port while ssh authenticates.
+                // In that case, a second attempt uses another port.
                 let program = self.start().map_err(recognize_rejected_password)?;
-                let taken = format!("cannot listen to port: {}\n", program.port());
-                if !program.start_output.contains(&taken) {
+                let port_taken_message = format!("cannot listen to port: {}\n", program.port());
+                if !program.start_output.contains(&port_taken_message) {
                     return Ok(program);
                 }
             }
@@ -63,15 +67,16 @@ impl Ssh {
     }
 
     fn start(&self) -> Result<Program, StartError> {
-        let free = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|listener| listener.local_addr());
-        let free = free.map_err(|e| StartError::Failed(format!("there is no free port for ssh: {e}")))?;
+        let local_address = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|listener| listener.local_addr());
+        let local_address =
+            local_address.map_err(|e| StartError::Failed(format!("there is no free port for ssh: {e}")))?;
 
         let mut command = Command::new("ssh");
         command.args([
             "-N",
             "-T",
             "-D",
-            &free.to_string(),
+            &local_address.to_string(),
             "-o",
             &format!("LocalCommand=echo {READY}"),
         ]);
@@ -88,13 +93,15 @@ impl Ssh {
         if std::env::var("SHELL").is_ok_and(|shell| shell.ends_with("/nologin") || shell.ends_with("/false")) {
             command.env_remove("SHELL");
         }
+
         tie::ignore_interrupts(command.args(["--", &self.host]));
         Program::start(command, self.last_output.clone(), |line| {
-            line.ends_with(READY).then_some(free.port())
+            line.ends_with(READY).then_some(local_address.port())
         })
     }
 
-    /// Why a connection was not passed on. ssh only hangs up, and gives the reason on stderr.
+    /// Explains why the ssh host could not connect to a server. ssh just closes the SOCKS connection, so the reason
+    /// comes from its last output.
     pub fn refusal(&self) -> String {
         let output = self.last_output.0.lock();
         match output.lines().last().and_then(|line| line.split_once("open failed: ")) {
@@ -104,15 +111,17 @@ impl Ssh {
     }
 }
 
-/// ssh ends with `Permission denied (publickey,password)`. A rejected key is worth another attempt, as it may be renewed.
+/// Marks an error as a rejected password, which is never retried, if ssh has printed a line such as `Permission denied
+/// (publickey,password)`. A rejected key is retried, because the user may renew it.
 fn recognize_rejected_password(error: StartError) -> StartError {
     let text = error.to_string();
     let methods = text
         .rsplit_once("Permission denied (")
         .map_or("", |(_, methods)| methods);
 
-    match methods.contains("password") || methods.contains("keyboard-interactive") {
-        true => StartError::PasswordRejected(text),
-        false => error,
+    if methods.contains("password") || methods.contains("keyboard-interactive") {
+        StartError::PasswordRejected(text)
+    } else {
+        error
     }
 }

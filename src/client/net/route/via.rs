@@ -1,4 +1,4 @@
-//! `kt.via`: the kinds of tunnels and proxies, and their URLs.
+//! Parses the URL in `kt.via`, and connects through the tunnel or proxy that it names.
 
 use std::io;
 use std::sync::{Arc, Weak};
@@ -27,7 +27,8 @@ pub(super) enum Via {
     Kubectl(Kubectl),
 }
 
-/// A command has several clients, and its user should log in to a bastion once.
+/// The open tunnels and proxies, by URL. The clients of a command share them, so that the user authenticates to a
+/// bastion host only once.
 static IN_USE: Mutex<Vec<(String, Weak<Via>)>> = Mutex::new(Vec::new());
 
 pub(super) fn address_of(url: &Url, default_port: u16) -> Option<Address> {
@@ -38,39 +39,46 @@ pub(super) fn address_of(url: &Url, default_port: u16) -> Option<Address> {
 }
 
 impl Via {
-    /// The error leaves out the text, which may have a password.
+    /// Returns the tunnel or proxy for a URL, and reuses it if it is already in use. The error omits the URL, which may
+    /// contain a password.
     pub fn shared(text: &str) -> Result<Arc<Self>, &'static str> {
         let mut in_use = IN_USE.lock();
         in_use.retain(|(_, via)| via.strong_count() > 0);
-        if let Some(via) = in_use
-            .iter()
-            .filter(|(own, _)| own == text)
-            .find_map(|(_, via)| via.upgrade())
-        {
-            return Ok(via);
+
+        for (url, via) in in_use.iter() {
+            if url == text
+                && let Some(via) = via.upgrade()
+            {
+                return Ok(via);
+            }
         }
+
         let via = Arc::new(Self::parse(text).ok_or(FORMS)?);
         in_use.push((text.to_owned(), Arc::downgrade(&via)));
         Ok(via)
     }
 
     fn parse(text: &str) -> Option<Self> {
-        let url = Url::parse(text)
-            .ok()
-            .filter(|url| matches!(url.path(), "" | "/") && url.fragment().is_none())?;
+        let url = Url::parse(text).ok()?;
+        if !matches!(url.path(), "" | "/") || url.fragment().is_some() {
+            return None;
+        }
         let address = address_of(&url, 1080).filter(|address| is_plain_host(&address.host))?;
+
         let decode = |part| percent_decode_str(part).decode_utf8_lossy().into_owned();
         let user = Some(decode(url.username())).filter(|user| !user.is_empty());
         let login = user
             .clone()
             .map(|user| Login::new(user, decode(url.password().unwrap_or_default())));
-        let is_bare = user.is_none() && url.port().is_none();
-        Some(match (url.scheme(), &Vec::from_iter(url.query_pairs())[..]) {
+        let has_only_host = user.is_none() && url.port().is_none();
+        let query: Vec<_> = url.query_pairs().collect();
+
+        Some(match (url.scheme(), query.as_slice()) {
             ("socks5" | "socks5h", []) => Self::Socks(address, login),
             ("http", []) => Self::Http(address, login),
             ("ssh", []) if url.password().is_none() => Self::Ssh(Ssh::new(user, address.host, url.port())),
-            ("kubectl", []) if is_bare => Self::Kubectl(Kubectl::new(address.host, None)),
-            ("kubectl", [(key, name)]) if is_bare && key == "context" => {
+            ("kubectl", []) if has_only_host => Self::Kubectl(Kubectl::new(address.host, None)),
+            ("kubectl", [(key, name)]) if has_only_host && key == "context" => {
                 Self::Kubectl(Kubectl::new(address.host, Some(name.to_string())))
             }
             _ => return None,
@@ -84,7 +92,8 @@ impl Via {
         }
     }
 
-    /// Where the way to `target` begins. Blocks while a program starts.
+    /// Returns the address to connect to in order to reach `target`: the proxy, or the local port of a tunnel. Blocks
+    /// while ssh or kubectl starts.
     pub fn entrance(&self, target: &Address) -> io::Result<Address> {
         let port = match self {
             Self::Socks(proxy, _) | Self::Http(proxy, _) => return Ok(proxy.clone()),
@@ -98,11 +107,13 @@ impl Via {
     }
 
     pub async fn connect(self: &Arc<Self>, target: &Address) -> io::Result<TcpStream> {
-        let (via, wanted) = (self.clone(), target.clone());
-        let entrance = unblock(move || via.entrance(&wanted))
+        let via = self.clone();
+        let owned_target = target.clone();
+        let entrance = unblock(move || via.entrance(&owned_target))
             .await
             .map_err(|e| io::Error::other(ApiError::from(e).text()))??;
-        let passing = async {
+
+        let connecting = async {
             let stream = connect_directly(&entrance).await?;
             match &**self {
                 Self::Socks(_, login) => proxy::socks(stream, login.as_ref(), target).await,
@@ -112,11 +123,12 @@ impl Via {
             }
         };
 
-        let passed = match self.login() {
-            Some(login) => login.guard(passing).await,
-            None => passing.await,
+        let connected = match self.login() {
+            Some(login) => login.guard(connecting).await,
+            None => connecting.await,
         };
-        passed.map_err(|e| {
+
+        connected.map_err(|e| {
             io::Error::other(match &**self {
                 Self::Socks(..) | Self::Http(..) => format!("through the proxy {entrance}: {e}"),
                 Self::Ssh(ssh) => ssh.refusal(),

@@ -1,4 +1,8 @@
-//! How one client finds the nodes of its cluster and connects to them (Kafka: `AdminMetadataManager`).
+//! Finds the nodes of a cluster and connects to them, for one client (Kafka: `AdminMetadataManager`).
+//!
+//! [`Nodes::refresh`] fetches the list of nodes, [`Nodes::connect_any`] gets a connection, and [`Nodes::check`]
+//! verifies which node the connection has reached. Where any node will do, the client does not wait for a silent node:
+//! [`first_answer`] tries the next node after a short delay.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -26,7 +30,7 @@ use crate::net::reach::Observer;
 use crate::net::route::Route;
 use crate::net::view::{NodeInfo, View};
 
-/// How long a node is asked alone, where any node would do. After that, the next one is asked as well.
+/// How long [`first_answer`] waits for a node before it also tries the next node.
 const HEAD_START: Duration = Duration::from_millis(300);
 
 /// An attempt to connect. Concurrent requests share its result, so that a rejected password is sent only once.
@@ -40,11 +44,15 @@ pub(super) struct Connected {
     pub expected: Option<NodeIdentity>,
 }
 
+/// The result of a metadata request.
 struct Refreshed {
     view: View,
+    /// The whole response, if the request also named the topics of a [`Prefetch`].
     prefetched: Option<MetadataResponse>,
 }
 
+/// One client's access to the nodes. The connection pool and the metadata cache in `cluster` are shared with other
+/// clients.
 #[derive(Debug)]
 pub(super) struct Nodes {
     pub config: ClientConfig,
@@ -54,12 +62,14 @@ pub(super) struct Nodes {
     pub borrower: Borrower,
     /// See [`Prefetch::Producer`].
     pub prefetched_producer_id: Mutex<Option<InitProducerIdResponse>>,
-    /// The node that gets the requests for any node. Staying with one keeps metadata from going back in time.
+    /// The node that gets the calls for `Target::Any`. Brokers learn of changes at different times, so a client that
+    /// switched between them could see metadata go back in time.
     pub preferred: Mutex<Option<i32>>,
     settings: ConnSettings,
     route: Route,
     /// `metadata.cluster.check.enable`
     checks_nodes: bool,
+    /// The connection attempts that are in progress.
     connecting: Mutex<HashMap<Address, Weak<Connecting>>>,
     /// Allows one metadata request at a time.
     refreshing: tokio::sync::Mutex<()>,
@@ -93,7 +103,7 @@ impl Nodes {
         }
     }
 
-    /// Returns a copy whose requests never wait behind those of this one.
+    /// Returns a copy that the pool treats as another client, so its requests never queue behind those of `self`.
     pub fn with_separate_connections(&self) -> Self {
         Self::new(
             self.config.clone(),
@@ -103,8 +113,11 @@ impl Nodes {
         )
     }
 
-    /// Fetches metadata from the first node that answers: connected nodes first, then the bootstrap servers, then the
-    /// other nodes that were known. It sends no request if the cache has a view other than `outdated`.
+    /// Fetches metadata from the first node that responds, and caches it. Connected nodes are tried first, then the
+    /// bootstrap servers, then the other nodes of the previous metadata.
+    ///
+    /// If the cache has a view other than `outdated`, a concurrent call has already refreshed it, and no request is
+    /// sent.
     pub async fn refresh(
         &self,
         outdated: Option<&Arc<View>>,
@@ -127,12 +140,12 @@ impl Nodes {
         let refreshed = first_answer(addresses, |address| self.refresh_from(address, prefetch)).await?;
         let view = Arc::new(refreshed.view);
 
-        let known: Vec<Address> = view.nodes.values().map(NodeInfo::address).collect();
-        // With TLS, a gateway can tell brokers apart by their names.
+        let node_addresses: Vec<Address> = view.nodes.values().map(NodeInfo::address).collect();
+        // Brokers may be mapped to the same address only with TLS, where a gateway can route by server name.
         if self.settings.security.tls.is_none() {
-            self.route.check_distinct(&known)?;
+            self.route.check_distinct(&node_addresses)?;
         }
-        self.observer.learned(&known);
+        self.observer.learned(&node_addresses);
         self.observer.note_round_trip(self.cluster.pool.round_trip());
 
         cache.set_view(&view);
@@ -142,6 +155,7 @@ impl Nodes {
         Ok(view)
     }
 
+    /// Fetches metadata from one address, and rejects it if it is empty or unexpectedly describes another cluster.
     async fn refresh_from(&self, address: Address, prefetch: Option<&Prefetch>) -> Result<Refreshed, ApiError> {
         let conn = self.connect(&address).await?;
         let fetched = self.fetch_view(&conn, prefetch).await;
@@ -151,7 +165,8 @@ impl Nodes {
             return Err(ErrorCode::LEADER_NOT_AVAILABLE.into());
         }
 
-        // Only the servers that the user has named can introduce another cluster.
+        // Only a bootstrap server, which the user has named, may move the client to another cluster. The address of a
+        // former broker may have been reused.
         let last_view = self.cluster.cache.last_view();
         let is_other_cluster = last_view.is_some_and(|last| last.cluster_id != refreshed.view.cluster_id);
         if is_other_cluster && self.checks_nodes && !self.config.bootstrap.contains(&address) {
@@ -159,6 +174,7 @@ impl Nodes {
             return Err(ApiError::disconnected(format!("{address} belongs to another cluster")));
         }
 
+        // The response has named the cluster, so the node check need not request the cluster id again.
         let mut reached = conn.reached.lock().await;
         if reached.is_none() {
             *reached = self.identity(&refreshed.view, None);
@@ -177,7 +193,7 @@ impl Nodes {
         };
 
         let version = conn.version_of::<MetadataRequest>()?;
-        let request = prefetch.wanted().request(version);
+        let request = prefetch.scope().request(version);
         let (response, ()) = tokio::join!(
             conn.call(&request, version, timeout),
             self.prefetch_producer_id(conn, prefetch)
@@ -190,7 +206,8 @@ impl Nodes {
         })
     }
 
-    /// After an error, the producer requests its id as usual, and reports what is wrong.
+    /// Requests a producer id if `prefetch` is for an idempotent producer. Errors are ignored: the producer then
+    /// requests its id as usual, and reports the error itself.
     async fn prefetch_producer_id(&self, conn: &Conn, prefetch: &Prefetch) {
         if let Prefetch::Producer {
             is_idempotent: true, ..
@@ -204,13 +221,14 @@ impl Nodes {
         }
     }
 
-    /// What a connection has to reach, if a request is for this node, or for any.
+    /// Returns the cluster and node that a connection must reach. `node_id` is `None` if any node of the cluster will
+    /// do. Returns `None` if the check is turned off or the cluster has no id.
     pub fn identity(&self, view: &View, node_id: Option<i32>) -> Option<NodeIdentity> {
         if !self.checks_nodes {
             return None;
         }
 
-        // Controllers do not check node ids.
+        // The node id is only checked among several brokers. Controllers do not check node ids.
         let has_other_brokers = view.nodes.len() > 1 && !self.config.to_controllers;
 
         Some(NodeIdentity {
@@ -245,7 +263,8 @@ impl Nodes {
         Ok(())
     }
 
-    /// Returns a connection to the first of these nodes that answers. Prefers those that are connected.
+    /// Returns a connection to the first of these nodes that responds. The preferred node is tried first, then the
+    /// nodes that are already connected.
     pub async fn connect_any(&self, mut nodes: Vec<NodeInfo>) -> Result<(NodeInfo, Arc<Conn>), ApiError> {
         let has_choice = nodes.len() > 1;
         if has_choice {
@@ -277,6 +296,7 @@ impl Nodes {
         self.attempt_to_connect(address).get_or_init(open).await.clone()
     }
 
+    /// Joins the attempt to connect to `address` that is in progress, or registers a new attempt.
     fn attempt_to_connect(&self, address: &Address) -> Arc<Connecting> {
         let mut attempts = self.connecting.lock();
         attempts.retain(|_, attempt| attempt.upgrade().is_some_and(|attempt| !attempt.initialized()));
@@ -299,23 +319,29 @@ impl Nodes {
     }
 }
 
-/// Asks the nodes in order until one answers, but does not wait for a silent one. Returns the last error if none
-/// answers, or the first one that retrying cannot fix.
-pub async fn first_answer<N, T, F>(nodes: impl IntoIterator<Item = N>, ask: impl Fn(N) -> F) -> Result<T, ApiError>
+/// Calls `request` for the nodes in order, and returns the first success.
+///
+/// The next node is tried when a request fails or after 300 ms, while earlier requests stay in flight. An error that is
+/// not retriable is returned at once. If all nodes fail, the last error is returned.
+pub async fn first_answer<N, T, F>(nodes: impl IntoIterator<Item = N>, request: impl Fn(N) -> F) -> Result<T, ApiError>
 where
     F: Future<Output = Result<T, ApiError>>,
 {
     let mut nodes = nodes.into_iter().peekable();
-    let mut asked = FuturesUnordered::new();
-    let mut last = ErrorCode::BROKER_NOT_AVAILABLE.into();
+    let mut in_flight = FuturesUnordered::new();
+    let mut last_error = ErrorCode::BROKER_NOT_AVAILABLE.into();
+
     loop {
-        asked.extend(nodes.next().map(&ask));
+        if let Some(node) = nodes.next() {
+            in_flight.push(request(node));
+        }
+
         tokio::select! {
             biased;
-            answer = asked.next() => match answer {
-                Some(Err(e)) if e.is_retriable() => last = e,
-                Some(answer) => return answer,
-                None => return Err(last),
+            result = in_flight.next() => match result {
+                Some(Err(e)) if e.is_retriable() => last_error = e,
+                Some(result) => return result,
+                None => return Err(last_error),
             },
             () = tokio::time::sleep(HEAD_START), if nodes.peek().is_some() => {}
         }
