@@ -1,4 +1,4 @@
-//! ACLs (KIP-140, KIP-290).
+//! Describes, creates and deletes ACLs (KIP-140, KIP-290).
 
 use kt_formats::boxed;
 use kt_formats::wire::messages::create_acls_request::AclCreation;
@@ -9,7 +9,7 @@ use kt_formats::wire::messages::{
     DescribeAclsResponse,
 };
 
-use super::versions::Novelty;
+use super::versions::NewerFeature;
 use super::*;
 
 /// Defines one of Kafka's enums, with the codes it has on the wire.
@@ -107,13 +107,17 @@ pub struct ResourcePattern {
     pub pattern_type: PatternType,
 }
 
-/// As in Java.
+/// Formats like Java's `toString`.
 impl std::fmt::Display for ResourcePattern {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (kind, name, pattern) = (self.resource_type, &self.name, self.pattern_type);
+        let Self {
+            resource_type,
+            name,
+            pattern_type,
+        } = self;
         write!(
             f,
-            "ResourcePattern(resourceType={kind}, name={name}, patternType={pattern})"
+            "ResourcePattern(resourceType={resource_type}, name={name}, patternType={pattern_type})"
         )
     }
 }
@@ -129,10 +133,15 @@ pub struct AccessControlEntry {
     pub permission: AclPermission,
 }
 
-/// As in Java.
+/// Formats like Java's `toString`.
 impl std::fmt::Display for AccessControlEntry {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (principal, host, operation, permission) = (&self.principal, &self.host, self.operation, self.permission);
+        let Self {
+            principal,
+            host,
+            operation,
+            permission,
+        } = self;
         write!(
             f,
             "(principal={principal}, host={host}, operation={operation}, permissionType={permission})"
@@ -147,7 +156,7 @@ pub struct AclBinding {
     pub entry: AccessControlEntry,
 }
 
-/// As in Java.
+/// Formats like Java's `toString`.
 impl std::fmt::Display for AclBinding {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "(pattern={}, entry={})", self.pattern, self.entry)
@@ -171,7 +180,8 @@ impl Admin {
         self.describe_matching_acls(filter_fields(filter)).await
     }
 
-    /// The few deny rules among the ACLs of a resource type. An [`AclBindingFilter`] cannot select them.
+    /// Returns only the deny rules among the ACLs of a resource type. An [`AclBindingFilter`] cannot express that
+    /// filter.
     ///
     /// # Errors
     /// As [`Admin::describe_acls`].
@@ -185,7 +195,7 @@ impl Admin {
         self.describe_matching_acls(filter).await
     }
 
-    /// DescribeAcls has the fields of a filter of DeleteAcls.
+    /// Sends DescribeAcls. That request has the same fields as a DeleteAcls filter, so this takes the same type.
     async fn describe_matching_acls(&self, filter: DeleteAclsFilter) -> Result<Vec<AclBinding>, AdminError> {
         let make = |_| {
             let fields = filter.clone();
@@ -198,13 +208,14 @@ impl Admin {
                 .with_operation(fields.operation)
                 .with_permission_type(fields.permission_type)
         };
-        let judge = |r: &DescribeAclsResponse| judge_codes([r.error_code]);
-        let answer = self
+        let judge = |response: &DescribeAclsResponse| judge_codes([response.error_code]);
+        let response = self
             .request("describeAcls", self.any_or_controller(), make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())?;
+        ApiError::check(response.error_code, response.error_message.as_deref())?;
+
         let mut acls = Vec::new();
-        for resource in &answer.resources {
+        for resource in &response.resources {
             let pattern = ResourcePattern {
                 resource_type: AclResourceType::from_code(resource.resource_type),
                 name: resource.resource_name.to_string(),
@@ -237,21 +248,30 @@ impl Admin {
                 .with_permission_type(entry.permission as i8)
         };
         let make = |_| CreateAclsRequest::default().with_creations(acls.iter().map(creation).collect());
-        let judge = |r: &CreateAclsResponse| judge_codes(r.results.iter().map(|c| c.error_code));
-        let answer = self.request("createAcls", self.any_or_controller(), make, judge).await;
-        if !answer
+        let judge =
+            |response: &CreateAclsResponse| judge_codes(response.results.iter().map(|result| result.error_code));
+        let response = self.request("createAcls", self.any_or_controller(), make, judge).await;
+
+        let all_created = response
             .as_ref()
-            .is_ok_and(|a| a.results.iter().all(|r| r.error_code == 0))
-        {
-            self.note_rejected(acls.iter().filter_map(novelty).collect()).await;
+            .is_ok_and(|response| response.results.iter().all(|result| result.error_code == 0));
+        if !all_created {
+            self.note_rejected(acls.iter().filter_map(newer_feature).collect())
+                .await;
         }
-        let answer = answer?;
+        let response = response?;
+
+        // The response has one result per ACL, in request order.
         let missing = "The broker reported no creation result for the given ACL.";
-        let outcome = |i: usize| match answer.results.get(i) {
-            Some(r) => ApiError::check(r.error_code, r.error_message.as_deref()),
+        let outcome = |index: usize| match response.results.get(index) {
+            Some(result) => ApiError::check(result.error_code, result.error_message.as_deref()),
             None => Err(ApiError::with_text(ErrorCode::UNKNOWN_SERVER_ERROR, missing)),
         };
-        Ok(acls.iter().enumerate().map(|(i, a)| (a.clone(), outcome(i))).collect())
+        Ok(acls
+            .iter()
+            .enumerate()
+            .map(|(index, acl)| (acl.clone(), outcome(index)))
+            .collect())
     }
 
     /// Kafka: `deleteAcls`. Returns one result per filter: the ACLs it matched, each with its own outcome.
@@ -261,12 +281,14 @@ impl Admin {
         filters: &[AclBindingFilter],
     ) -> Result<Vec<Result<Items<AclBinding, ()>, ApiError>>, AdminError> {
         let make = |_| DeleteAclsRequest::default().with_filters(filters.iter().map(filter_fields).collect());
-        let judge = |r: &DeleteAclsResponse| judge_codes(r.filter_results.iter().map(|f| f.error_code));
-        let answer = self
+        let judge =
+            |response: &DeleteAclsResponse| judge_codes(response.filter_results.iter().map(|result| result.error_code));
+        let response = self
             .request("deleteAcls", self.any_or_controller(), make, judge)
             .await?;
+
         let missing = "The broker reported no deletion result for the given filter.";
-        let outcome = |i: usize| match answer.filter_results.get(i) {
+        let outcome = |index: usize| match response.filter_results.get(index) {
             Some(result) => deleted(result),
             None => Err(ApiError::with_text(ErrorCode::UNKNOWN_SERVER_ERROR, missing)),
         };
@@ -274,7 +296,8 @@ impl Admin {
     }
 }
 
-fn novelty(acl: &AclBinding) -> Option<Novelty> {
+/// The release that this ACL needs, if older brokers would reject it.
+fn newer_feature(acl: &AclBinding) -> Option<NewerFeature> {
     match (acl.pattern.resource_type, acl.entry.operation) {
         (_, AclOperation::TwoPhaseCommit) => Some(("4.1", "the operation TwoPhaseCommit")),
         (AclResourceType::User, _) => Some(("3.3", "ACLs on users")),
@@ -284,15 +307,17 @@ fn novelty(acl: &AclBinding) -> Option<Novelty> {
 
 /// A filter on the wire. DescribeAcls has the same fields.
 fn filter_fields(AclBindingFilter { pattern, entry }: &AclBindingFilter) -> DeleteAclsFilter {
-    let (pattern, entry) = (pattern.as_ref(), entry.as_ref());
+    let pattern = pattern.as_ref();
+    let entry = entry.as_ref();
+
     DeleteAclsFilter::default()
-        .with_resource_type_filter(pattern.map_or(AclResourceType::Any, |p| p.resource_type) as i8)
-        .with_resource_name_filter(pattern.map(|p| text(&p.name)))
-        .with_pattern_type_filter(pattern.map_or(PatternType::Any, |p| p.pattern_type) as i8)
-        .with_principal_filter(entry.map(|e| text(&e.principal)))
-        .with_host_filter(entry.map(|e| text(&e.host)))
-        .with_operation(entry.map_or(AclOperation::Any, |e| e.operation) as i8)
-        .with_permission_type(entry.map_or(AclPermission::Any, |e| e.permission) as i8)
+        .with_resource_type_filter(pattern.map_or(AclResourceType::Any, |pattern| pattern.resource_type) as i8)
+        .with_resource_name_filter(pattern.map(|pattern| text(&pattern.name)))
+        .with_pattern_type_filter(pattern.map_or(PatternType::Any, |pattern| pattern.pattern_type) as i8)
+        .with_principal_filter(entry.map(|entry| text(&entry.principal)))
+        .with_host_filter(entry.map(|entry| text(&entry.host)))
+        .with_operation(entry.map_or(AclOperation::Any, |entry| entry.operation) as i8)
+        .with_permission_type(entry.map_or(AclPermission::Any, |entry| entry.permission) as i8)
 }
 
 fn deleted(result: &DeleteAclsFilterResult) -> Result<Items<AclBinding, ()>, ApiError> {

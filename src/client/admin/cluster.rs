@@ -1,4 +1,5 @@
-//! The cluster: its nodes, its controller and the API versions they support (KIP-700, KIP-919, KIP-1073).
+//! Describes the cluster: its nodes, its controller, and the API versions that they support (KIP-700, KIP-919,
+//! KIP-1073).
 
 use kt_formats::boxed;
 use kt_formats::wire::api::ApiKey;
@@ -34,6 +35,8 @@ impl Admin {
     #[boxed]
     pub async fn describe_cluster(&self, options: DescribeClusterOptions) -> Result<ClusterDescription, AdminError> {
         let spec = self.spec("listNodes", self.any_or_controller());
+
+        // Endpoint type 1 lists the brokers, and 2 lists the controllers.
         let endpoint_type: i8 = if self.uses_controllers() { 2 } else { 1 };
         let make = |_| {
             DescribeClusterRequest::default()
@@ -41,21 +44,26 @@ impl Admin {
                 .with_endpoint_type(endpoint_type)
                 .with_include_fenced_brokers(options.include_fenced_brokers)
         };
-        let answer = match self.router.call(spec, make, |r| Verdict::of_code(r.error_code)).await {
-            Ok(answer) => answer,
+        let response = match self
+            .router
+            .call(spec, make, |response| Verdict::of_code(response.error_code))
+            .await
+        {
+            Ok(response) => response,
             Err(e) if !options.include_fenced_brokers && !self.uses_controllers() && self.tolerates(&e) => {
                 return self.describe_cluster_by_metadata(options).await;
             }
             Err(e) => return Err(e),
         };
-        ApiError::check(answer.error_code, answer.error_message.as_deref())?;
-        let mut nodes: Vec<NodeInfo> = answer.brokers.iter().map(NodeInfo::from_describe_cluster).collect();
-        nodes.sort_by_key(|n| n.id);
+        ApiError::check(response.error_code, response.error_message.as_deref())?;
+
+        let mut nodes: Vec<NodeInfo> = response.brokers.iter().map(NodeInfo::from_describe_cluster).collect();
+        nodes.sort_by_key(|node| node.id);
         Ok(ClusterDescription {
-            cluster_id: Some(answer.cluster_id.to_string()),
-            controller: nodes.iter().find(|n| n.id == answer.controller_id.0).cloned(),
+            cluster_id: Some(response.cluster_id.to_string()),
+            controller: nodes.iter().find(|node| node.id == response.controller_id.0).cloned(),
             nodes,
-            authorized_operations: answer.cluster_authorized_operations,
+            authorized_operations: response.cluster_authorized_operations,
         })
     }
 
@@ -70,18 +78,19 @@ impl Admin {
                 .with_topics(Some(Vec::new()))
                 .with_include_cluster_authorized_operations(operations)
         };
-        let answer = self.request("listNodes", Target::Any, make, |_| Verdict::Done).await?;
-        let mut nodes: Vec<NodeInfo> = answer.brokers.iter().map(NodeInfo::from_metadata).collect();
-        nodes.sort_by_key(|n| n.id);
+        let response = self.request("listNodes", Target::Any, make, |_| Verdict::Done).await?;
+
+        let mut nodes: Vec<NodeInfo> = response.brokers.iter().map(NodeInfo::from_metadata).collect();
+        nodes.sort_by_key(|node| node.id);
         Ok(ClusterDescription {
-            cluster_id: answer.cluster_id.map(|id| id.to_string()),
-            controller: nodes.iter().find(|n| n.id == answer.controller_id.0).cloned(),
+            cluster_id: response.cluster_id.map(|id| id.to_string()),
+            controller: nodes.iter().find(|node| node.id == response.controller_id.0).cloned(),
             nodes,
-            authorized_operations: answer.cluster_authorized_operations,
+            authorized_operations: response.cluster_authorized_operations,
         })
     }
 
-    /// Asks all nodes in parallel for the API versions they support. API keys are plain numbers, as a node may support
+    /// Returns the API versions that each node supports. API keys are plain numbers, as a node may support
     /// APIs that this build does not know.
     ///
     /// # Errors
@@ -90,22 +99,22 @@ impl Admin {
     pub async fn api_versions(&self) -> Result<Items<NodeInfo, Vec<(i16, VersionRange)>>, AdminError> {
         let spec = self.spec("apiVersions", Target::Any);
         let nodes: Vec<NodeInfo> = self.view(&spec).await?.nodes.values().cloned().collect();
-        let ask = |node: NodeInfo| async move {
+        let versions_of = |node: NodeInfo| async move {
             let spec = CallSpec {
                 target: Target::Node(node.id),
                 ..spec
             };
             let versions = self.router.connection_to(&spec).await.map(|conn| {
-                let mut all: Vec<_> = conn.versions().iter().map(|(&key, &range)| (key, range)).collect();
-                all.sort_by_key(|(key, _)| *key);
-                all
+                let mut versions: Vec<_> = conn.versions().iter().map(|(&key, &range)| (key, range)).collect();
+                versions.sort_by_key(|(key, _)| *key);
+                versions
             });
             (node, versions)
         };
-        Ok(join_all(nodes.into_iter().map(ask)).await)
+        Ok(join_all(nodes.into_iter().map(versions_of)).await)
     }
 
-    /// Asks any one broker whether it supports an API.
+    /// Whether an arbitrary broker of the cluster supports an API.
     ///
     /// # Errors
     /// No broker can be reached.

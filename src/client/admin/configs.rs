@@ -1,4 +1,5 @@
-//! Configurations of topics, brokers, groups and other resources (KIP-226, KIP-339, KIP-1142).
+//! Describes, alters and lists the configurations of topics, brokers, groups and other resources (KIP-226, KIP-339,
+//! KIP-1142).
 
 use indexmap::{IndexMap, IndexSet};
 use kt_formats::boxed;
@@ -7,7 +8,7 @@ use kt_formats::wire::messages::describe_configs_response::{DescribeConfigsResou
 use kt_formats::wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use kt_formats::wire::messages::{DescribeConfigsRequest, IncrementalAlterConfigsRequest, ListConfigResourcesRequest};
 
-use super::versions::{Novelty, OrTooOld};
+use super::versions::{NewerFeature, OrTooOld};
 use super::*;
 
 /// Kafka: `ConfigResource.Type`, with its codes on the wire.
@@ -42,7 +43,8 @@ impl ResourceType {
         }
     }
 
-    fn novelty(self) -> Option<Novelty> {
+    /// The release that introduced this type, unless all brokers know it.
+    fn newer_feature(self) -> Option<NewerFeature> {
         match self {
             Self::Topic | Self::Broker => None,
             Self::BrokerLogger => Some(("2.4", "log levels as configurations")),
@@ -52,7 +54,7 @@ impl ResourceType {
     }
 
     fn from_code(code: i8) -> Option<Self> {
-        Self::ALL.into_iter().find(|t| *t as i8 == code)
+        Self::ALL.into_iter().find(|kind| *kind as i8 == code)
     }
 }
 
@@ -71,7 +73,7 @@ impl ConfigResource {
         }
     }
 
-    /// The broker that must be asked about this resource, or `None` if any broker will do.
+    /// The broker that must handle requests for this resource, or `None` if any broker will do.
     fn node(&self) -> Option<i32> {
         match self.resource_type {
             ResourceType::Broker if self.name.is_empty() => None,
@@ -170,7 +172,7 @@ impl ConfigSource {
     fn from_code(code: i8) -> Self {
         Self::ALL
             .into_iter()
-            .find(|s| *s as i8 == code)
+            .find(|source| *source as i8 == code)
             .unwrap_or(Self::Unknown)
     }
 }
@@ -222,19 +224,20 @@ impl AlterConfigOp {
 }
 
 impl Admin {
-    /// Kafka: `describeConfigs`. In parallel, asks each broker for its own configuration and any broker for the rest.
+    /// Kafka: `describeConfigs`. A broker's own configuration comes from that broker, and the other resources from any
+    /// broker. The requests run concurrently.
     #[boxed]
     pub async fn describe_configs(
         &self,
         resources: &[ConfigResource],
         options: DescribeConfigsOptions,
     ) -> Items<ConfigResource, Vec<ConfigEntry>> {
-        let groups = self.by_node(resources, ConfigResource::node);
-        let asks = groups
+        let by_node = self.by_node(resources, ConfigResource::node);
+        let requests = by_node
             .into_iter()
-            .map(|(target, group)| self.describe_configs_at(target, group, options));
-        let answers = join_all(asks).await.into_iter().flatten().collect();
-        self.in_order(resources, answers).await
+            .map(|(target, resources)| self.describe_configs_at(target, resources, options));
+        let results = join_all(requests).await.into_iter().flatten().collect();
+        self.in_order(resources, results).await
     }
 
     async fn describe_configs_at(
@@ -244,10 +247,10 @@ impl Admin {
         options: DescribeConfigsOptions,
     ) -> Items<ConfigResource, Vec<ConfigEntry>> {
         let make = |version: i16| {
-            let resource = |r: &ConfigResource| {
+            let resource = |resource: &ConfigResource| {
                 DescribeConfigsResource::default()
-                    .with_resource_type(r.resource_type as i8)
-                    .with_resource_name(text(&r.name))
+                    .with_resource_type(resource.resource_type as i8)
+                    .with_resource_name(text(&resource.name))
                     .with_configuration_keys(None)
             };
             DescribeConfigsRequest::default()
@@ -255,10 +258,16 @@ impl Admin {
                 .with_include_synonyms(options.include_synonyms)
                 .with_include_documentation(options.include_documentation && version >= 3)
         };
-        let answer = match self.request("describeConfigs", target, make, |_| Verdict::Done).await {
-            Ok(answer) => answer,
-            Err(e) => return resources.into_iter().map(|r| (r, Err(e.clone()))).collect(),
+        let response = match self.request("describeConfigs", target, make, |_| Verdict::Done).await {
+            Ok(response) => response,
+            Err(e) => {
+                return resources
+                    .into_iter()
+                    .map(|resource| (resource, Err(e.clone())))
+                    .collect();
+            }
         };
+
         let item = |result: &kt_formats::wire::messages::describe_configs_response::DescribeConfigsResult| {
             let resource_type = ResourceType::from_code(result.resource_type)?;
             let outcome = ApiError::check(result.error_code, result.error_message.as_deref());
@@ -269,11 +278,12 @@ impl Admin {
                 entries,
             ))
         };
-        let mut items: Items<_, _> = answer.results.iter().filter_map(item).collect();
-        // Old brokers answer for another type if they do not know this one.
-        let answered: IndexSet<ConfigResource> = items.iter().map(|(resource, _)| resource.clone()).collect();
+        let mut items: Items<_, _> = response.results.iter().filter_map(item).collect();
+
+        // An old broker that does not know a resource type responds with another type, so a result can be missing.
+        let described: IndexSet<ConfigResource> = items.iter().map(|(resource, _)| resource.clone()).collect();
         for resource in resources {
-            if !answered.contains(&resource) {
+            if !described.contains(&resource) {
                 let text = format!("The node response did not contain a result for config resource {resource}");
                 let error = ApiError::with_class("org.apache.kafka.common.errors.ApiException", text);
                 items.push((resource, Err(error)));
@@ -289,102 +299,134 @@ impl Admin {
         changes: &[(ConfigResource, Vec<AlterConfigOp>)],
         validate_only: bool,
     ) -> Items<ConfigResource, ()> {
-        let resources: Vec<ConfigResource> = changes.iter().map(|(r, _)| r.clone()).collect();
+        let resources: Vec<ConfigResource> = changes.iter().map(|(resource, _)| resource.clone()).collect();
         let to_controllers = self.uses_controllers();
-        let groups = self.by_node(&resources, |r| match r.resource_type {
-            ResourceType::BrokerLogger => r.node(),
+
+        // A client that talks to controllers sends everything but log levels to the active controller.
+        let by_node = self.by_node(&resources, |resource| match resource.resource_type {
+            ResourceType::BrokerLogger => resource.node(),
             _ if to_controllers => None,
-            _ => r.node(),
+            _ => resource.node(),
         });
-        let asks = groups.into_iter().map(|(target, group)| async move {
-            let wanted: IndexSet<&ConfigResource> = group.iter().collect();
-            let mine: Vec<_> = changes.iter().filter(|(r, _)| wanted.contains(r)).collect();
-            let make = |_| {
-                IncrementalAlterConfigsRequest::default()
-                    .with_resources(mine.iter().map(|(r, ops)| alter_resource(r, ops)).collect())
-                    .with_validate_only(validate_only)
-            };
-            let judge = |r: &kt_formats::wire::messages::IncrementalAlterConfigsResponse| {
-                judge_codes(r.responses.iter().map(|item| item.error_code))
-            };
-            let admin = self.validating_if(validate_only);
-            match admin.request("incrementalAlterConfigs", target, make, judge).await {
-                Err(e) => group.into_iter().map(|r| (r, Err(e.clone()))).collect::<Items<_, _>>(),
-                Ok(answer) => answer
-                    .responses
-                    .iter()
-                    .filter_map(|item| {
-                        let resource_type = ResourceType::from_code(item.resource_type)?;
-                        let outcome = ApiError::check(item.error_code, item.error_message.as_deref());
-                        Some((
-                            ConfigResource::new(resource_type, item.resource_name.to_string()),
-                            outcome,
-                        ))
-                    })
-                    .collect(),
+
+        let requests = by_node
+            .into_iter()
+            .map(|(target, resources)| self.alter_configs_at(target, resources, changes, validate_only));
+        let results = join_all(requests).await.into_iter().flatten().collect();
+        self.in_order(&resources, results).await
+    }
+
+    /// Sends one node the `changes` to `resources`.
+    async fn alter_configs_at(
+        &self,
+        target: Target,
+        resources: Vec<ConfigResource>,
+        changes: &[(ConfigResource, Vec<AlterConfigOp>)],
+        validate_only: bool,
+    ) -> Items<ConfigResource, ()> {
+        let at_node: IndexSet<&ConfigResource> = resources.iter().collect();
+        let changes: Vec<_> = changes
+            .iter()
+            .filter(|(resource, _)| at_node.contains(resource))
+            .collect();
+
+        let make = |_| {
+            let resources = changes.iter().map(|(resource, ops)| alter_resource(resource, ops));
+            IncrementalAlterConfigsRequest::default()
+                .with_resources(resources.collect())
+                .with_validate_only(validate_only)
+        };
+        let judge = |response: &kt_formats::wire::messages::IncrementalAlterConfigsResponse| {
+            judge_codes(response.responses.iter().map(|item| item.error_code))
+        };
+        let admin = self.validating_if(validate_only);
+        let response = match admin.request("incrementalAlterConfigs", target, make, judge).await {
+            Ok(response) => response,
+            Err(e) => {
+                return resources
+                    .into_iter()
+                    .map(|resource| (resource, Err(e.clone())))
+                    .collect();
             }
-        });
-        let answers = join_all(asks).await.into_iter().flatten().collect();
-        self.in_order(&resources, answers).await
+        };
+
+        let mut items = Items::new();
+        for item in &response.responses {
+            if let Some(resource_type) = ResourceType::from_code(item.resource_type) {
+                let resource = ConfigResource::new(resource_type, item.resource_name.to_string());
+                items.push((
+                    resource,
+                    ApiError::check(item.error_code, item.error_message.as_deref()),
+                ));
+            }
+        }
+        items
     }
 
     /// Kafka: `listConfigResources` (KIP-1142). An empty `types` lists resources of every type. Brokers before 4.1 can
-    /// only be asked for client metrics.
+    /// only list client metrics.
     #[boxed]
     pub async fn list_config_resources(&self, types: &[ResourceType]) -> Result<Vec<ConfigResource>, AdminError> {
         let make = |version: i16| {
             let resource_types = if version >= 1 {
-                types.iter().map(|t| *t as i8).collect()
+                types.iter().map(|kind| *kind as i8).collect()
             } else {
                 Vec::new()
             };
             ListConfigResourcesRequest::default().with_resource_types(resource_types)
         };
-        let judge = |r: &kt_formats::wire::messages::ListConfigResourcesResponse| Verdict::of_code(r.error_code);
+        let judge =
+            |response: &kt_formats::wire::messages::ListConfigResourcesResponse| Verdict::of_code(response.error_code);
         let spec = self.spec("listConfigResources", Target::Any);
         let spec = spec.since(1, types != [ResourceType::ClientMetrics]);
-        let refusal = |_| "The v0 ListConfigResources only supports CLIENT_METRICS".to_owned();
-        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal)?;
-        ApiError::check(answer.error_code, None)?;
-        let resource = |r: &kt_formats::wire::messages::list_config_resources_response::ConfigResource| {
+        let too_old_message = |_| "The v0 ListConfigResources only supports CLIENT_METRICS".to_owned();
+        let response = self.router.call(spec, make, judge).await.or_too_old(too_old_message)?;
+        ApiError::check(response.error_code, None)?;
+        let resource = |resource: &kt_formats::wire::messages::list_config_resources_response::ConfigResource| {
             Some(ConfigResource::new(
-                ResourceType::from_code(r.resource_type)?,
-                r.resource_name.to_string(),
+                ResourceType::from_code(resource.resource_type)?,
+                resource.resource_name.to_string(),
             ))
         };
-        Ok(answer.config_resources.iter().filter_map(resource).collect())
+        Ok(response.config_resources.iter().filter_map(resource).collect())
     }
 
     /// Returns the results in request order, and notes the types of resources that the cluster is too old for.
     async fn in_order<V>(
         &self,
         resources: &[ConfigResource],
-        answers: Items<ConfigResource, V>,
+        results: Items<ConfigResource, V>,
     ) -> Items<ConfigResource, V> {
-        let mut answers = Answers::new(answers);
-        let items: Items<_, _> = resources.iter().map(|r| answers.take(r)).collect();
+        let mut results = ResultsByKey::new(results);
+        let items: Items<_, _> = resources.iter().map(|resource| results.take(resource)).collect();
         let failed = items.iter().filter(|(_, result)| result.is_err());
-        let novelties = failed.filter_map(|(r, _)| r.resource_type.novelty()).collect();
-        self.note_rejected(novelties).await;
+        let newer_features = failed
+            .filter_map(|(resource, _)| resource.resource_type.newer_feature())
+            .collect();
+        self.note_rejected(newer_features).await;
         items
     }
 
-    /// Groups resources by the node to ask.
+    /// Groups resources by the node that must get their request, and drops duplicates.
     fn by_node(
         &self,
         resources: &[ConfigResource],
         node: impl Fn(&ConfigResource) -> Option<i32>,
     ) -> Vec<(Target, Vec<ConfigResource>)> {
-        let mut groups: IndexMap<Option<i32>, Vec<ConfigResource>> = IndexMap::new();
+        let mut by_node: IndexMap<Option<i32>, Vec<ConfigResource>> = IndexMap::new();
         for resource in resources.iter().collect::<IndexSet<_>>() {
-            groups.entry(node(resource)).or_default().push(resource.clone());
+            by_node.entry(node(resource)).or_default().push(resource.clone());
         }
         let target = |id: Option<i32>| id.map_or(self.any_or_controller(), Target::Node);
-        groups.into_iter().map(|(id, group)| (target(id), group)).collect()
+        by_node
+            .into_iter()
+            .map(|(id, resources)| (target(id), resources))
+            .collect()
     }
 }
 
-/// Hosted services hide their brokers' configs. Some respond as if the broker were an unknown topic.
+/// Marks an error as a hosted service's refusal to show its brokers' configs. Some services respond as if the broker
+/// were an unknown topic.
 fn classify_refusal(resource_type: ResourceType, error: ApiError) -> ApiError {
     let is_withheld = error.is_not_offered() || error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
 
@@ -408,20 +450,23 @@ fn alter_resource(resource: &ConfigResource, ops: &[AlterConfigOp]) -> AlterConf
 }
 
 fn config_entry(entry: &DescribeConfigsResourceResult) -> ConfigEntry {
-    let synonym = |s: &DescribeConfigsSynonym| ConfigSynonym {
-        name: s.name.to_string(),
-        value: s.value.as_ref().map(|v| v.to_string()),
-        source: ConfigSource::from_code(s.source),
+    let synonym = |synonym: &DescribeConfigsSynonym| ConfigSynonym {
+        name: synonym.name.to_string(),
+        value: synonym.value.as_ref().map(|value| value.to_string()),
+        source: ConfigSource::from_code(synonym.source),
     };
     ConfigEntry {
         name: entry.name.to_string(),
-        value: entry.value.as_ref().map(|v| v.to_string()),
+        value: entry.value.as_ref().map(|value| value.to_string()),
         source: ConfigSource::from_code(entry.config_source),
         is_sensitive: entry.is_sensitive,
         is_read_only: entry.read_only,
         synonyms: entry.synonyms.iter().map(synonym).collect(),
         config_type: entry.config_type,
-        documentation: entry.documentation.as_ref().map(|d| d.to_string()),
+        documentation: entry
+            .documentation
+            .as_ref()
+            .map(|documentation| documentation.to_string()),
     }
 }
 

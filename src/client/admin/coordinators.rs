@@ -1,4 +1,5 @@
-//! Lists groups and transactions. Each broker lists only those that it coordinates.
+//! Collects the list of groups or transactions from all brokers. Each broker lists only the groups and transactions
+//! that it coordinates, so a list is complete only if every current broker has contributed.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,13 +22,15 @@ pub(super) enum CoordinatorType {
     Transaction = 1,
 }
 
-/// The broker that had each group or transactional id in the latest list.
+/// The coordinator of each group and transactional id, as of the latest listing.
 #[derive(Debug, Default)]
 pub(super) struct Listed(Mutex<HashMap<CoordinatorType, HashMap<String, i32>>>);
 
-/// Why the lists of the cached brokers do not count.
+/// Why a listing that was based on the cached brokers must be discarded.
 enum Unconfirmed {
+    /// The fresh metadata has other brokers.
     Changed(Arc<View>),
+    /// The fresh metadata could not be fetched.
     Failed(ApiError),
 }
 
@@ -44,9 +47,9 @@ impl Admin {
         }
     }
 
-    /// Returns `None` unless the latest list had all these keys.
+    /// Returns the coordinator of each key, or `None` unless the latest listing had all the keys.
     pub(super) fn coordinators_as_listed(&self, kind: CoordinatorType, keys: &[String]) -> Option<Vec<i32>> {
-        // A retry accepts no cached node.
+        // The driver sets the maximum age to zero for retries, which must not use cached nodes.
         if self.leader_max_age.is_zero() {
             return None;
         }
@@ -56,16 +59,19 @@ impl Admin {
         keys.iter().map(|key| brokers.get(key).copied()).collect()
     }
 
-    /// Asks each broker for its list. If one leaves the cluster meanwhile, others take over from it, so all that are left
-    /// are asked again. Kafka's client waits for it until the deadline.
+    /// Calls `list_at` for every broker concurrently. `key` returns the group id or transactional id of a listed item.
+    ///
+    /// If a broker leaves the cluster meanwhile, the other brokers take over its groups and transactions, so the
+    /// listing starts over with the remaining brokers. Kafka's client would wait for the missing broker until the
+    /// deadline.
     ///
     /// # Errors
     /// No broker can be found.
-    pub(super) async fn ask_coordinators<V: Send, F>(
+    pub(super) async fn list_at_all_brokers<V: Send, F>(
         &self,
         spec: &CallSpec,
         kind: CoordinatorType,
-        ask: impl Fn(i32) -> F,
+        list_at: impl Fn(i32) -> F,
         key: fn(&V) -> &str,
     ) -> Result<Items<NodeInfo, Vec<V>>, ApiError>
     where
@@ -76,7 +82,8 @@ impl Admin {
             CoordinatorType::Transaction => (TRANSACTION_STATE, "transactions"),
         };
 
-        // The cached brokers are usually still right, so they are asked while fresh metadata is in flight.
+        // The cached brokers are usually still right, so the listing starts at once, and fresh metadata confirms them
+        // concurrently.
         let mut is_cached = self.router.cache().view().is_some();
         let mut view = self.router.view(spec).await?;
 
@@ -87,17 +94,18 @@ impl Admin {
                 }
                 Ok(())
             };
-            let listing = join_all(view.nodes.keys().map(|&id| ask(id)));
+            let listing = join_all(view.nodes.keys().map(|&id| list_at(id)));
             let listing = join(listing, gaps::offline_partitions(self, topic));
 
+            // The loop ends with a confirmed listing. Otherwise it starts over with the newer list of brokers.
             view = tokio::select! {
                 biased;
                 confirmed = try_join(confirmation, listing.map(Ok)) => match confirmed {
-                    Ok(((), both)) => break both,
+                    Ok(((), results)) => break results,
                     Err(Unconfirmed::Changed(fresh)) => fresh,
                     Err(Unconfirmed::Failed(e)) => return Err(e),
                 },
-                smaller = self.wait_for_departure(spec, &view) => smaller,
+                remaining = self.wait_for_departure(spec, &view) => remaining,
             };
             is_cached = false;
         };
@@ -128,9 +136,9 @@ impl Admin {
         }
     }
 
-    /// Returns the metadata once it lacks a broker of `before`.
+    /// Polls the metadata until a broker of `before` is missing from it, and returns the new metadata.
     async fn wait_for_departure(&self, spec: &CallSpec, before: &View) -> Arc<View> {
-        /// Also gives the other brokers the time to learn what they have taken over.
+        /// The time between polls. The same pause follows a departure, so that the other brokers can take over.
         const INTERVAL: Duration = Duration::from_secs(1);
 
         loop {

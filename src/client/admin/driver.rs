@@ -1,5 +1,13 @@
-//! Drives requests whose keys belong to different nodes (Kafka: `AdminApiDriver`): looks up the node of each key, sends
-//! every node one request for all its keys, in parallel, and retries the keys that are left.
+//! Runs a batch call whose keys belong to different nodes (Kafka: `AdminApiDriver`). A key is a partition, a group or a
+//! transactional id, and its node is the leader or the coordinator.
+//!
+//! [`Admin::drive`] repeats these steps until every key has a result or the deadline has passed:
+//!
+//! 1. Look up the node of each key whose node is unknown.
+//! 2. Send each node one request for all its keys. These requests run concurrently, and each is tried only once.
+//! 3. Sort the keys by their [`Outcome`]: finished, to be retried at the same node, or to be looked up again.
+//!
+//! The rest of the file has the lookups: [`Admin::find_leaders`], [`Admin::find_coordinators`] and [`fixed_node`].
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -7,7 +15,6 @@ use std::hash::Hash;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use indexmap::IndexMap;
-use kt_formats::wire::messages::find_coordinator_response::Coordinator;
 use kt_formats::wire::messages::{FindCoordinatorRequest, FindCoordinatorResponse};
 
 use kt_formats::wire::protocol::VersionRange;
@@ -22,11 +29,12 @@ use kt_formats::TopicPartition;
 /// The outcome for one key in one round.
 #[derive(Debug)]
 pub(super) enum Outcome<V> {
+    /// The key has its final result.
     Done(Result<V, ApiError>),
     /// Retry at the same node.
     Retry(ApiError),
-    /// Wrong node: look the key up again.
-    Unmap(ApiError),
+    /// The request went to the wrong node, so the key must be looked up again.
+    Relocate(ApiError),
 }
 
 impl<V> Outcome<V> {
@@ -35,7 +43,9 @@ impl<V> Outcome<V> {
         match ErrorCode::from(code) {
             ErrorCode::NONE => Outcome::Done(Ok(value())),
             code @ ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => Outcome::Retry(code.into()),
-            code @ (ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR) => Outcome::Unmap(code.into()),
+            code @ (ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR) => {
+                Outcome::Relocate(code.into())
+            }
             code => Outcome::Done(Err(ApiError::new(code, message.map(str::to_string)))),
         }
     }
@@ -52,7 +62,9 @@ impl<V> Outcome<V> {
     pub(super) fn from_leader_code(code: i16, value: impl FnOnce() -> V) -> Self {
         match ErrorCode::from(code) {
             ErrorCode::NONE => Outcome::Done(Ok(value())),
-            code @ (ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::LEADER_NOT_AVAILABLE) => Outcome::Unmap(code.into()),
+            code @ (ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::LEADER_NOT_AVAILABLE) => {
+                Outcome::Relocate(code.into())
+            }
             code if code.is_retriable() => Outcome::Retry(code.into()),
             code => Outcome::Done(Err(code.into())),
         }
@@ -62,6 +74,7 @@ impl<V> Outcome<V> {
 /// The node of each key, after one lookup.
 pub(super) struct Lookup<K> {
     nodes: Vec<(K, Outcome<i32>)>,
+    /// Whether the nodes came from a cache, and may therefore be out of date.
     is_cached: bool,
 }
 
@@ -74,186 +87,277 @@ impl<K> FromIterator<(K, Outcome<i32>)> for Lookup<K> {
     }
 }
 
-/// One node's results for the keys in its request.
-pub(super) type Answers<K, V> = Result<Vec<(K, Outcome<V>)>, ApiError>;
+/// The result of one request to one node: an outcome for each key, or an error for the whole request.
+pub(super) type NodeOutcomes<K, V> = Result<Vec<(K, Outcome<V>)>, ApiError>;
 
 /// Call names for timeout messages, such as `listOffsets(api=METADATA)` and `listOffsets(api=LIST_OFFSETS)`.
 #[derive(Clone, Copy)]
 pub(super) struct CallNames {
     pub lookup: &'static str,
-    pub fulfil: &'static str,
+    pub request: &'static str,
 }
 
 impl CallNames {
-    /// What a call waits for if these keys are left.
+    /// Describes for the user what a call is waiting for while these keys have no result.
     fn awaited<K: std::fmt::Display>(self, keys: &[K]) -> String {
-        match self.lookup.contains("FIND_COORDINATOR") {
-            true if self.lookup.contains("Transaction") || self.lookup.contains("Producer") => {
-                format!("the coordinator of {}", wording::list("transaction", keys))
-            }
-            true => format!("the coordinator of {}", wording::list("group", keys)),
-            false => wording::list("partition", keys),
+        if !self.lookup.contains("FIND_COORDINATOR") {
+            return wording::list("partition", keys);
         }
+
+        let is_transaction = self.lookup.contains("Transaction") || self.lookup.contains("Producer");
+        let noun = if is_transaction { "transaction" } else { "group" };
+        format!("the coordinator of {}", wording::list(noun, keys))
     }
 }
 
 /// A key that has to be tried again.
 struct Failed<K> {
     key: K,
-    /// The node that was asked, unless the lookup failed.
+    /// The node that got the request, or `None` if the lookup failed.
     node: Option<i32>,
     error: ApiError,
 }
 
 impl<K> Failed<K> {
-    fn why(&self) -> String {
-        let why = wording::obstacle(&self.error);
-        self.node
-            .map_or_else(|| why.clone(), |id| format!("broker {id}: {why}"))
+    /// Describes the failure for the user.
+    fn reason(&self) -> String {
+        let reason = wording::obstacle(&self.error);
+        match self.node {
+            Some(id) => format!("broker {id}: {reason}"),
+            None => reason,
+        }
+    }
+}
+
+/// Where each key of a call stands. Between rounds, a key is in one of `finished`, `to_look_up` and `to_send`.
+struct Progress<K, V> {
+    finished: HashMap<K, Result<V, ApiError>>,
+    /// The keys whose node is unknown.
+    to_look_up: Vec<K>,
+    /// The keys whose node is known, by node id.
+    to_send: IndexMap<i32, Vec<K>>,
+    /// The retriable failures of the current round. Their keys are also in `to_look_up` or `to_send`.
+    failures: Vec<Failed<K>>,
+}
+
+impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
+    fn new(keys: &[K]) -> Self {
+        Self {
+            finished: HashMap::new(),
+            to_look_up: unique(keys),
+            to_send: IndexMap::new(),
+            failures: Vec::new(),
+        }
+    }
+
+    fn record_lookup(&mut self, lookup: Lookup<K>) {
+        for (key, outcome) in lookup.nodes {
+            match outcome {
+                Outcome::Done(Ok(node)) => self.to_send.entry(node).or_default().push(key),
+                Outcome::Done(Err(error)) => {
+                    self.finished.insert(key, Err(error));
+                }
+                Outcome::Retry(error) | Outcome::Relocate(error) => {
+                    self.to_look_up.push(key.clone());
+                    self.failures.push(Failed { key, node: None, error });
+                }
+            }
+        }
+    }
+
+    /// Records the result of the request that `node` got for `keys`.
+    fn record_response(&mut self, node: i32, keys: Vec<K>, response: NodeOutcomes<K, V>) {
+        let mut outcomes: HashMap<K, Outcome<V>> = match response {
+            Ok(outcomes) => outcomes.into_iter().collect(),
+            Err(error) => keys
+                .iter()
+                .map(|key| (key.clone(), failed_request_outcome(&error)))
+                .collect(),
+        };
+
+        for key in keys {
+            let outcome = outcomes.remove(&key);
+            let error = match outcome.unwrap_or_else(|| Outcome::Done(Err(missing_result(node, &key)))) {
+                Outcome::Done(result) => {
+                    self.finished.insert(key, result);
+                    continue;
+                }
+                Outcome::Retry(error) => {
+                    self.to_send.entry(node).or_default().push(key.clone());
+                    error
+                }
+                Outcome::Relocate(error) => {
+                    self.to_look_up.push(key.clone());
+                    error
+                }
+            };
+
+            self.failures.push(Failed {
+                key,
+                node: Some(node),
+                error,
+            });
+        }
+    }
+
+    /// Ends these keys with the same final error.
+    fn fail_all(&mut self, keys: impl IntoIterator<Item = K>, error: &ApiError) {
+        for key in keys {
+            self.finished.insert(key, Err(error.clone()));
+        }
+    }
+
+    /// Makes the next round look up every unfinished key again.
+    fn forget_nodes(&mut self) {
+        for (_, keys) in self.to_send.drain(..) {
+            self.to_look_up.extend(keys);
+        }
+    }
+
+    /// Stops retrying the keys whose topic or partition is unknown.
+    fn give_up_on_unknown_topics(&mut self) {
+        let is_unknown = |failure: &mut Failed<K>| failure.error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+        for unknown in self.failures.extract_if(.., is_unknown) {
+            let error = ApiError::with_text(unknown.error.code, format!("{} does not exist", unknown.key));
+            self.finished.insert(unknown.key, Err(error));
+        }
+
+        self.to_look_up.retain(|key| !self.finished.contains_key(key));
+        self.to_send.retain(|_, keys| {
+            keys.retain(|key| !self.finished.contains_key(key));
+            !keys.is_empty()
+        });
+    }
+
+    /// The keys that have failed at the same node and with the same error code as `example`.
+    fn keys_failed_like(&self, example: &Failed<K>) -> Vec<&K> {
+        self.failures
+            .iter()
+            .filter(|failure| failure.node == example.node && failure.error.code == example.error.code)
+            .map(|failure| &failure.key)
+            .collect()
+    }
+
+    /// Returns the results in the order of `keys`.
+    fn into_items(mut self, keys: &[K]) -> Items<K, V> {
+        let mut items = Vec::with_capacity(keys.len());
+        for key in keys {
+            let missing = || Err(ApiError::kafka(format!("No result for {key}")));
+            items.push((key.clone(), self.finished.remove(key).unwrap_or_else(missing)));
+        }
+        items
+    }
+}
+
+/// The outcome for each key of a request that has failed as a whole (Kafka: `AdminApiDriver.onFailure`).
+fn failed_request_outcome<V>(error: &ApiError) -> Outcome<V> {
+    match error.code {
+        // The node may be down, and another node may have taken over its keys.
+        ErrorCode::NETWORK_EXCEPTION | ErrorCode::REQUEST_TIMED_OUT => Outcome::Relocate(error.clone()),
+        _ => Outcome::Done(Err(error.clone())),
     }
 }
 
 impl Admin {
-    /// Returns a result for each key. `lookup` maps keys to nodes, and `fulfil` sends a node the request for its keys.
+    /// Returns a result for each key. `lookup` finds the nodes of keys, and `send` sends one node the request for its
+    /// keys.
     pub(super) async fn drive<'a, K, V>(
         &self,
         names: CallNames,
         keys: &[K],
         lookup: impl Fn(Admin, CallSpec, Vec<K>) -> BoxFuture<'a, Result<Lookup<K>, ApiError>> + Send + Sync,
-        fulfil: impl Fn(Admin, CallSpec, Vec<K>) -> BoxFuture<'a, Answers<K, V>> + Send + Sync,
+        send: impl Fn(Admin, CallSpec, Vec<K>) -> BoxFuture<'a, NodeOutcomes<K, V>> + Send + Sync,
     ) -> Items<K, V>
     where
         K: Clone + Eq + Hash + std::fmt::Display + Send + Sync,
         V: Send,
     {
-        let fulfil_spec = self.spec(names.fulfil, Target::Any);
+        if let Err(e) = self.brokers_only() {
+            return keys.iter().map(|key| (key.clone(), Err(e.clone()))).collect();
+        }
+
+        // Lookups and requests share one deadline.
+        let request_spec = self.spec(names.request, Target::Any);
         let lookup_spec = CallSpec {
             name: names.lookup,
-            ..fulfil_spec
+            ..request_spec
         };
-        let mut done: HashMap<K, Result<V, ApiError>> = HashMap::new();
-        let mut unmapped: Vec<K> = unique(keys);
-        let mut mapped: IndexMap<i32, Vec<K>> = IndexMap::new();
-        let mut attempts = Attempts::new(&self.router, fulfil_spec);
+
+        let mut progress = Progress::new(keys);
+        let mut attempts = Attempts::new(&self.router, request_spec);
         let started = Instant::now();
-        if let Err(e) = self.brokers_only() {
-            return keys.iter().map(|k| (k.clone(), Err(e.clone()))).collect();
-        }
         let wait = Wait::begin(self.observer());
-        let mut leader_max_age = self.leader_max_age;
+        let mut cache_max_age = self.leader_max_age;
+
         loop {
-            let mut failed: Vec<Failed<K>> = Vec::new();
-            let mut is_cached = false;
-            if !unmapped.is_empty() {
-                let asked = std::mem::take(&mut unmapped);
-                let admin = self.with_leader_max_age(std::mem::take(&mut leader_max_age));
-                match lookup(admin, lookup_spec, asked.clone()).await {
-                    Err(e) => done.extend(asked.into_iter().map(|k| (k, Err(e.clone())))),
+            progress.failures.clear();
+
+            let mut used_cache = false;
+            if !progress.to_look_up.is_empty() {
+                let keys = std::mem::take(&mut progress.to_look_up);
+                let admin = self.with_leader_max_age(cache_max_age);
+                // Only the first lookup may use cached nodes.
+                cache_max_age = Duration::ZERO;
+
+                match lookup(admin, lookup_spec, keys.clone()).await {
                     Ok(found) => {
-                        is_cached = found.is_cached;
-                        for (key, outcome) in found.nodes {
-                            match outcome {
-                                Outcome::Done(Ok(node)) => mapped.entry(node).or_default().push(key),
-                                Outcome::Done(Err(e)) => drop(done.insert(key, Err(e))),
-                                Outcome::Retry(error) | Outcome::Unmap(error) => {
-                                    unmapped.push(key.clone());
-                                    failed.push(Failed { key, node: None, error });
-                                }
-                            }
-                        }
+                        used_cache = found.is_cached;
+                        progress.record_lookup(found);
                     }
-                }
-            }
-            let asks = mapped.drain(..).map(|(node, keys)| {
-                let spec = CallSpec {
-                    target: Target::Node(node),
-                    ..fulfil_spec
-                };
-                let fulfil = &fulfil;
-                async move { (node, fulfil(self.once(), spec, keys.clone()).await, keys) }
-            });
-            for (node, answer, asked) in join_all(asks).await {
-                let mut answers: HashMap<K, Outcome<V>> = match answer {
-                    Ok(answers) => answers.into_iter().collect(),
-                    // Another node may have taken over (Kafka: `AdminApiDriver.onFailure`).
-                    Err(e) if matches!(e.code, ErrorCode::NETWORK_EXCEPTION | ErrorCode::REQUEST_TIMED_OUT) => {
-                        asked.iter().map(|k| (k.clone(), Outcome::Unmap(e.clone()))).collect()
-                    }
-                    Err(e) => asked
-                        .iter()
-                        .map(|k| (k.clone(), Outcome::Done(Err(e.clone()))))
-                        .collect(),
-                };
-                for key in asked {
-                    match answers.remove(&key) {
-                        Some(Outcome::Done(result)) => drop(done.insert(key, result)),
-                        Some(Outcome::Retry(error)) => {
-                            mapped.entry(node).or_default().push(key.clone());
-                            failed.push(Failed {
-                                key,
-                                node: Some(node),
-                                error,
-                            });
-                        }
-                        Some(Outcome::Unmap(error)) => {
-                            unmapped.push(key.clone());
-                            failed.push(Failed {
-                                key,
-                                node: Some(node),
-                                error,
-                            });
-                        }
-                        None => drop(done.insert(key.clone(), Err(missing_result(node, &key)))),
-                    }
+                    Err(error) => progress.fail_all(keys, &error),
                 }
             }
 
-            // Cached nodes may be out of date, so their errors do not count as an attempt.
-            let has_timed_out = started.elapsed() >= self.request_timeout() || Instant::now() >= fulfil_spec.deadline;
-            if is_cached && !failed.is_empty() && !has_timed_out {
-                unmapped.extend(mapped.drain(..).flat_map(|(_, keys)| keys));
+            // Each request is tried once, because this loop may have to send its retry to another node.
+            let requests = progress.to_send.drain(..).map(|(node, keys)| {
+                let spec = CallSpec {
+                    target: Target::Node(node),
+                    ..request_spec
+                };
+                let send = &send;
+                async move {
+                    let response = send(self.once(), spec, keys.clone()).await;
+                    (node, keys, response)
+                }
+            });
+            for (node, keys, response) in join_all(requests).await {
+                progress.record_response(node, keys, response);
+            }
+
+            // Cached nodes may be out of date, so their errors do not count as an attempt and need no backoff.
+            let has_timed_out = started.elapsed() >= self.request_timeout() || Instant::now() >= request_spec.deadline;
+            if used_cache && !progress.failures.is_empty() && !has_timed_out {
+                progress.forget_nodes();
                 continue;
             }
 
             if self.unknown_topic_limit.is_some_and(|limit| started.elapsed() >= limit) {
-                for unknown in failed.extract_if(.., |f| f.error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) {
-                    let error = ApiError::with_text(unknown.error.code, format!("{} does not exist", unknown.key));
-                    done.insert(unknown.key, Err(error));
-                }
-                unmapped.retain(|key| !done.contains_key(key));
-                mapped.retain(|_, keys| {
-                    keys.retain(|key| !done.contains_key(key));
-                    !keys.is_empty()
-                });
+                progress.give_up_on_unknown_topics();
             }
-            let Some(last) = failed.last() else { break };
-            let alike = failed
-                .iter()
-                .filter(|f| (f.node, f.error.code) == (last.node, last.error.code));
-            wait.set(
-                || names.awaited(&alike.map(|f| &f.key).collect::<Vec<_>>()),
-                || last.why(),
-            );
-            attempts.rename(if last.node.is_some() {
-                names.fulfil
-            } else {
-                names.lookup
+
+            // The last failure represents the round, both in progress reports and in the timeout error.
+            let Some(last) = progress.failures.last() else { break };
+            wait.set(|| names.awaited(&progress.keys_failed_like(last)), || last.reason());
+            attempts.rename(match last.node {
+                Some(_) => names.request,
+                None => names.lookup,
             });
-            if let Err(e) = attempts.wait_to_retry(last.error.clone()).await {
-                // With a single attempt, the caller gets each key's own error.
-                let is_own = self.router.tries_once();
-                done.extend(
-                    failed
-                        .into_iter()
-                        .map(|f| (f.key, Err(if is_own { f.error } else { e.clone() }))),
-                );
+
+            if let Err(timeout) = attempts.wait_to_retry(last.error.clone()).await {
+                for failure in progress.failures.drain(..) {
+                    // A caller that allows only one attempt gets each key's own error.
+                    let error = if self.router.tries_once() {
+                        failure.error
+                    } else {
+                        timeout.clone()
+                    };
+                    progress.finished.insert(failure.key, Err(error));
+                }
                 break;
             }
         }
-        let missing = |k: &K| Err(ApiError::kafka(format!("No result for {k}")));
-        keys.iter()
-            .map(|k| (k.clone(), done.remove(k).unwrap_or_else(|| missing(k))))
-            .collect()
+
+        progress.into_items(keys)
     }
 
     /// Returns `None` unless the cache has a leader for each partition.
@@ -269,7 +373,7 @@ impl Admin {
         })
     }
 
-    /// Kafka: `PartitionLeaderStrategy`.
+    /// Finds the leader of each partition, in the cache or with a Metadata request (Kafka: `PartitionLeaderStrategy`).
     pub(super) async fn find_leaders(
         &self,
         spec: CallSpec,
@@ -280,25 +384,28 @@ impl Admin {
             return Ok(cached);
         }
 
-        let topics = unique(&keys.iter().map(|tp| tp.topic.clone()).collect::<Vec<_>>());
+        let topics: Vec<_> = keys.iter().map(|tp| tp.topic.clone()).collect();
+        let topics = unique(&topics);
         let make = |version| metadata::TopicScope::Named(&topics).request(version);
-        let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
-        self.update_cache(&answer);
+        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+        self.update_cache(&response);
 
         let mut found: HashMap<TopicPartition, Outcome<i32>> = HashMap::new();
         let mut topic_errors: HashMap<String, ErrorCode> = HashMap::new();
-        for topic in &answer.topics {
-            let name = topic.name.as_ref().map(|n| n.to_string()).unwrap_or_default();
+        for topic in &response.topics {
+            let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
             if topic.error_code != 0 {
                 topic_errors.insert(name, topic.error_code.into());
                 continue;
             }
-            for p in &topic.partitions {
-                let tp = TopicPartition::new(name.as_str(), p.partition_index);
-                let outcome = leader_outcome(&tp, p.error_code.into(), p.leader_id.0);
+
+            for partition in &topic.partitions {
+                let tp = TopicPartition::new(name.as_str(), partition.partition_index);
+                let outcome = leader_outcome(&tp, partition.error_code.into(), partition.leader_id.0);
                 found.insert(tp, outcome);
             }
         }
+
         let outcome = |tp: &TopicPartition| match topic_errors.get(&*tp.topic) {
             Some(code) => topic_outcome(tp, *code, unknown_topics),
             None => found
@@ -308,7 +415,8 @@ impl Admin {
         Ok(keys.iter().cloned().zip(keys.iter().map(outcome)).collect())
     }
 
-    /// Kafka: `CoordinatorStrategy`. Sends one request for all keys, or one per key to brokers before 3.0.
+    /// Finds the coordinator of each group or transactional id (Kafka: `CoordinatorStrategy`). Sends one request for
+    /// all keys, or one request per key to brokers before 3.0.
     pub(super) async fn find_coordinators(
         &self,
         spec: CallSpec,
@@ -331,35 +439,40 @@ impl Admin {
         let make = |_| {
             FindCoordinatorRequest::default()
                 .with_key_type(kind as i8)
-                .with_coordinator_keys(keys.iter().map(|k| text(k)).collect())
+                .with_coordinator_keys(keys.iter().map(|key| text(key)).collect())
         };
-        match self.router.call(batched, make, |_| Verdict::Done).await {
-            Ok(answer) => {
-                let item = |c: &Coordinator| {
-                    (
-                        c.key.to_string(),
-                        coordinator_outcome(kind, &c.key, c.error_code, c.node_id.0),
-                    )
-                };
-                Ok(answer.coordinators.iter().map(item).collect())
-            }
-            Err(e) if self.tolerates(&e) => {
-                let asks = keys.iter().map(|key| async move {
-                    let make = |_| {
-                        FindCoordinatorRequest::default()
-                            .with_key(text(key))
-                            .with_key_type(kind as i8)
-                    };
-                    let answer: FindCoordinatorResponse = self.router.call(spec, make, |_| Verdict::Done).await?;
-                    Ok((
-                        key.clone(),
-                        coordinator_outcome(kind, key, answer.error_code, answer.node_id.0),
-                    ))
-                });
-                join_all(asks).await.into_iter().collect()
-            }
-            Err(e) => Err(e),
-        }
+        let response = match self.router.call(batched, make, |_| Verdict::Done).await {
+            Ok(response) => response,
+            Err(e) if self.tolerates(&e) => return self.find_coordinators_one_by_one(spec, kind, keys).await,
+            Err(e) => return Err(e),
+        };
+
+        let outcomes = response.coordinators.iter().map(|found| {
+            let outcome = coordinator_outcome(kind, &found.key, found.error_code, found.node_id.0);
+            (found.key.to_string(), outcome)
+        });
+        Ok(outcomes.collect())
+    }
+
+    async fn find_coordinators_one_by_one(
+        &self,
+        spec: CallSpec,
+        kind: CoordinatorType,
+        keys: &[String],
+    ) -> Result<Lookup<String>, ApiError> {
+        let requests = keys.iter().map(|key| async move {
+            let make = |_| {
+                FindCoordinatorRequest::default()
+                    .with_key(text(key))
+                    .with_key_type(kind as i8)
+            };
+            let response: FindCoordinatorResponse = self.router.call(spec, make, |_| Verdict::Done).await?;
+
+            let outcome = coordinator_outcome(kind, key, response.error_code, response.node_id.0);
+            Ok((key.clone(), outcome))
+        });
+
+        join_all(requests).await.into_iter().collect()
     }
 
     /// Like [`Self::drive`], for groups at their coordinators.
@@ -367,18 +480,33 @@ impl Admin {
         &self,
         names: CallNames,
         groups: &[String],
-        fulfil: impl Fn(Admin, CallSpec, Vec<String>) -> BoxFuture<'a, Answers<String, V>> + Send + Sync,
+        send: impl Fn(Admin, CallSpec, Vec<String>) -> BoxFuture<'a, NodeOutcomes<String, V>> + Send + Sync,
     ) -> Items<String, V> {
         let lookup = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move { admin.find_coordinators(spec, CoordinatorType::Group, &keys).await }.boxed()
         };
-        self.drive(names, groups, lookup, fulfil).await
+        self.drive(names, groups, lookup, send).await
+    }
+
+    /// Like [`Self::drive_groups`], for a single group. `send` returns that group's outcome.
+    pub(super) async fn drive_group<'a, V: Send + 'a>(
+        &self,
+        names: CallNames,
+        group: &str,
+        send: impl Fn(Admin, CallSpec) -> BoxFuture<'a, Result<Outcome<V>, ApiError>> + Send + Sync,
+    ) -> Result<V, ApiError> {
+        let send_for_keys = |admin: Admin, spec: CallSpec, mut keys: Vec<String>| {
+            let sending = send(admin, spec);
+            async move { Ok(vec![(keys.remove(0), sending.await?)]) }.boxed()
+        };
+
+        only_result(self.drive_groups(names, &[group.to_owned()], send_for_keys).await)
     }
 }
 
-/// Sends all keys to one node (Kafka: `StaticBrokerStrategy`).
+/// A lookup for [`Admin::drive`] that assigns all keys to one node (Kafka: `StaticBrokerStrategy`).
 pub(super) fn fixed_node<'a, K: Send + 'a>(node: i32, keys: Vec<K>) -> BoxFuture<'a, Result<Lookup<K>, ApiError>> {
-    async move { Ok(keys.into_iter().map(|k| (k, Outcome::Done(Ok(node)))).collect()) }.boxed()
+    async move { Ok(keys.into_iter().map(|key| (key, Outcome::Done(Ok(node)))).collect()) }.boxed()
 }
 
 /// Like [`leaders`], but an unknown topic fails immediately (Kafka: `tolerateUnknownTopics` is false).
@@ -399,6 +527,7 @@ pub(super) fn leaders<'a>(
     async move { admin.find_leaders(spec, &keys, UnknownTopics::Await).await }.boxed()
 }
 
+/// Removes duplicates, and keeps the order.
 fn unique<K: Clone + Eq + Hash>(keys: &[K]) -> Vec<K> {
     keys.iter()
         .cloned()
@@ -431,7 +560,7 @@ fn leader_outcome(tp: &TopicPartition, code: ErrorCode, leader: i32) -> Outcome<
     }
 }
 
-/// Kafka: `PartitionLeaderStrategy.tolerateUnknownTopics`.
+/// What a lookup does about a topic that the broker does not know (Kafka: `tolerateUnknownTopics`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum UnknownTopics {
     /// Retry: another broker may already know the topic.
@@ -439,9 +568,10 @@ pub(super) enum UnknownTopics {
     Fail,
 }
 
+/// Interprets a topic's error code in a Metadata response, with the log line and message of Kafka's client.
 fn topic_outcome(tp: &TopicPartition, code: ErrorCode, unknown_topics: UnknownTopics) -> Outcome<i32> {
     let topic = &tp.topic;
-    let (what, why) = match code {
+    let (log_line, reason) = match code {
         ErrorCode::UNKNOWN_TOPIC_OR_PARTITION if unknown_topics == UnknownTopics::Fail => (
             format!("unknown topic error for topic {topic}"),
             format!("because metadata for topic `{topic}` could not be found"),
@@ -462,11 +592,12 @@ fn topic_outcome(tp: &TopicPartition, code: ErrorCode, unknown_topics: UnknownTo
             format!("due to unexpected error for topic `{topic}`"),
         ),
     };
-    let error = ApiError::with_text(code, format!("Failed to fetch metadata for partition {tp} {why}"));
+    let error = ApiError::with_text(code, format!("Failed to fetch metadata for partition {tp} {reason}"));
     let class = "org.apache.kafka.clients.admin.internals.PartitionLeaderStrategy";
-    Outcome::Done(Err(error.logged_by(class, format!("Received {what}"))))
+    Outcome::Done(Err(error.logged_by(class, format!("Received {log_line}"))))
 }
 
+/// Interprets one key's error code in a FindCoordinator response.
 fn coordinator_outcome(kind: CoordinatorType, key: &str, code: i16, node: i32) -> Outcome<i32> {
     let (type_name, field) = match kind {
         CoordinatorType::Group => ("GROUP", "groupId"),

@@ -1,4 +1,4 @@
-//! Asks leaders where an epoch ends in their log (KIP-101, KIP-320).
+//! Looks up the offset at which a leader epoch ends in a partition's log, with OffsetForLeaderEpoch (KIP-101, KIP-320).
 
 use std::collections::HashMap;
 
@@ -11,11 +11,12 @@ use kt_formats::{TopicPartition, boxed};
 use super::driver::{CallNames, Outcome, leaders_of_known_topics};
 use super::*;
 
+/// Where a leader epoch ends in the log.
 #[derive(Clone, Copy, Debug)]
 pub struct EpochEnd {
-    /// The one that was asked for, or the latest before it that the log has.
+    /// The requested epoch or, if the log has no such epoch, the latest epoch before it.
     pub epoch: i32,
-    /// Exclusive.
+    /// The offset after the last record of the epoch.
     pub offset: i64,
 }
 
@@ -38,38 +39,39 @@ fn request(keys: &[TopicPartition], epochs: &HashMap<TopicPartition, i32>) -> Of
 }
 
 impl Admin {
-    /// `None` if the leader knows nothing about the epoch.
+    /// Returns the end of the given epoch in each partition, or `None` if the leader knows nothing about the epoch.
     #[doc(hidden)]
     #[boxed]
-    pub async fn epoch_ends(&self, asked: &[(TopicPartition, i32)]) -> Items<TopicPartition, Option<EpochEnd>> {
-        let epochs = &HashMap::from_iter(asked.iter().cloned());
-        let keys = Vec::from_iter(asked.iter().map(|(tp, _)| tp.clone()));
+    pub async fn epoch_ends(&self, requested: &[(TopicPartition, i32)]) -> Items<TopicPartition, Option<EpochEnd>> {
+        let epochs: &HashMap<_, _> = &requested.iter().cloned().collect();
+        let keys: Vec<_> = requested.iter().map(|(tp, _)| tp.clone()).collect();
         let names = CallNames {
             lookup: "epochEnds(api=METADATA)",
-            fulfil: "epochEnds(api=OFFSET_FOR_LEADER_EPOCH)",
+            request: "epochEnds(api=OFFSET_FOR_LEADER_EPOCH)",
         };
-        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
+        let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
             async move {
-                let answer = admin
+                let response = admin
                     .router
                     .call(spec, |_| request(&keys, epochs), |_| Verdict::Done)
                     .await?;
-                let mut out = Vec::new();
-                for topic in &answer.topics {
-                    for p in &topic.partitions {
+
+                let mut outcomes = Vec::new();
+                for topic in &response.topics {
+                    for partition in &topic.partitions {
                         let end = EpochEnd {
-                            epoch: p.leader_epoch,
-                            offset: p.end_offset,
+                            epoch: partition.leader_epoch,
+                            offset: partition.end_offset,
                         };
                         let known = || (end.epoch >= 0 && end.offset >= 0).then_some(end);
-                        let tp = TopicPartition::new(topic.topic.as_str(), p.partition);
-                        out.push((tp, Outcome::from_leader_code(p.error_code, known)));
+                        let tp = TopicPartition::new(topic.topic.as_str(), partition.partition);
+                        outcomes.push((tp, Outcome::from_leader_code(partition.error_code, known)));
                     }
                 }
-                Ok(out)
+                Ok(outcomes)
             }
             .boxed()
         };
-        self.drive(names, &keys, leaders_of_known_topics, fulfil).await
+        self.drive(names, &keys, leaders_of_known_topics, send).await
     }
 }

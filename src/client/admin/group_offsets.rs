@@ -9,7 +9,7 @@ use kt_formats::wire::messages::offset_fetch_request::{
     OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
 };
 use kt_formats::wire::messages::{
-    GroupId, OffsetCommitRequest, OffsetDeleteRequest, OffsetFetchRequest, OffsetFetchResponse,
+    GroupId, OffsetCommitRequest, OffsetCommitResponse, OffsetDeleteRequest, OffsetFetchRequest, OffsetFetchResponse,
 };
 use kt_formats::wire::protocol::VersionRange;
 
@@ -37,42 +37,37 @@ impl OffsetAndMetadata {
 /// A group's committed offsets, sorted by partition. `None` marks a requested partition without a commit.
 pub type GroupOffsets = Vec<(TopicPartition, Option<OffsetAndMetadata>)>;
 
-/// Groups partitions by topic.
-fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> IndexMap<&'a str, Vec<i32>> {
-    let mut topics: IndexMap<&str, Vec<i32>> = IndexMap::new();
-    for tp in partitions {
-        topics.entry(&tp.topic).or_default().push(tp.partition);
-    }
-    topics
-}
-
 impl Admin {
-    /// Kafka: `listConsumerGroupOffsets`, for the given partitions or all with a commit. Groups with the same
-    /// coordinator share a request, except at brokers before 3.0.
+    /// Kafka: `listConsumerGroupOffsets`. Each group comes with the partitions to list, or with `None` for all
+    /// partitions that have a committed offset. Groups with the same coordinator share a request, except at brokers
+    /// before 3.0.
     #[boxed]
     pub async fn list_group_offsets(
         &self,
         groups: &[(String, Option<Vec<TopicPartition>>)],
         require_stable: bool,
     ) -> Items<String, GroupOffsets> {
-        let keys: Vec<String> = groups.iter().map(|(g, _)| g.clone()).collect();
+        let keys: Vec<String> = groups.iter().map(|(group, _)| group.clone()).collect();
         let names = CallNames {
             lookup: "offsetFetch(api=FIND_COORDINATOR)",
-            fulfil: "offsetFetch(api=OFFSET_FETCH)",
+            request: "offsetFetch(api=OFFSET_FETCH)",
         };
         self.drive_groups(names, &keys, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
-                let wanted: IndexSet<&String> = keys.iter().collect();
-                let mine: Vec<_> = groups.iter().filter(|(g, _)| wanted.contains(g)).collect();
+                let at_coordinator: IndexSet<&String> = keys.iter().collect();
+                let requested: Vec<_> = groups
+                    .iter()
+                    .filter(|(group, _)| at_coordinator.contains(group))
+                    .collect();
                 // Newer versions identify topics only by id.
                 let batched = CallSpec {
                     versions: VersionRange { min: 8, max: 9 },
                     ..spec
                 };
-                let make = |_| batched_fetch(&mine, require_stable);
+                let make = |_| batched_fetch(&requested, require_stable);
                 match admin.router.call(batched, make, |_| Verdict::Done).await {
-                    Ok(answer) => Ok(batched_answers(&answer)),
-                    Err(e) if admin.tolerates(&e) => admin.fetch_one_by_one(spec, &mine, require_stable).await,
+                    Ok(response) => Ok(batched_outcomes(&response)),
+                    Err(e) if admin.tolerates(&e) => admin.fetch_one_by_one(spec, &requested, require_stable).await,
                     Err(e) => Err(e),
                 }
             }
@@ -81,6 +76,7 @@ impl Admin {
         .await
     }
 
+    /// Sends one OffsetFetch request per group, for brokers that cannot batch groups.
     async fn fetch_one_by_one(
         &self,
         spec: CallSpec,
@@ -91,40 +87,40 @@ impl Admin {
             versions: VersionRange { min: 1, max: 7 },
             ..spec
         };
-        let asks = groups.iter().map(|(group, partitions)| async move {
+        let requests = groups.iter().map(|(group, partitions)| async move {
             let make = |version: i16| {
                 let topic = |(name, partitions)| {
                     OffsetFetchRequestTopic::default()
                         .with_name(topic_name(name))
                         .with_partition_indexes(partitions)
                 };
+                let topics = partitions.as_deref().map(by_topic);
                 OffsetFetchRequest::default()
                     .with_group_id(GroupId(text(group)))
-                    .with_topics(
-                        partitions
-                            .as_ref()
-                            .map(|all| by_topic(all).into_iter().map(topic).collect()),
-                    )
+                    .with_topics(topics.map(|topics| topics.into_iter().map(topic).collect()))
                     .with_require_stable(require_stable && version >= 7)
             };
-            let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
+            let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+
             let mut offsets = GroupOffsets::new();
-            for topic in &answer.topics {
-                for p in topic.partitions.iter().filter(|p| p.error_code == 0) {
-                    let tp = TopicPartition::new(topic.name.as_str(), p.partition_index);
-                    offsets.push((
-                        tp,
-                        committed(p.committed_offset, p.committed_leader_epoch, p.metadata.as_deref()),
-                    ));
+            for topic in &response.topics {
+                for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
+                    let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                    let offset = committed(
+                        partition.committed_offset,
+                        partition.committed_leader_epoch,
+                        partition.metadata.as_deref(),
+                    );
+                    offsets.push((tp, offset));
                 }
             }
             offsets.sort_by(|a, b| a.0.cmp(&b.0));
             Ok((
                 group.clone(),
-                Outcome::from_coordinator_code(answer.error_code, None, || offsets),
+                Outcome::from_coordinator_code(response.error_code, None, || offsets),
             ))
         });
-        join_all(asks).await.into_iter().collect()
+        join_all(requests).await.into_iter().collect()
     }
 
     /// Kafka: `alterConsumerGroupOffsets`.
@@ -139,50 +135,25 @@ impl Admin {
     ) -> Result<Items<TopicPartition, ()>, AdminError> {
         let names = CallNames {
             lookup: "offsetCommit(api=FIND_COORDINATOR)",
-            fulfil: "offsetCommit(api=OFFSET_COMMIT)",
+            request: "offsetCommit(api=OFFSET_COMMIT)",
         };
-        let commit = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        let commit = |admin: Admin, spec: CallSpec| {
             async move {
                 // Newer versions identify topics only by id.
                 let spec = CallSpec {
                     versions: VersionRange { min: 2, max: 9 },
                     ..spec
                 };
-                let answer = admin
-                    .router
-                    .call(
-                        spec,
-                        |version| commit_request(group, offsets, version),
-                        |_| Verdict::Done,
-                    )
-                    .await?;
-                let mut items = Vec::new();
-                let mut retry = None;
-                for topic in &answer.topics {
-                    for p in &topic.partitions {
-                        match ErrorCode::from(p.error_code) {
-                            code @ (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::REBALANCE_IN_PROGRESS) => {
-                                retry = Some(Outcome::Retry(code.into()));
-                            }
-                            code @ (ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR) => {
-                                retry = Some(Outcome::Unmap(code.into()));
-                            }
-                            _ => {}
-                        }
-                        let tp = TopicPartition::new(topic.name.as_str(), p.partition_index);
-                        items.push((tp, ApiError::check(p.error_code, None)));
-                    }
-                }
-                Ok(vec![(keys[0].clone(), retry.unwrap_or(Outcome::Done(Ok(items))))])
+                let make = |version| commit_request(group, offsets, version);
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+                Ok(commit_outcome(&response))
             }
             .boxed()
         };
-        let items = self
-            .drive_groups(names, &[group.to_string()], commit)
-            .await
-            .remove(0)
-            .1?;
-        let mut items = Answers::new(items);
+
+        let items = self.drive_group(names, group, commit).await?;
+
+        let mut items = ResultsByKey::new(items);
         Ok(offsets.iter().map(|(tp, _)| items.take(tp)).collect())
     }
 
@@ -198,45 +169,38 @@ impl Admin {
     ) -> Result<Items<TopicPartition, ()>, AdminError> {
         let names = CallNames {
             lookup: "offsetDelete(api=FIND_COORDINATOR)",
-            fulfil: "offsetDelete(api=OFFSET_DELETE)",
+            request: "offsetDelete(api=OFFSET_DELETE)",
         };
-        let delete = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        let delete = |admin: Admin, spec: CallSpec| {
             async move {
                 let make = |_| {
-                    let partition = |p| OffsetDeleteRequestPartition::default().with_partition_index(p);
-                    let topic = |(name, ps): (&str, Vec<i32>)| {
+                    let partition = |index| OffsetDeleteRequestPartition::default().with_partition_index(index);
+                    let topic = |(name, indexes): (&str, Vec<i32>)| {
                         OffsetDeleteRequestTopic::default()
                             .with_name(topic_name(name))
-                            .with_partitions(ps.into_iter().map(partition).collect())
+                            .with_partitions(indexes.into_iter().map(partition).collect())
                     };
                     OffsetDeleteRequest::default()
                         .with_group_id(GroupId(text(group)))
                         .with_topics(by_topic(partitions).into_iter().map(topic).collect())
                 };
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                let items = || {
-                    let topics = answer.topics.iter();
-                    topics
-                        .flat_map(|t| t.partitions.iter().map(move |p| (t, p)))
-                        .map(|(t, p)| {
-                            let tp = TopicPartition::new(t.name.as_str(), p.partition_index);
-                            (tp, ApiError::check(p.error_code, None))
-                        })
-                        .collect::<Items<TopicPartition, ()>>()
-                };
-                Ok(vec![(
-                    keys[0].clone(),
-                    Outcome::from_coordinator_code(answer.error_code, None, items),
-                )])
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+
+                let mut items = Items::new();
+                for topic in &response.topics {
+                    for partition in &topic.partitions {
+                        let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                        items.push((tp, ApiError::check(partition.error_code, None)));
+                    }
+                }
+                Ok(Outcome::from_coordinator_code(response.error_code, None, || items))
             }
             .boxed()
         };
-        let items = self
-            .drive_groups(names, &[group.to_string()], delete)
-            .await
-            .remove(0)
-            .1?;
-        let mut items = Answers::new(items);
+
+        let items = self.drive_group(names, group, delete).await?;
+
+        let mut items = ResultsByKey::new(items);
         Ok(partitions.iter().map(|tp| items.take(tp)).collect())
     }
 }
@@ -261,44 +225,77 @@ fn batched_fetch(groups: &[&(String, Option<Vec<TopicPartition>>)], require_stab
 }
 
 /// Converts a response for several groups. Skips partitions that have an error, as Kafka does.
-fn batched_answers(answer: &OffsetFetchResponse) -> Vec<(String, Outcome<GroupOffsets>)> {
-    let mut out = Vec::new();
-    for group in &answer.groups {
+fn batched_outcomes(response: &OffsetFetchResponse) -> Vec<(String, Outcome<GroupOffsets>)> {
+    let mut outcomes = Vec::new();
+    for group in &response.groups {
         let mut offsets = GroupOffsets::new();
         for topic in &group.topics {
-            for p in topic.partitions.iter().filter(|p| p.error_code == 0) {
-                let tp = TopicPartition::new(topic.name.as_str(), p.partition_index);
-                offsets.push((
-                    tp,
-                    committed(p.committed_offset, p.committed_leader_epoch, p.metadata.as_deref()),
-                ));
+            for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
+                let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                let offset = committed(
+                    partition.committed_offset,
+                    partition.committed_leader_epoch,
+                    partition.metadata.as_deref(),
+                );
+                offsets.push((tp, offset));
             }
         }
         offsets.sort_by(|a, b| a.0.cmp(&b.0));
-        out.push((
+        outcomes.push((
             group.group_id.to_string(),
             Outcome::from_coordinator_code(group.error_code, None, || offsets),
         ));
     }
-    out
+    outcomes
 }
 
+/// Returns `None` for the negative offset with which brokers mark a partition without a commit.
 fn committed(offset: i64, leader_epoch: i32, metadata: Option<&str>) -> Option<OffsetAndMetadata> {
     (offset >= 0).then(|| OffsetAndMetadata {
         offset,
-        leader_epoch: Some(leader_epoch).filter(|&e| e >= 0),
+        leader_epoch: Some(leader_epoch).filter(|&epoch| epoch >= 0),
         metadata: metadata.unwrap_or_default().to_string(),
     })
 }
 
+/// Interprets an OffsetCommit response. It has only per-partition errors, so a retriable coordinator error in any
+/// partition retries the whole commit.
+fn commit_outcome(response: &OffsetCommitResponse) -> Outcome<Items<TopicPartition, ()>> {
+    let mut items = Vec::new();
+    let mut retry = None;
+
+    for topic in &response.topics {
+        for partition in &topic.partitions {
+            match ErrorCode::from(partition.error_code) {
+                code @ (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::REBALANCE_IN_PROGRESS) => {
+                    retry = Some(Outcome::Retry(code.into()));
+                }
+                code @ (ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR) => {
+                    retry = Some(Outcome::Relocate(code.into()));
+                }
+                _ => {}
+            }
+
+            let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+            items.push((tp, ApiError::check(partition.error_code, None)));
+        }
+    }
+
+    retry.unwrap_or(Outcome::Done(Ok(items)))
+}
+
 fn commit_request(group: &str, offsets: &[(TopicPartition, OffsetAndMetadata)], version: i16) -> OffsetCommitRequest {
     let mut topics: IndexMap<&str, Vec<OffsetCommitRequestPartition>> = IndexMap::new();
-    for (tp, o) in offsets {
+    for (tp, committed) in offsets {
         let partition = OffsetCommitRequestPartition::default()
             .with_partition_index(tp.partition)
-            .with_committed_offset(o.offset)
-            .with_committed_leader_epoch(if version >= 6 { o.leader_epoch.unwrap_or(-1) } else { -1 })
-            .with_committed_metadata(Some(text(&o.metadata)));
+            .with_committed_offset(committed.offset)
+            .with_committed_leader_epoch(if version >= 6 {
+                committed.leader_epoch.unwrap_or(-1)
+            } else {
+                -1
+            })
+            .with_committed_metadata(Some(text(&committed.metadata)));
         topics.entry(&tp.topic).or_default().push(partition);
     }
     let topic = |(name, partitions)| {

@@ -11,7 +11,7 @@ use kt_formats::wire::messages::describe_groups_response as classic;
 use kt_formats::wire::messages::leave_group_request::MemberIdentity;
 use kt_formats::wire::messages::{
     ConsumerGroupDescribeRequest, ConsumerProtocolAssignment, ConsumerProtocolSubscription, DeleteGroupsRequest,
-    DescribeGroupsRequest, GroupId, LeaveGroupRequest, ListGroupsRequest,
+    DescribeGroupsRequest, GroupId, LeaveGroupRequest, ListGroupsRequest, ListGroupsResponse,
 };
 use kt_formats::wire::protocol::Decodable;
 
@@ -21,6 +21,7 @@ use super::versions::OrTooOld;
 use super::*;
 use kt_formats::TopicPartition;
 
+/// Defines an enum whose variants Kafka sends by name. It gets an additional variant `Unknown`.
 macro_rules! named_enum {
     ($(#[$doc:meta])* $name:ident { $($variant:ident),* }) => {
         $(#[$doc])*
@@ -61,6 +62,7 @@ named_enum! {
     GroupState { PreparingRebalance, CompletingRebalance, Stable, Dead, Empty, Assigning, Reconciling, NotReady }
 }
 
+/// Parses a [`GroupType`] or [`GroupState`], which cannot fail.
 pub(super) fn parse<T: FromStr<Err = std::convert::Infallible>>(s: &str) -> T {
     let Ok(value) = s.parse();
     value
@@ -81,7 +83,7 @@ pub struct GroupListing {
 impl GroupListing {
     /// Kafka: `isSimpleConsumerGroup`.
     pub fn is_simple_consumer_group(&self) -> bool {
-        self.group_type.is_none_or(|t| t == GroupType::Classic) && self.protocol.is_empty()
+        self.group_type.is_none_or(|kind| kind == GroupType::Classic) && self.protocol.is_empty()
     }
 }
 
@@ -161,7 +163,7 @@ pub struct MemberDescription {
 }
 
 impl Admin {
-    /// Kafka: `listGroups`. Asks every broker for the groups it coordinates.
+    /// Kafka: `listGroups`. Collects from every broker the groups that it coordinates.
     ///
     /// # Errors
     /// `KafkaException: Failed to find brokers to send ListGroups` with the reason as its cause.
@@ -169,27 +171,30 @@ impl Admin {
     pub async fn list_groups(&self, options: &ListGroupsOptions) -> Result<GroupListings, AdminError> {
         self.brokers_only()?;
         let spec = self.spec("findAllBrokers", Target::Any);
-        let find = |e| ApiError::kafka("Failed to find brokers to send ListGroups").caused_by(e);
-        let ask = |node| self.list_groups_at(node, spec.deadline, options);
-        let listing = self.ask_coordinators(&spec, CoordinatorType::Group, ask, |group| &group.group_id);
+        let no_brokers = |e| ApiError::kafka("Failed to find brokers to send ListGroups").caused_by(e);
+        let list_at = |node| self.list_groups_at(node, spec.deadline, options);
+        let listing = self.list_at_all_brokers(&spec, CoordinatorType::Group, list_at, |group| &group.group_id);
 
-        let mut all = GroupListings::default();
-        for (node, answer) in listing.await.map_err(find)? {
-            match answer {
-                Ok(groups) => all.groups.extend(groups),
+        let mut listings = GroupListings::default();
+        for (node, response) in listing.await.map_err(no_brokers)? {
+            match response {
+                Ok(groups) => listings.groups.extend(groups),
                 Err(mut e) => {
                     let why = e.message.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
                     e.message = Some(format!("Error listing groups on {node}{why}"));
-                    all.errors.push(e);
+                    listings.errors.push(e);
                 }
             }
         }
 
-        all.groups
-            .retain(|g| options.protocol_types.is_empty() || options.protocol_types.contains(&g.protocol));
-        all.groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));
-        all.groups.dedup_by(|a, b| a.group_id == b.group_id);
-        Ok(all)
+        if !options.protocol_types.is_empty() {
+            listings
+                .groups
+                .retain(|group| options.protocol_types.contains(&group.protocol));
+        }
+        listings.groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));
+        listings.groups.dedup_by(|a, b| a.group_id == b.group_id);
+        Ok(listings)
     }
 
     async fn list_groups_at(
@@ -198,55 +203,61 @@ impl Admin {
         deadline: Instant,
         options: &ListGroupsOptions,
     ) -> Result<Vec<GroupListing>, ApiError> {
-        // Brokers that do not know group types have only classic groups, so that a filter for consumer groups of both
-        // protocols changes nothing.
-        let is_consumers = |t: &GroupType| matches!(t, GroupType::Classic | GroupType::Consumer);
+        // The filter by state needs version 4, and the filter by type needs version 5. Older brokers have only classic
+        // groups, so they can do without a filter that selects classic groups, or classic and consumer groups.
+        let is_classic_or_consumer = |kind: &GroupType| matches!(kind, GroupType::Classic | GroupType::Consumer);
         let types_are_implied = options.types.is_empty()
-            || (options.types.contains(&GroupType::Classic) && options.types.iter().all(is_consumers));
-        let make = |version: i16| {
-            let types = options.types.iter().filter(|_| version >= 5);
-            ListGroupsRequest::default()
-                .with_states_filter(options.states.iter().map(|s| text(s.name())).collect())
-                .with_types_filter(types.map(|t| text(t.name())).collect())
-        };
-        let refusal = |version| {
-            let only = format!("The broker only supports ListGroups v{version}, but we need");
-            if version < 4 && !options.states.is_empty() {
-                return format!("{only} v4 or newer to request groups by states.");
-            }
-            let types: Vec<&str> = options.types.iter().map(|t| t.name()).collect();
-            let types = types.join(", ");
-            format!("{only} v5 or newer to request groups by type. Requested group types: [{types}].")
-        };
+            || (options.types.contains(&GroupType::Classic) && options.types.iter().all(is_classic_or_consumer));
+        let filters_states = !options.states.is_empty();
+        let type_names: Vec<&str> = options.types.iter().map(|kind| kind.name()).collect();
+
         let spec = CallSpec {
             deadline,
             ..self.spec("listGroups", Target::Node(node))
         };
-        let spec = spec.since(4, !options.states.is_empty()).since(5, !types_are_implied);
-        let judge = |r: &kt_formats::wire::messages::ListGroupsResponse| match ErrorCode::from(r.error_code) {
+        let spec = spec.since(4, filters_states).since(5, !types_are_implied);
+        let make = |version: i16| {
+            let states = options.states.iter().map(|state| text(state.name())).collect();
+            let request = ListGroupsRequest::default().with_states_filter(states);
+            if version < 5 {
+                return request;
+            }
+            request.with_types_filter(type_names.iter().map(|name| text(name)).collect())
+        };
+        let judge = |response: &ListGroupsResponse| match ErrorCode::from(response.error_code) {
             code @ (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::COORDINATOR_NOT_AVAILABLE) => {
                 Verdict::Retry(code.into())
             }
             _ => Verdict::Done,
         };
-        let field = |version| match version < 4 && !options.states.is_empty() {
-            true => ("StatesFilter".to_owned(), 4),
-            false => (Vec::from_iter(options.types.iter().map(|t| t.name())).join(","), 5),
+        let response = self.router.call(spec, make, judge).await;
+
+        let too_old_message = |version| {
+            let prefix = format!("The broker only supports ListGroups v{version}, but we need");
+            if version < 4 && filters_states {
+                return format!("{prefix} v4 or newer to request groups by states.");
+            }
+            let types = type_names.join(", ");
+            format!("{prefix} v5 or newer to request groups by type. Requested group types: [{types}].")
         };
-        let answer = self.router.call(spec, make, judge).await;
-        let answer = answer.or_too_old(refusal).or_lacking(field)?;
-        ApiError::check(answer.error_code, None)?;
-        let some = |s: &str| (!s.is_empty()).then(|| s.to_string());
-        Ok(answer
-            .groups
-            .iter()
-            .map(|g| GroupListing {
-                group_id: g.group_id.to_string(),
-                group_type: some(&g.group_type).map(|t| parse(&t)),
-                protocol: g.protocol_type.to_string(),
-                state: some(&g.group_state).map(|s| parse(&s)),
-            })
-            .collect())
+        let missing_field = |version| {
+            if version < 4 && filters_states {
+                ("StatesFilter".to_owned(), 4)
+            } else {
+                (type_names.join(","), 5)
+            }
+        };
+        let response = response.or_too_old(too_old_message).or_lacking(missing_field)?;
+        ApiError::check(response.error_code, None)?;
+
+        // Older brokers leave the type and the state empty.
+        let listings = response.groups.iter().map(|group| GroupListing {
+            group_id: group.group_id.to_string(),
+            group_type: (!group.group_type.is_empty()).then(|| parse(&group.group_type)),
+            protocol: group.protocol_type.to_string(),
+            state: (!group.group_state.is_empty()).then(|| parse(&group.group_state)),
+        });
+        Ok(listings.collect())
     }
 
     /// Kafka: `describeConsumerGroups`. Tries ConsumerGroupDescribe, then DescribeGroups for groups it does not find.
@@ -264,48 +275,60 @@ impl Admin {
     pub async fn describe_subscriptions(&self, groups: &[String]) -> Items<String, WithSubscription> {
         let names = CallNames {
             lookup: "describeConsumerGroups(api=FIND_COORDINATOR)",
-            fulfil: "describeConsumerGroups(api=CONSUMER_GROUP_DESCRIBE)",
+            request: "describeConsumerGroups(api=CONSUMER_GROUP_DESCRIBE)",
         };
         self.drive_groups(names, groups, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
-            async move {
-                let mut out = match admin.consumer_group_describe(spec, &keys).await {
-                    Ok(out) => out,
-                    Err(e) if admin.tolerates(&e) => Vec::new(),
-                    Err(e) => return Err(e),
-                };
-                // Like Kafka, try the classic API for groups that the new one does not know.
-                let mut not_found = HashMap::new();
-                out.retain(|(id, o)| match o {
-                    Outcome::Done(Err(e)) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => {
-                        not_found.insert(id.clone(), e.clone());
-                        false
-                    }
-                    Outcome::Done(Err(e)) => e.code != ErrorCode::UNSUPPORTED_VERSION,
-                    _ => true,
-                });
-                let answered: indexmap::IndexSet<&String> = out.iter().map(|(id, _)| id).collect();
-                let rest: Vec<String> = keys.iter().filter(|k| !answered.contains(k)).cloned().collect();
-                if !rest.is_empty() {
-                    let spec = CallSpec {
-                        name: "describeConsumerGroups(api=DESCRIBE_GROUPS)",
-                        ..spec
-                    };
-                    for (id, mut outcome) in admin.classic_describe(spec, &rest, true).await? {
-                        // If the group is not a classic one either, the first message says more.
-                        if let Outcome::Done(Err(e)) = &mut outcome
-                            && e.code == ErrorCode::GROUP_ID_NOT_FOUND
-                            && let Some(first) = not_found.get(&id)
-                        {
-                            *e = first.clone();
-                        }
-                        out.push((id, outcome));
-                    }
-                }
-                Ok(out)
-            }
-            .boxed()
+            async move { admin.describe_with_either_api(spec, &keys).await }.boxed()
         })
         .await
+    }
+
+    /// Describes groups at one coordinator. Like Kafka's client, it tries ConsumerGroupDescribe first, and the classic
+    /// DescribeGroups for the groups that are left.
+    async fn describe_with_either_api(
+        &self,
+        spec: CallSpec,
+        groups: &[String],
+    ) -> Result<Vec<(String, Outcome<WithSubscription>)>, ApiError> {
+        let first_outcomes = match self.consumer_group_describe(spec, groups).await {
+            Ok(outcomes) => outcomes,
+            Err(e) if self.tolerates(&e) => Vec::new(),
+            Err(e) => return Err(e),
+        };
+
+        let mut outcomes = Vec::new();
+        let mut not_found_errors = HashMap::new();
+        for (id, outcome) in first_outcomes {
+            match outcome {
+                Outcome::Done(Err(e)) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => {
+                    not_found_errors.insert(id, e);
+                }
+                Outcome::Done(Err(e)) if e.code == ErrorCode::UNSUPPORTED_VERSION => {}
+                outcome => outcomes.push((id, outcome)),
+            }
+        }
+
+        let settled: indexmap::IndexSet<&String> = outcomes.iter().map(|(id, _)| id).collect();
+        let remaining: Vec<String> = groups.iter().filter(|id| !settled.contains(id)).cloned().collect();
+        if remaining.is_empty() {
+            return Ok(outcomes);
+        }
+
+        let spec = CallSpec {
+            name: "describeConsumerGroups(api=DESCRIBE_GROUPS)",
+            ..spec
+        };
+        for (id, mut outcome) in self.classic_describe(spec, &remaining, true).await? {
+            // If neither API knows the group, the first error has the more informative message.
+            if let Outcome::Done(Err(e)) = &mut outcome
+                && e.code == ErrorCode::GROUP_ID_NOT_FOUND
+                && let Some(first_error) = not_found_errors.get(&id)
+            {
+                *e = first_error.clone();
+            }
+            outcomes.push((id, outcome));
+        }
+        Ok(outcomes)
     }
 
     /// Kafka: `describeClassicGroups`, for groups of any protocol type.
@@ -320,7 +343,7 @@ impl Admin {
     pub async fn describe_classic_subscriptions(&self, groups: &[String]) -> Items<String, WithSubscription> {
         let names = CallNames {
             lookup: "describeClassicGroups(api=FIND_COORDINATOR)",
-            fulfil: "describeClassicGroups(api=DESCRIBE_GROUPS)",
+            request: "describeClassicGroups(api=DESCRIBE_GROUPS)",
         };
         let described = self.drive_groups(names, groups, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move { admin.classic_describe(spec, &keys, false).await }.boxed()
@@ -336,26 +359,23 @@ impl Admin {
         let coordinator = self.coordinator_node(&spec).await?;
         let make = |_| {
             ConsumerGroupDescribeRequest::default()
-                .with_group_ids(groups.iter().map(|g| GroupId(text(g))).collect())
+                .with_group_ids(groups.iter().map(|group| GroupId(text(group))).collect())
                 .with_include_authorized_operations(false)
         };
-        let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
-        let item = |g: &modern::DescribedGroup| {
-            let describe = || {
-                let topics = g.members.iter().flat_map(|member| &member.subscribed_topic_names);
-                (
-                    modern_description(g, coordinator.clone()),
-                    topics.map(|name| name.to_string()).collect(),
-                )
-            };
-            (
-                g.group_id.to_string(),
-                Outcome::from_coordinator_code(g.error_code, g.error_message.as_deref(), describe),
-            )
+        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+
+        let item = |group: &modern::DescribedGroup| {
+            let outcome = Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), || {
+                let topics = group.members.iter().flat_map(|member| &member.subscribed_topic_names);
+                let topics = topics.map(|name| name.to_string()).collect();
+                (modern_description(group, coordinator.clone()), topics)
+            });
+            (group.group_id.to_string(), outcome)
         };
-        Ok(answer.groups.iter().map(item).collect())
+        Ok(response.groups.iter().map(item).collect())
     }
 
+    /// Sends DescribeGroups. With `consumers_only`, a group of another protocol type, such as `connect`, is an error.
     async fn classic_describe(
         &self,
         spec: CallSpec,
@@ -365,33 +385,37 @@ impl Admin {
         let coordinator = self.coordinator_node(&spec).await?;
         let make = |_| {
             DescribeGroupsRequest::default()
-                .with_groups(groups.iter().map(|g| GroupId(text(g))).collect())
+                .with_groups(groups.iter().map(|group| GroupId(text(group))).collect())
                 .with_include_authorized_operations(false)
         };
-        let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
-        let item = |g: &classic::DescribedGroup| {
-            let id = g.group_id.to_string();
-            let foreign = !g.protocol_type.is_empty() && &*g.protocol_type != "consumer";
-            if g.error_code == 0 && foreign && consumers_only {
-                let text = format!("GroupId {id} is not a consumer group ({}).", &*g.protocol_type);
+        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+
+        let item = |group: &classic::DescribedGroup| {
+            let id = group.group_id.to_string();
+            let is_other_protocol = !group.protocol_type.is_empty() && &*group.protocol_type != "consumer";
+            if group.error_code == 0 && is_other_protocol && consumers_only {
+                let text = format!("GroupId {id} is not a consumer group ({}).", &*group.protocol_type);
                 let e = ApiError::with_class("java.lang.IllegalArgumentException", text);
                 return (id, Outcome::Done(Err(e)));
             }
+
             let describe = || {
-                let consumers = if foreign { &[] } else { &g.members[..] };
+                let consumers = if is_other_protocol { &[] } else { &group.members[..] };
                 let topics = consumers
                     .iter()
                     .filter_map(|member| decode_subscription(&member.member_metadata));
-                (classic_description(g, coordinator.clone()), topics.flatten().collect())
+                (
+                    classic_description(group, coordinator.clone()),
+                    topics.flatten().collect(),
+                )
             };
-            (
-                id,
-                Outcome::from_coordinator_code(g.error_code, g.error_message.as_deref(), describe),
-            )
+            let outcome = Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), describe);
+            (id, outcome)
         };
-        Ok(answer.groups.iter().map(item).collect())
+        Ok(response.groups.iter().map(item).collect())
     }
 
+    /// Returns the node that `spec` targets, to name it as the coordinator in a description.
     pub(super) async fn coordinator_node(&self, spec: &CallSpec) -> Result<NodeInfo, ApiError> {
         let view = self.view(spec).await?;
         Ok(match spec.target {
@@ -405,7 +429,7 @@ impl Admin {
     pub async fn delete_groups(&self, groups: &[String]) -> Items<String, ()> {
         let names = CallNames {
             lookup: "deleteConsumerGroups(api=FIND_COORDINATOR)",
-            fulfil: "deleteConsumerGroups(api=DELETE_GROUPS)",
+            request: "deleteConsumerGroups(api=DELETE_GROUPS)",
         };
         self.delete_groups_as(names, groups).await
     }
@@ -413,18 +437,16 @@ impl Admin {
     pub(super) async fn delete_groups_as(&self, names: CallNames, groups: &[String]) -> Items<String, ()> {
         self.drive_groups(names, groups, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
-                let ids: Vec<GroupId> = keys.iter().map(|g| GroupId(text(g))).collect();
+                let ids: Vec<GroupId> = keys.iter().map(|group| GroupId(text(group))).collect();
                 let make = |_| DeleteGroupsRequest::default().with_groups_names(ids.clone());
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                let results = answer.results.iter();
-                Ok(results
-                    .map(|r| {
-                        (
-                            r.group_id.to_string(),
-                            Outcome::from_coordinator_code(r.error_code, r.error_message.as_deref(), || ()),
-                        )
-                    })
-                    .collect())
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+
+                let outcomes = response.results.iter().map(|result| {
+                    let outcome =
+                        Outcome::from_coordinator_code(result.error_code, result.error_message.as_deref(), || ());
+                    (result.group_id.to_string(), outcome)
+                });
+                Ok(outcomes.collect())
             }
             .boxed()
         })
@@ -438,7 +460,7 @@ impl Admin {
     #[boxed]
     pub async fn remove_all_members(&self, group: &str, reason: &str) -> Result<(), AdminError> {
         let keys = [group.to_string()];
-        let described = &self.describe_consumer_groups(&keys).await.remove(0).1?;
+        let described = only_result(self.describe_consumer_groups(&keys).await)?;
 
         self.remove_members(group, &described.members, reason).await
     }
@@ -456,108 +478,119 @@ impl Admin {
             return Ok(());
         }
 
-        let keys = [group.to_string()];
-        let identity = &|version: i16, m: &MemberDescription| {
-            let reason = (version >= 5).then(|| text(reason));
-            // A static member is removed by its instance id, a dynamic one by its member id.
-            let (member, instance) = match &m.group_instance_id {
-                Some(instance) => (String::new(), Some(text(instance))),
-                None => (m.member_id.clone(), None),
-            };
-            MemberIdentity::default()
-                .with_member_id(text(&member))
-                .with_group_instance_id(instance)
-                .with_reason(reason)
-        };
         let names = CallNames {
             lookup: "leaveGroup(api=FIND_COORDINATOR)",
-            fulfil: "leaveGroup(api=LEAVE_GROUP)",
+            request: "leaveGroup(api=LEAVE_GROUP)",
         };
-        let leave = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        let count = members.len();
+        let too_old_message = |version: i16| {
+            format!("Version {version} leave group request only supports single member instance than {count} members")
+        };
+
+        let leave = |admin: Admin, spec: CallSpec| {
             async move {
-                let make = |version: i16| {
-                    let request = LeaveGroupRequest::default().with_group_id(GroupId(text(group)));
-                    let mut members: Vec<_> = members.iter().map(|m| identity(version, m)).collect();
-                    match version {
-                        ..3 => request.with_member_id(members.remove(0).member_id),
-                        _ => request.with_members(members),
-                    }
-                };
-                let count = members.len();
-                let refusal = |version| {
-                    format!(
-                        "Version {version} leave group request only supports single member instance than {count} members"
-                    )
-                };
-                let answer = admin.router.call(spec.since(3, count > 1), make, |_| Verdict::Done);
-                let answer = answer.await.or_too_old(refusal)?;
-                let member_error = answer
+                let make = |version| leave_request(group, members, reason, version);
+                let response = admin
+                    .router
+                    .call(spec.since(3, count > 1), make, |_| Verdict::Done)
+                    .await;
+                let response = response.or_too_old(too_old_message)?;
+
+                // The group's error takes precedence over the first error of a member.
+                let members_result = response
                     .members
                     .iter()
-                    .find_map(|m| ApiError::check(m.error_code, None).err());
-                let outcome = match Outcome::from_coordinator_code(answer.error_code, None, || ()) {
-                    Outcome::Done(Ok(())) => Outcome::Done(member_error.map_or(Ok(()), Err)),
+                    .try_for_each(|member| ApiError::check(member.error_code, None));
+                Ok(match Outcome::from_coordinator_code(response.error_code, None, || ()) {
+                    Outcome::Done(Ok(())) => Outcome::Done(members_result),
                     other => other,
-                };
-                Ok(vec![(keys[0].clone(), outcome)])
+                })
             }
             .boxed()
         };
-        self.drive_groups(names, &keys, leave).await.remove(0).1
+        self.drive_group(names, group, leave).await
     }
 }
 
-pub(super) fn partitions_of<'a>(topics: impl Iterator<Item = (&'a str, &'a [i32])>) -> Vec<TopicPartition> {
-    let mut all: Vec<_> = topics
-        .flat_map(|(topic, ps)| ps.iter().map(move |p| TopicPartition::new(topic, *p)))
-        .collect();
-    all.sort();
-    all
+fn leave_request(group: &str, members: &[MemberDescription], reason: &str, version: i16) -> LeaveGroupRequest {
+    let mut identities = Vec::new();
+    for member in members {
+        // A static member is removed by its instance id, and a dynamic member by its member id.
+        let (member_id, instance_id) = match &member.group_instance_id {
+            Some(instance_id) => ("", Some(text(instance_id))),
+            None => (member.member_id.as_str(), None),
+        };
+        let identity = MemberIdentity::default()
+            .with_member_id(text(member_id))
+            .with_group_instance_id(instance_id)
+            .with_reason((version >= 5).then(|| text(reason)));
+        identities.push(identity);
+    }
+
+    let request = LeaveGroupRequest::default().with_group_id(GroupId(text(group)));
+    if version < 3 {
+        request.with_member_id(identities.remove(0).member_id)
+    } else {
+        request.with_members(identities)
+    }
 }
 
-fn modern_description(g: &modern::DescribedGroup, coordinator: NodeInfo) -> GroupDescription {
-    let assigned = |a: &modern::Assignment| {
+/// Flattens topics with their partition numbers into a sorted list.
+pub(super) fn partitions_of<'a>(topics: impl Iterator<Item = (&'a str, &'a [i32])>) -> Vec<TopicPartition> {
+    let mut partitions = Vec::new();
+    for (topic, numbers) in topics {
+        partitions.extend(numbers.iter().map(|number| TopicPartition::new(topic, *number)));
+    }
+
+    partitions.sort();
+    partitions
+}
+
+/// Converts a group that uses the consumer protocol of KIP-848.
+fn modern_description(group: &modern::DescribedGroup, coordinator: NodeInfo) -> GroupDescription {
+    let assigned = |assignment: &modern::Assignment| {
         partitions_of(
-            a.topic_partitions
+            assignment
+                .topic_partitions
                 .iter()
-                .map(|t| (t.topic_name.as_str(), t.partitions.as_slice())),
+                .map(|topic| (topic.topic_name.as_str(), topic.partitions.as_slice())),
         )
     };
-    let member = |m: &modern::Member| MemberDescription {
-        member_id: m.member_id.to_string(),
-        group_instance_id: m.instance_id.as_ref().map(|i| i.to_string()),
-        client_id: m.client_id.to_string(),
-        host: m.client_host.to_string(),
-        assignment: assigned(&m.assignment),
-        target_assignment: Some(assigned(&m.target_assignment)),
-        member_epoch: Some(m.member_epoch),
+    let member = |member: &modern::Member| MemberDescription {
+        member_id: member.member_id.to_string(),
+        group_instance_id: member.instance_id.as_ref().map(|id| id.to_string()),
+        client_id: member.client_id.to_string(),
+        host: member.client_host.to_string(),
+        assignment: assigned(&member.assignment),
+        target_assignment: Some(assigned(&member.target_assignment)),
+        member_epoch: Some(member.member_epoch),
         // Sent since version 1: 0 is a classic member, 1 a member that uses the new protocol.
-        upgraded: (m.member_type >= 0).then_some(m.member_type == 1),
-        rack_id: m.rack_id.as_ref().map(|r| r.to_string()),
+        upgraded: (member.member_type >= 0).then_some(member.member_type == 1),
+        rack_id: member.rack_id.as_ref().map(|rack| rack.to_string()),
     };
     GroupDescription {
-        group_id: g.group_id.to_string(),
+        group_id: group.group_id.to_string(),
         group_type: GroupType::Consumer,
         protocol: "consumer".into(),
-        state: parse(&g.group_state),
-        partition_assignor: g.assignor_name.to_string(),
-        members: g.members.iter().map(member).collect(),
+        state: parse(&group.group_state),
+        partition_assignor: group.assignor_name.to_string(),
+        members: group.members.iter().map(member).collect(),
         coordinator,
-        authorized_operations: g.authorized_operations,
-        group_epoch: Some(g.group_epoch),
-        target_assignment_epoch: Some(g.assignment_epoch),
+        authorized_operations: group.authorized_operations,
+        group_epoch: Some(group.group_epoch),
+        target_assignment_epoch: Some(group.assignment_epoch),
     }
 }
 
-pub(super) fn classic_description(g: &classic::DescribedGroup, coordinator: NodeInfo) -> GroupDescription {
-    let consumers = g.protocol_type.is_empty() || &*g.protocol_type == "consumer";
-    let member = |m: &classic::DescribedGroupMember| MemberDescription {
-        member_id: m.member_id.to_string(),
-        group_instance_id: m.group_instance_id.as_ref().map(|i| i.to_string()),
-        client_id: m.client_id.to_string(),
-        host: m.client_host.to_string(),
-        assignment: if consumers {
-            decode_assignment(&m.member_assignment)
+pub(super) fn classic_description(group: &classic::DescribedGroup, coordinator: NodeInfo) -> GroupDescription {
+    let is_consumer_group = group.protocol_type.is_empty() || &*group.protocol_type == "consumer";
+    let member = |member: &classic::DescribedGroupMember| MemberDescription {
+        member_id: member.member_id.to_string(),
+        group_instance_id: member.group_instance_id.as_ref().map(|id| id.to_string()),
+        client_id: member.client_id.to_string(),
+        host: member.client_host.to_string(),
+        assignment: if is_consumer_group {
+            decode_assignment(&member.member_assignment)
         } else {
             Vec::new()
         },
@@ -567,19 +600,20 @@ pub(super) fn classic_description(g: &classic::DescribedGroup, coordinator: Node
         rack_id: None,
     };
     GroupDescription {
-        group_id: g.group_id.to_string(),
+        group_id: group.group_id.to_string(),
         group_type: GroupType::Classic,
-        protocol: g.protocol_type.to_string(),
-        state: parse(&g.group_state),
-        partition_assignor: g.protocol_data.to_string(),
-        members: g.members.iter().map(member).collect(),
+        protocol: group.protocol_type.to_string(),
+        state: parse(&group.group_state),
+        partition_assignor: group.protocol_data.to_string(),
+        members: group.members.iter().map(member).collect(),
         coordinator,
-        authorized_operations: g.authorized_operations,
+        authorized_operations: group.authorized_operations,
         group_epoch: None,
         target_assignment_epoch: None,
     }
 }
 
+/// A group, and the topics that its members subscribe to.
 type WithSubscription = (GroupDescription, BTreeSet<String>);
 
 fn without_subscriptions(groups: Items<String, WithSubscription>) -> Items<String, GroupDescription> {
@@ -589,7 +623,8 @@ fn without_subscriptions(groups: Items<String, WithSubscription>) -> Items<Strin
         .collect()
 }
 
-/// All versions of a subscription begin with the topics.
+/// Returns the topics in a classic member's subscription. Every version begins with the topics, so version 0 can decode
+/// all of them.
 #[doc(hidden)]
 pub fn decode_subscription(bytes: &Bytes) -> Option<Vec<String>> {
     let mut bytes = bytes.clone();
@@ -608,10 +643,11 @@ fn decode_assignment(bytes: &Bytes) -> Vec<TopicPartition> {
     // Newer versions only append fields, so the newest known version can read them.
     let version = bytes.get_i16().clamp(0, 3);
     match ConsumerProtocolAssignment::decode(&mut bytes, version) {
-        Ok(a) => partitions_of(
-            a.assigned_partitions
+        Ok(assignment) => partitions_of(
+            assignment
+                .assigned_partitions
                 .iter()
-                .map(|t| (t.topic.as_str(), t.partitions.as_slice())),
+                .map(|topic| (topic.topic.as_str(), topic.partitions.as_slice())),
         ),
         Err(_) => Vec::new(),
     }

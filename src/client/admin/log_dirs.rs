@@ -62,31 +62,31 @@ pub struct ReplicaLogDirInfo {
 }
 
 impl Admin {
-    /// Kafka: `describeLogDirs`. Asks the brokers in parallel.
+    /// Kafka: `describeLogDirs`. Queries the brokers concurrently.
     #[boxed]
     pub async fn describe_log_dirs(&self, brokers: &[i32]) -> Items<i32, Vec<LogDirDescription>> {
-        let asks = brokers.iter().map(|&broker| async move {
+        let requests = brokers.iter().map(|&broker| async move {
             let dirs = self.log_dirs_of(broker, "describeLogDirs", None).await;
             (broker, dirs)
         });
-        join_all(asks).await
+        join_all(requests).await
     }
 
-    /// Those of these brokers that take no new replicas, because all their log directories are cordoned (KIP-1066). A
-    /// broker that does not tell is not among them.
+    /// Returns the brokers among `brokers` that accept no new replicas, because all their log directories are cordoned
+    /// (KIP-1066). A broker whose request fails does not count as cordoned.
     #[doc(hidden)]
     #[boxed]
     pub async fn cordoned_brokers(&self, brokers: &[i32]) -> Vec<i32> {
-        let asks = brokers.iter().map(|&broker| async move {
+        let requests = brokers.iter().map(|&broker| async move {
             let make = |_| DescribeLogDirsRequest::default().with_topics(Some(Vec::new()));
-            let answer = self.request("describeLogDirs", Target::Node(broker), make, |_| Verdict::Done);
+            let response = self.request("describeLogDirs", Target::Node(broker), make, |_| Verdict::Done);
 
-            let mut dirs = answer.await.ok()?.results;
+            let mut dirs = response.await.ok()?.results;
             dirs.retain(|dir| dir.error_code == 0);
             (!dirs.is_empty() && dirs.iter().all(|dir| dir.is_cordoned)).then_some(broker)
         });
 
-        join_all(asks).await.into_iter().flatten().collect()
+        join_all(requests).await.into_iter().flatten().collect()
     }
 
     /// Kafka: `describeReplicaLogDirs`.
@@ -102,17 +102,20 @@ impl Admin {
                 .or_default()
                 .push(replica.partition.clone());
         }
-        let asks = by_broker.iter().map(|(&broker, partitions)| async move {
+        let requests = by_broker.iter().map(|(&broker, partitions)| async move {
             let dirs = self.log_dirs_of(broker, "describeReplicaLogDirs", Some(partitions));
-            (broker, dirs.await.map(locate))
+            (broker, dirs.await.map(dirs_by_partition))
         });
-        let answers: HashMap<i32, _> = join_all(asks).await.into_iter().collect();
-        let item = |replica: &TopicPartitionReplica| match answers.get(&replica.broker_id) {
-            Some(Ok(found)) => Ok(found.get(&replica.partition).cloned().unwrap_or_else(nowhere)),
+        let results: HashMap<i32, _> = join_all(requests).await.into_iter().collect();
+        let item = |replica: &TopicPartitionReplica| match results.get(&replica.broker_id) {
+            Some(Ok(found)) => Ok(found.get(&replica.partition).cloned().unwrap_or_else(unknown_replica)),
             Some(Err(e)) => Err(e.clone()),
             None => Err(ErrorCode::BROKER_NOT_AVAILABLE.into()),
         };
-        replicas.iter().map(|r| (r.clone(), item(r))).collect()
+        replicas
+            .iter()
+            .map(|replica| (replica.clone(), item(replica)))
+            .collect()
     }
 
     /// Kafka: `alterReplicaLogDirs`. Moves each replica to the given directory.
@@ -128,41 +131,26 @@ impl Admin {
                 .or_default()
                 .push((&replica.partition, dir));
         }
-        let asks = by_broker.iter().map(|(&broker, moves)| async move {
+        let requests = by_broker.iter().map(|(&broker, moves)| async move {
             let make = |_| alter_request(moves);
-            (
-                broker,
-                self.request("alterReplicaLogDirs", Target::Node(broker), make, |_| Verdict::Done)
-                    .await,
-            )
+            let response = self.request("alterReplicaLogDirs", Target::Node(broker), make, |_| Verdict::Done);
+            (broker, response.await)
         });
-        let answers: HashMap<i32, _> = join_all(asks).await.into_iter().collect();
-        let item = |replica: &TopicPartitionReplica| {
-            let answer = match answers.get(&replica.broker_id) {
-                Some(Ok(answer)) => answer,
-                Some(Err(e)) => return Err(e.clone()),
-                None => return Err(ErrorCode::BROKER_NOT_AVAILABLE.into()),
-            };
-            let topic = answer
-                .results
-                .iter()
-                .find(|t| *t.topic_name.as_str() == *replica.partition.topic);
-            let found = topic.and_then(|t| {
-                t.partitions
-                    .iter()
-                    .find(|p| p.partition_index == replica.partition.partition)
-            });
-            match found {
-                Some(p) => ApiError::check(p.error_code, None),
-                None => Err(ApiError::kafka(format!(
-                    "The response from broker {} did not contain a result for replica {replica}",
-                    replica.broker_id
-                ))),
-            }
+        let results: HashMap<i32, _> = join_all(requests).await.into_iter().collect();
+
+        let item = |replica: &TopicPartitionReplica| match results.get(&replica.broker_id) {
+            Some(Ok(response)) => move_result(response, replica),
+            Some(Err(e)) => Err(e.clone()),
+            None => Err(ErrorCode::BROKER_NOT_AVAILABLE.into()),
         };
-        moves.iter().map(|(r, _)| (r.clone(), item(r))).collect()
+        moves
+            .iter()
+            .map(|(replica, _)| (replica.clone(), item(replica)))
+            .collect()
     }
 
+    /// Describes one broker's log directories, with the replicas of the given partitions, or with all replicas for
+    /// `None`.
     async fn log_dirs_of(
         &self,
         broker: i32,
@@ -170,64 +158,78 @@ impl Admin {
         partitions: Option<&Vec<TopicPartition>>,
     ) -> Result<Vec<LogDirDescription>, ApiError> {
         let make = |_| {
-            let topics = partitions.map(|all| {
-                let mut topics: IndexMap<&str, Vec<i32>> = IndexMap::new();
-                for tp in all {
-                    topics.entry(&tp.topic).or_default().push(tp.partition);
-                }
-                let topic = |(name, partitions)| {
-                    DescribableLogDirTopic::default()
-                        .with_topic(topic_name(name))
-                        .with_partitions(partitions)
-                };
-                topics.into_iter().map(topic).collect()
-            });
+            let topic = |(name, indexes)| {
+                DescribableLogDirTopic::default()
+                    .with_topic(topic_name(name))
+                    .with_partitions(indexes)
+            };
+            let topics = partitions.map(|partitions| by_topic(partitions).into_iter().map(topic).collect());
             DescribeLogDirsRequest::default().with_topics(topics)
         };
         self.brokers_only()?;
-        let answer = self
+        let response = self
             .request(name, Target::Node(broker), make, |_| Verdict::Done)
             .await?;
-        if answer.results.is_empty() && partitions.is_none() {
+        if response.results.is_empty() && partitions.is_none() {
             // Before version 3, an empty response is the only sign of missing authorization.
-            let code = ErrorCode::from(answer.error_code);
-            return Err(if code.is_none() {
-                ErrorCode::CLUSTER_AUTHORIZATION_FAILED
-            } else {
-                code
-            }
-            .into());
+            ApiError::check(response.error_code, None)?;
+            return Err(ErrorCode::CLUSTER_AUTHORIZATION_FAILED.into());
         }
-        ApiError::check(answer.error_code, None)?;
-        Ok(descriptions(&answer))
+        ApiError::check(response.error_code, None)?;
+        Ok(descriptions(&response))
     }
 }
 
-fn descriptions(answer: &DescribeLogDirsResponse) -> Vec<LogDirDescription> {
+/// Finds one replica's result in its broker's response.
+fn move_result(
+    response: &kt_formats::wire::messages::AlterReplicaLogDirsResponse,
+    replica: &TopicPartitionReplica,
+) -> Result<(), ApiError> {
+    let TopicPartition { topic, partition } = &replica.partition;
+    let topic_result = response
+        .results
+        .iter()
+        .find(|result| *result.topic_name.as_str() == **topic);
+    let mut results = topic_result.into_iter().flat_map(|result| &result.partitions);
+
+    match results.find(|result| result.partition_index == *partition) {
+        Some(result) => ApiError::check(result.error_code, None),
+        None => Err(ApiError::kafka(format!(
+            "The response from broker {} did not contain a result for replica {replica}",
+            replica.broker_id
+        ))),
+    }
+}
+
+fn descriptions(response: &DescribeLogDirsResponse) -> Vec<LogDirDescription> {
     let description = |dir: &kt_formats::wire::messages::describe_log_dirs_response::DescribeLogDirsResult| {
         let mut replicas = Vec::new();
         for topic in &dir.topics {
-            for p in &topic.partitions {
+            for partition in &topic.partitions {
                 let info = ReplicaInfo {
-                    size: p.partition_size,
-                    offset_lag: p.offset_lag,
-                    is_future: p.is_future_key,
+                    size: partition.partition_size,
+                    offset_lag: partition.offset_lag,
+                    is_future: partition.is_future_key,
                 };
-                replicas.push((TopicPartition::new(topic.name.as_str(), p.partition_index), info));
+                replicas.push((
+                    TopicPartition::new(topic.name.as_str(), partition.partition_index),
+                    info,
+                ));
             }
         }
         LogDirDescription {
             log_dir: dir.log_dir.to_string(),
             error: ApiError::check(dir.error_code, None).err(),
             replicas,
-            total_bytes: Some(dir.total_bytes).filter(|&n| n >= 0),
-            usable_bytes: Some(dir.usable_bytes).filter(|&n| n >= 0),
+            total_bytes: Some(dir.total_bytes).filter(|&bytes| bytes >= 0),
+            usable_bytes: Some(dir.usable_bytes).filter(|&bytes| bytes >= 0),
         }
     };
-    answer.results.iter().map(description).collect()
+    response.results.iter().map(description).collect()
 }
 
-fn nowhere() -> ReplicaLogDirInfo {
+/// The result for a replica that the broker does not have.
+fn unknown_replica() -> ReplicaLogDirInfo {
     ReplicaLogDirInfo {
         current_offset_lag: -1,
         future_offset_lag: -1,
@@ -235,17 +237,18 @@ fn nowhere() -> ReplicaLogDirInfo {
     }
 }
 
-fn locate(dirs: Vec<LogDirDescription>) -> HashMap<TopicPartition, ReplicaLogDirInfo> {
+/// Finds the current and the future directory of each of a broker's replicas.
+fn dirs_by_partition(dirs: Vec<LogDirDescription>) -> HashMap<TopicPartition, ReplicaLogDirInfo> {
     let mut found = HashMap::new();
     for dir in dirs {
         for (partition, info) in dir.replicas {
-            let out = found.entry(partition).or_insert_with(nowhere);
+            let location = found.entry(partition).or_insert_with(unknown_replica);
             if info.is_future {
-                out.future_log_dir = Some(dir.log_dir.clone());
-                out.future_offset_lag = info.offset_lag;
+                location.future_log_dir = Some(dir.log_dir.clone());
+                location.future_offset_lag = info.offset_lag;
             } else {
-                out.current_log_dir = Some(dir.log_dir.clone());
-                out.current_offset_lag = info.offset_lag;
+                location.current_log_dir = Some(dir.log_dir.clone());
+                location.current_offset_lag = info.offset_lag;
             }
         }
     }

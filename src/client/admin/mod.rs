@@ -1,11 +1,20 @@
-//! The admin client. Methods are named after those of Kafka's `Admin`, one file per noun.
+//! The admin client. Its methods are named after those of Kafka's `Admin`.
 //!
-//! An [`Admin`] is cheap to clone; clones share connections and metadata. Every call has one deadline
+//! An [`Admin`] is cheap to clone, and clones share connections and metadata. Every call has one deadline
 //! (`default.api.timeout.ms`, or [`Admin::with_timeout`]) that covers finding the right node, retries and backoff. The
 //! right node is the partition's leader, the group's coordinator, the controller or any broker, as in Kafka.
 //!
 //! Batch methods return [`Items`]: one `Result` per key, in request order, so that one unknown topic does not hide the
 //! others. An outer `Err` means that the whole call failed.
+//!
+//! # Reading the source
+//!
+//! This file defines the client and its options. Most other files add the methods for one kind of resource, and
+//! `tokens` is a simple example. A typical method passes two closures to [`Admin::request`]: `make` builds the request
+//! for the negotiated API version, and `judge` decides from the response whether to retry.
+//!
+//! Three files serve the others. `driver` sends batches to leaders and coordinators, `coordinators` collects a list
+//! from all brokers, and `versions` handles brokers that are too old for a request.
 
 mod acls;
 
@@ -90,18 +99,20 @@ pub type Items<K, V> = Vec<(K, Result<V, ApiError>)>;
 pub struct Admin {
     pub(crate) router: Router,
     timeout: Duration,
-    /// How long to wait for a topic that the cluster does not know. `None` stands for the timeout, as in Kafka.
+    /// How long to wait for a topic that the cluster does not know. `None` waits for the whole timeout, as in Kafka.
     unknown_topic_limit: Option<Duration>,
     /// How old cached leaders may be for the first attempt of a request.
     leader_max_age: Duration,
+    /// See [`Admin::remembering_coordinators`].
     listed_coordinators: Option<Arc<coordinators::Listed>>,
+    /// See [`Admin::with_attachment`].
     attachment: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 impl Admin {
-    /// Reads the configuration and resolves the bootstrap servers. As in Kafka, it does not connect, and an unreachable
-    /// cluster fails the first call. If the [`Observer`] has a listener, this returns
-    /// only once a node has answered.
+    /// Reads the configuration and resolves the bootstrap servers. As in Kafka, this does not connect, so an
+    /// unreachable cluster fails the first call. The exception is an [`Observer`] with a listener: then this returns
+    /// only once a node has responded.
     ///
     /// # Errors
     /// Kafka's `ConfigException`, or `KafkaException: Failed to create new KafkaAdminClient` with its cause.
@@ -113,7 +124,7 @@ impl Admin {
         Ok(Self::new(router))
     }
 
-    /// Creates a client with default settings that connects and logs in like another one.
+    /// Creates a client with default settings that connects and authenticates like the client that `servers` came from.
     pub(crate) fn of_servers(servers: &Servers, observer: &Observer) -> Result<Admin, AdminError> {
         let list: Vec<String> = servers.addresses.iter().map(ToString::to_string).collect();
         let config = ClientConfig::for_admin(&ConnectConfig {
@@ -128,7 +139,7 @@ impl Admin {
         )))
     }
 
-    /// Returns the same client, but its requests never wait behind those of this one.
+    /// Returns a clone whose requests never queue behind the requests of `self`.
     #[doc(hidden)]
     #[must_use]
     pub fn with_separate_connections(&self) -> Admin {
@@ -191,13 +202,13 @@ impl Admin {
         self.router.round_trip()
     }
 
-    /// What a short timeout must add for a distant cluster.
+    /// Estimates how long a new connection takes. Callers add this to short timeouts, to allow for a distant cluster.
     #[doc(hidden)]
     pub fn time_to_connect(&self) -> Duration {
         self.round_trip() * crate::net::reach::ROUND_TRIPS_TO_CONNECT
     }
 
-    /// Lets later requests find their leaders in a response that the caller has just received.
+    /// Caches the leaders in a Metadata response that the caller has just received, for later requests.
     #[doc(hidden)]
     pub fn update_cache(&self, response: &MetadataResponse) {
         self.router.cache().update(response);
@@ -223,17 +234,17 @@ impl Admin {
         }
     }
 
-    /// Returns the same client, but every call fails without a connection, and sets `is_asked`.
+    /// Returns the same client, but every call fails without connecting, and sets `call_attempted`.
     #[doc(hidden)]
     #[must_use]
-    pub fn offline(self, is_asked: Arc<AtomicBool>) -> Admin {
+    pub fn offline(self, call_attempted: Arc<AtomicBool>) -> Admin {
         Admin {
-            router: self.router.offline(is_asked),
+            router: self.router.offline(call_attempted),
             ..self
         }
     }
 
-    /// Returns the same client for a request that only validates, which even a client that only reads may send.
+    /// Returns a clone for sending one request. If the request only validates, even a read-only client may send it.
     fn validating_if(&self, validate_only: bool) -> Admin {
         let mut admin = self.clone();
         if validate_only {
@@ -242,7 +253,8 @@ impl Admin {
         admin
     }
 
-    /// Returns the same client with a value of the caller's, or without one. Its clones have the value, too.
+    /// Returns the same client with an arbitrary value attached, or with the value removed. The client does not use the
+    /// value, but its clones carry it along.
     #[must_use]
     pub fn with_attachment(&self, attachment: Option<Arc<dyn Any + Send + Sync>>) -> Admin {
         Admin {
@@ -256,8 +268,8 @@ impl Admin {
         self.attachment.as_deref()?.downcast_ref()
     }
 
-    /// Returns the same client, but its calls end with their first failure. For callers that have looked up a leader or
-    /// coordinator: if it is gone, they have to look again.
+    /// Returns the same client, but its calls end with their first failure. This is for callers that have looked up a
+    /// leader or coordinator, and have to look it up again before they retry.
     #[must_use]
     pub fn once(&self) -> Admin {
         Admin {
@@ -277,12 +289,12 @@ impl Admin {
         }
     }
 
-    /// The counts of the changes that this client and its clones ask for.
+    /// Counts the requests of this client and its clones that may change the cluster.
     pub fn changes(&self) -> Arc<crate::changes::Changes> {
         self.router.changes()
     }
 
-    /// Where this client reports.
+    /// The observer that this client reports its diagnostics to.
     pub fn observer(&self) -> &Observer {
         self.router.observer()
     }
@@ -316,21 +328,21 @@ impl Admin {
     /// The cluster's id and nodes, from the latest metadata.
     ///
     /// # Errors
-    /// No node answers.
+    /// No node responds.
     #[boxed]
     pub async fn cluster(&self) -> Result<Arc<View>, AdminError> {
         self.view(&self.spec("metadata", Target::Any)).await
     }
 
-    /// Asks a broker for an answer that costs it nothing.
+    /// Checks that a broker responds, with a Metadata request for no topics.
     ///
     /// # Errors
-    /// It does not answer.
+    /// The broker does not respond.
     #[boxed]
     pub async fn ping(&self, broker: i32) -> Result<(), AdminError> {
         let make = |_| kt_formats::wire::messages::MetadataRequest::default().with_topics(Some(Vec::new()));
-        let answer = self.request("metadata", Target::Node(broker), make, |_| Verdict::Done);
-        answer.await.map(drop)
+        let response = self.request("metadata", Target::Node(broker), make, |_| Verdict::Done);
+        response.await.map(drop)
     }
 
     /// Connects to a broker as a new client would, and disconnects.
@@ -344,7 +356,8 @@ impl Admin {
         Ok(())
     }
 
-    /// Sends a request that has no method of its own. `judge` decides whether to retry.
+    /// Sends any request. `make` builds it for the negotiated API version, and `judge` decides from the response
+    /// whether to retry. `name` appears in timeout messages.
     ///
     /// # Errors
     /// See [`Router::call`].
@@ -358,8 +371,8 @@ impl Admin {
         self.router.call(self.spec(name, target), make, judge).await
     }
 
-    /// Returns an unshared connection to a node, for long polls: a node answers the requests of a connection in order, so
-    /// a pending one would block the others.
+    /// Returns an unshared connection to a node, for long polls. A node handles the requests of a connection in order,
+    /// so a long poll on a shared connection would block other requests.
     ///
     /// # Errors
     /// The node is unknown or unreachable. There are no retries.
@@ -368,7 +381,7 @@ impl Admin {
         self.router.exclusive(&spec, node, reuse).await
     }
 
-    /// Whether such a connection should still be used.
+    /// Whether a connection from [`Self::exclusive_connection`] should still be used.
     pub(crate) fn is_usable(&self, conn: &Conn) -> bool {
         self.router.is_usable(conn)
     }
@@ -400,6 +413,7 @@ impl Admin {
         self.router.config().request_timeout
     }
 
+    /// Describes a call that starts now, so its deadline is one timeout away.
     pub(crate) fn spec(&self, name: &'static str, target: Target) -> CallSpec {
         CallSpec {
             name,
@@ -413,7 +427,8 @@ impl Admin {
         self.router.view(spec).await
     }
 
-    /// Kafka's `LeastLoadedBrokerOrActiveKController`.
+    /// Any broker, or the active controller if this client talks to controllers (Kafka:
+    /// `LeastLoadedBrokerOrActiveKController`).
     fn any_or_controller(&self) -> Target {
         if self.uses_controllers() {
             Target::Controller
@@ -438,16 +453,19 @@ impl Admin {
     }
 }
 
-/// The results in a response, to be handed out in the order of the request.
-struct Answers<K, V>(HashMap<K, Vec<Result<V, ApiError>>>);
+/// The results in a response, indexed by key so that they can be returned in request order. A key has several results
+/// if the response repeats it.
+struct ResultsByKey<K, V>(HashMap<K, Vec<Result<V, ApiError>>>);
 
-impl<K: Eq + Hash + Clone + std::fmt::Display, V> Answers<K, V> {
+impl<K: Eq + Hash + Clone + std::fmt::Display, V> ResultsByKey<K, V> {
     fn new(items: Items<K, V>) -> Self {
-        let mut all = HashMap::<K, Vec<_>>::with_capacity(items.len());
+        let mut by_key = HashMap::<K, Vec<_>>::with_capacity(items.len());
+
+        // The order is reversed because `take` pops results from the end.
         for (key, result) in items.into_iter().rev() {
-            all.entry(key).or_default().push(result);
+            by_key.entry(key).or_default().push(result);
         }
-        Self(all)
+        Self(by_key)
     }
 
     /// Removes and returns the result for `key`, or the error of Kafka's Admin if the response has none.
@@ -458,6 +476,22 @@ impl<K: Eq + Hash + Clone + std::fmt::Display, V> Answers<K, V> {
     }
 }
 
+/// Returns the result of a batch call that had exactly one key.
+fn only_result<K, V>(mut items: Items<K, V>) -> Result<V, ApiError> {
+    let (_key, result) = items.remove(0);
+    result
+}
+
+/// Groups partition numbers by topic, as requests list them. Topics stay in the order of their first appearance.
+fn by_topic(partitions: &[kt_formats::TopicPartition]) -> indexmap::IndexMap<&str, Vec<i32>> {
+    let mut topics = indexmap::IndexMap::<&str, Vec<i32>>::new();
+    for partition in partitions {
+        topics.entry(&partition.topic).or_default().push(partition.partition);
+    }
+    topics
+}
+
+/// Converts a string to the protocol's string type.
 fn text(s: &str) -> StrBytes {
     StrBytes::from_string(s.to_string())
 }
@@ -474,7 +508,8 @@ fn broker_ids(ids: &[i32]) -> Vec<BrokerId> {
     ids.iter().copied().map(BrokerId).collect()
 }
 
-/// Sends the whole request to the new controller if any code is `NOT_CONTROLLER`.
+/// Judges a response of the controller: if any code is `NOT_CONTROLLER`, the whole request is sent to the new
+/// controller.
 fn judge_codes(codes: impl IntoIterator<Item = i16>) -> Verdict {
     let not_controller = codes
         .into_iter()

@@ -46,7 +46,7 @@ impl OffsetSpec {
         }
     }
 
-    /// The first ListOffsets version that supports it.
+    /// The first ListOffsets version that supports this spec.
     fn min_version(self) -> i16 {
         match self {
             Self::Latest | Self::Earliest | Self::Timestamp(_) => 1,
@@ -76,7 +76,7 @@ pub struct OffsetInfo {
 }
 
 impl Admin {
-    /// Kafka: `listOffsets`. Asks the partition leaders in parallel.
+    /// Kafka: `listOffsets`. Queries the partition leaders concurrently.
     #[boxed]
     pub async fn list_offsets(
         &self,
@@ -88,50 +88,63 @@ impl Admin {
         let keys: Vec<TopicPartition> = requested.iter().map(|(tp, _)| tp.clone()).collect();
         let names = CallNames {
             lookup: "listOffsets(api=METADATA)",
-            fulfil: "listOffsets(api=LIST_OFFSETS)",
+            request: "listOffsets(api=LIST_OFFSETS)",
         };
-        let lookup = leaders_of_known_topics;
-        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
+
+        let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
             async move {
                 let with_specs: Vec<_> = keys.iter().map(|tp| (tp.clone(), specs[tp])).collect();
                 admin.list_offsets_at(spec, &with_specs, isolation).await
             }
             .boxed()
         };
-        self.drive(names, &keys, lookup, fulfil).await
+        self.drive(names, &keys, leaders_of_known_topics, send).await
     }
 
-    /// Asks one leader. As in Kafka, a spec that an old broker does not support fails only the partitions that use it.
+    /// Lists offsets at one leader. As in Kafka, a spec that an old broker does not support fails only the partitions
+    /// that use it, and the request is repeated without them.
     async fn list_offsets_at(
         &self,
         spec: CallSpec,
         requested: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> Result<Vec<(TopicPartition, Outcome<OffsetInfo>)>, ApiError> {
-        let mut by_version: IndexMap<i16, Vec<(TopicPartition, OffsetSpec)>> = IndexMap::new();
-        let newest = requested.iter().map(|(_, s)| s.min_version()).max().unwrap_or(1);
-        by_version.insert(newest, requested.to_vec());
-        let mut out = Vec::new();
-        while let Some((min, batch)) = by_version.pop() {
-            let versions = VersionRange { min, max: i16::MAX };
-            match self
-                .list_offsets_batch(CallSpec { versions, ..spec }, &batch, isolation)
-                .await
-            {
-                Ok(answers) => out.extend(answers),
-                Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION && min > 1 => {
-                    let (failed, rest): (Vec<_>, Vec<_>) = batch.into_iter().partition(|(_, s)| s.min_version() == min);
-                    out.extend(failed.into_iter().map(|(tp, _)| (tp, Outcome::Done(Err(e.clone())))));
-                    if let Some(next) = rest.iter().map(|(_, s)| s.min_version()).max() {
-                        by_version.insert(next, rest);
-                    }
+        let mut remaining = requested.to_vec();
+        let mut outcomes = Vec::new();
+
+        loop {
+            let needed_version = remaining
+                .iter()
+                .map(|(_, offset)| offset.min_version())
+                .max()
+                .unwrap_or(1);
+            let spec = CallSpec {
+                versions: VersionRange {
+                    min: needed_version,
+                    max: i16::MAX,
+                },
+                ..spec
+            };
+
+            let unsupported = match self.list_offsets_batch(spec, &remaining, isolation).await {
+                Ok(results) => {
+                    outcomes.extend(results);
+                    return Ok(outcomes);
                 }
+                Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION && needed_version > 1 => e,
                 Err(e) => return Err(e),
+            };
+
+            for (partition, _) in remaining.extract_if(.., |(_, offset)| offset.min_version() == needed_version) {
+                outcomes.push((partition, Outcome::Done(Err(unsupported.clone()))));
+            }
+            if remaining.is_empty() {
+                return Ok(outcomes);
             }
         }
-        Ok(out)
     }
 
+    /// Sends one ListOffsets request.
     async fn list_offsets_batch(
         &self,
         spec: CallSpec,
@@ -155,25 +168,26 @@ impl Admin {
                 .with_replica_id(BrokerId(-1))
                 .with_topics(topics.into_iter().map(topic).collect())
                 .with_timeout_ms(if version >= 10 { self.timeout_ms() } else { 0 });
-            match version >= 2 {
-                true => request.with_isolation_level((isolation == IsolationLevel::ReadCommitted).into()),
-                false => request,
+            if version < 2 {
+                return request;
             }
+            request.with_isolation_level((isolation == IsolationLevel::ReadCommitted).into())
         };
-        let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
-        let mut out = Vec::new();
-        for topic in &answer.topics {
-            for p in &topic.partitions {
+        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+
+        let mut outcomes = Vec::new();
+        for topic in &response.topics {
+            for partition in &topic.partitions {
                 let info = || OffsetInfo {
-                    offset: p.offset,
-                    timestamp: p.timestamp,
-                    leader_epoch: Some(p.leader_epoch).filter(|&e| e >= 0),
+                    offset: partition.offset,
+                    timestamp: partition.timestamp,
+                    leader_epoch: Some(partition.leader_epoch).filter(|&epoch| epoch >= 0),
                 };
-                let tp = TopicPartition::new(topic.name.as_str(), p.partition_index);
-                out.push((tp, Outcome::from_leader_code(p.error_code, info)));
+                let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                outcomes.push((tp, Outcome::from_leader_code(partition.error_code, info)));
             }
         }
-        Ok(out)
+        Ok(outcomes)
     }
 
     /// Kafka: `deleteRecords`. Deletes the records before an offset (-1 means the high watermark) of each partition.
@@ -185,10 +199,10 @@ impl Admin {
         let keys: Vec<TopicPartition> = before.iter().map(|(tp, _)| tp.clone()).collect();
         let names = CallNames {
             lookup: "deleteRecords(api=METADATA)",
-            fulfil: "deleteRecords(api=DELETE_RECORDS)",
+            request: "deleteRecords(api=DELETE_RECORDS)",
         };
-        let lookup = leaders;
-        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
+
+        let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
             async move {
                 let make = |_| {
                     let mut topics: IndexMap<&str, Vec<DeleteRecordsPartition>> = IndexMap::new();
@@ -207,19 +221,23 @@ impl Admin {
                         .with_topics(topics.into_iter().map(topic).collect())
                         .with_timeout_ms(admin.timeout_ms())
                 };
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                let mut out = Vec::new();
-                for topic in &answer.topics {
-                    for p in &topic.partitions {
-                        let tp = TopicPartition::new(topic.name.as_str(), p.partition_index);
-                        out.push((tp, Outcome::from_leader_code(p.error_code, || p.low_watermark)));
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+
+                let mut outcomes = Vec::new();
+                for topic in &response.topics {
+                    for partition in &topic.partitions {
+                        let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                        outcomes.push((
+                            tp,
+                            Outcome::from_leader_code(partition.error_code, || partition.low_watermark),
+                        ));
                     }
                 }
-                Ok(out)
+                Ok(outcomes)
             }
             .boxed()
         };
-        self.drive(names, &keys, lookup, fulfil).await
+        self.drive(names, &keys, leaders, send).await
     }
 }
 

@@ -1,4 +1,5 @@
-//! The metadata quorum and the cluster's features (KIP-595, KIP-836, KIP-853, KIP-584).
+//! Describes and changes the KRaft metadata quorum and the cluster's feature levels, and unregisters nodes (KIP-595,
+//! KIP-836, KIP-853, KIP-584).
 
 use kt_formats::boxed;
 use kt_formats::wire::messages::add_raft_voter_request::Listener;
@@ -87,21 +88,22 @@ impl Admin {
                 .with_partitions(vec![partition]);
             DescribeQuorumRequest::default().with_topics(vec![topic])
         };
-        let judge = |r: &DescribeQuorumResponse| Verdict::of_code(r.error_code);
-        let answer = self
+        let judge = |response: &DescribeQuorumResponse| Verdict::of_code(response.error_code);
+        let response = self
             .request("describeMetadataQuorum", self.any_or_controller(), make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())?;
-        let partition = answer.topics.first().and_then(|t| t.partitions.first());
+        ApiError::check(response.error_code, response.error_message.as_deref())?;
+
+        let partition = response.topics.first().and_then(|topic| topic.partitions.first());
         let missing = || ApiError::kafka("The DescribeQuorum response lacks the metadata partition");
         let partition = partition.ok_or_else(missing)?;
         ApiError::check(partition.error_code, partition.error_message.as_deref())?;
-        let endpoint = |l: &kt_formats::wire::messages::describe_quorum_response::Listener| RaftVoterEndpoint {
-            name: l.name.to_string(),
-            host: l.host.to_string(),
-            port: l.port,
+        let endpoint = |listener: &kt_formats::wire::messages::describe_quorum_response::Listener| RaftVoterEndpoint {
+            name: listener.name.to_string(),
+            host: listener.host.to_string(),
+            port: listener.port,
         };
-        let nodes = answer.nodes.iter();
+        let nodes = response.nodes.iter();
         Ok(QuorumInfo {
             leader_id: partition.leader_id.0,
             leader_epoch: partition.leader_epoch,
@@ -109,9 +111,9 @@ impl Admin {
             voters: partition.current_voters.iter().map(replica_state).collect(),
             observers: partition.observers.iter().map(replica_state).collect(),
             nodes: nodes
-                .map(|n| QuorumNode {
-                    node_id: n.node_id.0,
-                    endpoints: n.listeners.iter().map(endpoint).collect(),
+                .map(|node| QuorumNode {
+                    node_id: node.node_id.0,
+                    endpoints: node.listeners.iter().map(endpoint).collect(),
                 })
                 .collect(),
         })
@@ -126,11 +128,11 @@ impl Admin {
         endpoints: &[RaftVoterEndpoint],
     ) -> Result<(), AdminError> {
         let make = |_| {
-            let listener = |e: &RaftVoterEndpoint| {
+            let listener = |endpoint: &RaftVoterEndpoint| {
                 Listener::default()
-                    .with_name(text(&e.name))
-                    .with_host(text(&e.host))
-                    .with_port(e.port)
+                    .with_name(text(&endpoint.name))
+                    .with_host(text(&endpoint.host))
+                    .with_port(endpoint.port)
             };
             AddRaftVoterRequest::default()
                 .with_cluster_id(None)
@@ -139,11 +141,11 @@ impl Admin {
                 .with_voter_directory_id(directory_id)
                 .with_listeners(endpoints.iter().map(listener).collect())
         };
-        let judge = |r: &AddRaftVoterResponse| judge_codes([r.error_code]);
-        let answer = self
+        let judge = |response: &AddRaftVoterResponse| judge_codes([response.error_code]);
+        let response = self
             .request("addRaftVoter", self.any_or_controller(), make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())
+        ApiError::check(response.error_code, response.error_message.as_deref())
     }
 
     /// Kafka: `removeRaftVoter`.
@@ -155,14 +157,14 @@ impl Admin {
                 .with_voter_id(voter_id)
                 .with_voter_directory_id(directory_id)
         };
-        let judge = |r: &RemoveRaftVoterResponse| judge_codes([r.error_code]);
-        let answer = self
+        let judge = |response: &RemoveRaftVoterResponse| judge_codes([response.error_code]);
+        let response = self
             .request("removeRaftVoter", self.any_or_controller(), make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())
+        ApiError::check(response.error_code, response.error_message.as_deref())
     }
 
-    /// Kafka: `describeFeatures`, asked of the given node or any.
+    /// Kafka: `describeFeatures`, as reported by the given node, or by any node for `None`.
     #[boxed]
     pub async fn describe_features(&self, node: Option<i32>) -> Result<FeatureMetadata, AdminError> {
         let make = |version: i16| {
@@ -174,16 +176,19 @@ impl Admin {
                 .with_client_software_version(text(number))
         };
         let target = node.map_or(self.any_or_controller(), Target::Node);
-        let judge = |r: &ApiVersionsResponse| Verdict::of_code(r.error_code);
-        let answer = self.request("describeFeatures", target, make, judge).await?;
-        ApiError::check(answer.error_code, None)?;
-        let finalized = answer.finalized_features.iter();
-        let supported = answer.supported_features.iter();
+        let judge = |response: &ApiVersionsResponse| Verdict::of_code(response.error_code);
+        let response = self.request("describeFeatures", target, make, judge).await?;
+        ApiError::check(response.error_code, None)?;
+
+        let finalized = response.finalized_features.iter();
+        let supported = response.supported_features.iter();
         Ok(FeatureMetadata {
-            finalized: finalized.map(|f| (f.name.to_string(), f.max_version_level)).collect(),
-            finalized_epoch: Some(answer.finalized_features_epoch).filter(|&e| e >= 0),
+            finalized: finalized
+                .map(|feature| (feature.name.to_string(), feature.max_version_level))
+                .collect(),
+            finalized_epoch: Some(response.finalized_features_epoch).filter(|&e| e >= 0),
             supported: supported
-                .map(|f| (f.name.to_string(), f.min_version, f.max_version))
+                .map(|feature| (feature.name.to_string(), feature.min_version, feature.max_version))
                 .collect(),
         })
     }
@@ -208,15 +213,19 @@ impl Admin {
                 .with_feature_updates(updates.iter().map(key).collect())
                 .with_validate_only(validate_only)
         };
-        let judge = |r: &UpdateFeaturesResponse| judge_codes([r.error_code]);
+        let judge = |response: &UpdateFeaturesResponse| judge_codes([response.error_code]);
         let admin = self.validating_if(validate_only);
-        let answer = admin.request("updateFeatures", Target::Controller, make, judge).await?;
-        let request_result = ApiError::check(answer.error_code, answer.error_message.as_deref());
+        let response = admin.request("updateFeatures", Target::Controller, make, judge).await?;
+        let request_result = ApiError::check(response.error_code, response.error_message.as_deref());
         let outcome = |name: &String| {
             request_result.clone()?;
             // Since version 2 a successful response lists no features.
-            match answer.results.iter().find(|r| *r.feature.as_str() == **name) {
-                Some(r) => ApiError::check(r.error_code, r.error_message.as_deref()),
+            match response
+                .results
+                .iter()
+                .find(|result| *result.feature.as_str() == **name)
+            {
+                Some(result) => ApiError::check(result.error_code, result.error_message.as_deref()),
                 None => Ok(()),
             }
         };
@@ -227,11 +236,11 @@ impl Admin {
     #[boxed]
     pub async fn unregister_broker(&self, broker_id: i32) -> Result<(), AdminError> {
         let make = |_| UnregisterBrokerRequest::default().with_broker_id(BrokerId(broker_id));
-        let judge = |r: &UnregisterBrokerResponse| judge_unregistration(r.error_code);
-        let answer = self
+        let judge = |response: &UnregisterBrokerResponse| judge_unregistration(response.error_code);
+        let response = self
             .request("unregisterBroker", self.any_or_controller(), make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())
+        ApiError::check(response.error_code, response.error_message.as_deref())
             .map_err(|e| not_unregistered(e, "broker", broker_id))
     }
 
@@ -239,11 +248,11 @@ impl Admin {
     #[boxed]
     pub async fn unregister_controller(&self, controller_id: i32) -> Result<(), AdminError> {
         let make = |_| UnregisterControllerRequest::default().with_controller_id(controller_id);
-        let judge = |r: &UnregisterControllerResponse| judge_unregistration(r.error_code);
-        let answer = self
+        let judge = |response: &UnregisterControllerResponse| judge_unregistration(response.error_code);
+        let response = self
             .request("unregisterController", self.any_or_controller(), make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())
+        ApiError::check(response.error_code, response.error_message.as_deref())
             .map_err(|e| not_unregistered(e, "controller", controller_id))
     }
 }
@@ -255,18 +264,19 @@ fn judge_unregistration(code: i16) -> Verdict {
     }
 }
 
+/// Attaches the line that Kafka's client logs for a failed unregistration.
 fn not_unregistered(e: ApiError, role: &str, id: i32) -> ApiError {
     let text = format!("Unregister {role} request for {role} ID {id} failed: {}", e.text());
     e.logged_by("org.apache.kafka.clients.admin.KafkaAdminClient", text)
 }
 
-fn replica_state(r: &WireReplica) -> ReplicaState {
+fn replica_state(replica: &WireReplica) -> ReplicaState {
     ReplicaState {
-        replica_id: r.replica_id.0,
-        directory_id: r.replica_directory_id,
-        log_end_offset: r.log_end_offset,
-        last_fetch_timestamp: Some(r.last_fetch_timestamp).filter(|&ms| ms >= 0),
-        last_caught_up_timestamp: Some(r.last_caught_up_timestamp).filter(|&ms| ms >= 0),
+        replica_id: replica.replica_id.0,
+        directory_id: replica.replica_directory_id,
+        log_end_offset: replica.log_end_offset,
+        last_fetch_timestamp: Some(replica.last_fetch_timestamp).filter(|&ms| ms >= 0),
+        last_caught_up_timestamp: Some(replica.last_caught_up_timestamp).filter(|&ms| ms >= 0),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Client quotas (KIP-546).
+//! Describes and alters client quotas (KIP-546).
 
 use kt_formats::boxed;
 use kt_formats::wire::messages::alter_client_quotas_request as alter;
@@ -14,11 +14,12 @@ use super::*;
 pub struct QuotaEntity(pub Vec<(String, Option<String>)>);
 
 impl QuotaEntity {
-    /// The name for a type. The outer `None` means that the entity lacks the type, the inner one means its default.
+    /// Returns the entity's name for an entity type. `None` means that the entity lacks the type, and `Some(None)`
+    /// means that it is the type's default entity.
     pub fn name(&self, entity_type: &str) -> Option<Option<&str>> {
         self.0
             .iter()
-            .find(|(t, _)| t == entity_type)
+            .find(|(candidate, _)| candidate == entity_type)
             .map(|(_, name)| name.as_deref())
     }
 }
@@ -29,7 +30,7 @@ impl std::fmt::Display for QuotaEntity {
         let entries: Vec<String> = self
             .0
             .iter()
-            .map(|(t, n)| format!("{t}={}", n.as_deref().unwrap_or("null")))
+            .map(|(entity_type, name)| format!("{entity_type}={}", name.as_deref().unwrap_or("null")))
             .collect();
         write!(f, "ClientQuotaEntity(entries={{{}}})", entries.join(", "))
     }
@@ -66,14 +67,14 @@ impl Admin {
         filters: &[QuotaFilter],
         strict: bool,
     ) -> Result<Vec<(QuotaEntity, Vec<(String, f64)>)>, AdminError> {
-        let component = |f: &QuotaFilter| {
-            let (match_type, name) = match &f.matches {
+        let component = |filter: &QuotaFilter| {
+            let (match_type, name) = match &filter.matches {
                 QuotaMatch::Exact(name) => (0, Some(text(name))),
                 QuotaMatch::Default => (1, None),
                 QuotaMatch::Any => (2, None),
             };
             ComponentData::default()
-                .with_entity_type(text(&f.entity_type))
+                .with_entity_type(text(&filter.entity_type))
                 .with_match_type(match_type)
                 .with_match(name)
         };
@@ -82,20 +83,28 @@ impl Admin {
                 .with_components(filters.iter().map(component).collect())
                 .with_strict(strict)
         };
-        let judge = |r: &DescribeClientQuotasResponse| judge_codes([r.error_code]);
-        let answer = self
+        let judge = |response: &DescribeClientQuotasResponse| judge_codes([response.error_code]);
+        let response = self
             .request("describeClientQuotas", self.any_or_controller(), make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())?;
-        let entries = answer.entries.unwrap_or_default();
+        ApiError::check(response.error_code, response.error_message.as_deref())?;
+
+        let entries = response.entries.unwrap_or_default();
         Ok(entries
             .iter()
-            .map(|e| {
-                let part = |d: &kt_formats::wire::messages::describe_client_quotas_response::EntityData| {
-                    (d.entity_type.to_string(), d.entity_name.as_ref().map(|n| n.to_string()))
+            .map(|entry| {
+                let part = |part: &kt_formats::wire::messages::describe_client_quotas_response::EntityData| {
+                    (
+                        part.entity_type.to_string(),
+                        part.entity_name.as_ref().map(|name| name.to_string()),
+                    )
                 };
-                let values = e.values.iter().map(|v| (v.key.to_string(), v.value)).collect();
-                (QuotaEntity(e.entity.iter().map(part).collect()), values)
+                let values = entry
+                    .values
+                    .iter()
+                    .map(|quota| (quota.key.to_string(), quota.value))
+                    .collect();
+                (QuotaEntity(entry.entity.iter().map(part).collect()), values)
             })
             .collect())
     }
@@ -107,11 +116,11 @@ impl Admin {
         alterations: &[QuotaAlteration],
         validate_only: bool,
     ) -> Result<Items<QuotaEntity, ()>, AdminError> {
-        let entry = |a: &QuotaAlteration| {
-            let part = |(t, n): &(String, Option<String>)| {
+        let entry = |alteration: &QuotaAlteration| {
+            let part = |(entity_type, name): &(String, Option<String>)| {
                 alter::EntityData::default()
-                    .with_entity_type(text(t))
-                    .with_entity_name(n.as_deref().map(text))
+                    .with_entity_type(text(entity_type))
+                    .with_entity_name(name.as_deref().map(text))
             };
             let op = |(key, value): &(String, Option<f64>)| {
                 alter::OpData::default()
@@ -120,39 +129,43 @@ impl Admin {
                     .with_remove(value.is_none())
             };
             alter::EntryData::default()
-                .with_entity(a.entity.0.iter().map(part).collect())
-                .with_ops(a.ops.iter().map(op).collect())
+                .with_entity(alteration.entity.0.iter().map(part).collect())
+                .with_ops(alteration.ops.iter().map(op).collect())
         };
         let make = |_| {
             AlterClientQuotasRequest::default()
                 .with_entries(alterations.iter().map(entry).collect())
                 .with_validate_only(validate_only)
         };
-        let judge = |r: &AlterClientQuotasResponse| judge_codes(r.entries.iter().map(|e| e.error_code));
+        let judge =
+            |response: &AlterClientQuotasResponse| judge_codes(response.entries.iter().map(|entry| entry.error_code));
         let admin = self.validating_if(validate_only);
-        let answer = admin
+        let response = admin
             .request("alterClientQuotas", self.any_or_controller(), make, judge)
             .await?;
-        let mut items: Items<QuotaEntity, ()> = Items::new();
-        for e in &answer.entries {
-            let part = |d: &kt_formats::wire::messages::alter_client_quotas_response::EntityData| {
-                (d.entity_type.to_string(), d.entity_name.as_ref().map(|n| n.to_string()))
-            };
-            let entity = QuotaEntity(e.entity.iter().map(part).collect());
-            items.push((entity, ApiError::check(e.error_code, e.error_message.as_deref())));
-        }
-        // The broker may return an entity's types in a different order.
-        let sorted = |e: &QuotaEntity| {
-            let mut e = e.clone();
-            e.0.sort();
-            e
+
+        // The broker may return an entity's types in a different order, so results are matched by sorted entities.
+        let sorted = |mut entity: QuotaEntity| {
+            entity.0.sort();
+            entity
         };
-        let items: Items<QuotaEntity, ()> = items.into_iter().map(|(e, r)| (sorted(&e), r)).collect();
-        let mut items = Answers::new(items);
-        Ok(alterations
-            .iter()
-            .map(|a| (a.entity.clone(), items.take(&sorted(&a.entity)).1))
-            .collect())
+
+        let mut items = Items::new();
+        for entry in &response.entries {
+            let parts = entry.entity.iter().map(|part| {
+                let name = part.entity_name.as_ref().map(ToString::to_string);
+                (part.entity_type.to_string(), name)
+            });
+            let result = ApiError::check(entry.error_code, entry.error_message.as_deref());
+            items.push((sorted(QuotaEntity(parts.collect())), result));
+        }
+
+        let mut results = ResultsByKey::new(items);
+        let item = |alteration: &QuotaAlteration| {
+            let (_, result) = results.take(&sorted(alteration.entity.clone()));
+            (alteration.entity.clone(), result)
+        };
+        Ok(alterations.iter().map(item).collect())
     }
 }
 

@@ -1,4 +1,4 @@
-//! Partition reassignment and leader election (KIP-455, KIP-460).
+//! Starts, cancels and lists partition reassignments, and triggers leader elections (KIP-455, KIP-460).
 
 use indexmap::IndexMap;
 use kt_formats::boxed;
@@ -14,7 +14,7 @@ use super::versions::OrTooOld;
 use super::*;
 use kt_formats::TopicPartition;
 
-/// Kafka: `PartitionReassignment`, one that is in progress.
+/// A reassignment in progress (Kafka: `PartitionReassignment`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionReassignment {
     /// All replicas, including those being added or removed.
@@ -41,14 +41,6 @@ impl ElectionType {
             Self::Unclean => "UNCLEAN",
         }
     }
-}
-
-fn by_topic(partitions: &[TopicPartition]) -> IndexMap<&str, Vec<i32>> {
-    let mut topics: IndexMap<&str, Vec<i32>> = IndexMap::new();
-    for tp in partitions {
-        topics.entry(&tp.topic).or_default().push(tp.partition);
-    }
-    topics
 }
 
 impl Admin {
@@ -87,23 +79,27 @@ impl Admin {
                 .with_timeout_ms(self.timeout_ms())
                 .with_allow_replication_factor_change(allow_factor_change)
         };
-        let judge = |r: &AlterPartitionReassignmentsResponse| judge_codes([r.error_code]);
-        let refusal = |_| {
+        let judge = |response: &AlterPartitionReassignmentsResponse| judge_codes([response.error_code]);
+        let too_old_message = |_| {
             "The broker does not support the AllowReplicationFactorChange option for the AlterPartitionReassignments \
              API. Consider re-sending the request without the option or updating the server version"
                 .to_owned()
         };
-        let answer = self.request("alterPartitionReassignments", Target::Controller, make, judge);
-        let answer = answer.await.or_too_old(refusal)?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())?;
+        let response = self.request("alterPartitionReassignments", Target::Controller, make, judge);
+        let response = response.await.or_too_old(too_old_message)?;
+        ApiError::check(response.error_code, response.error_message.as_deref())?;
+
         let mut items = Items::new();
-        for topic in &answer.responses {
-            for p in &topic.partitions {
-                let tp = TopicPartition::new(topic.name.as_str(), p.partition_index);
-                items.push((tp, ApiError::check(p.error_code, p.error_message.as_deref())));
+        for topic in &response.responses {
+            for partition in &topic.partitions {
+                let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                items.push((
+                    tp,
+                    ApiError::check(partition.error_code, partition.error_message.as_deref()),
+                ));
             }
         }
-        let mut items = Answers::new(items);
+        let mut items = ResultsByKey::new(items);
         Ok(targets.iter().map(|(tp, _)| items.take(tp)).collect())
     }
 
@@ -120,32 +116,38 @@ impl Admin {
                     .with_partition_indexes(indexes)
             };
             ListPartitionReassignmentsRequest::default()
-                .with_topics(partitions.map(|all| by_topic(all).into_iter().map(topic).collect()))
+                .with_topics(partitions.map(|partitions| by_topic(partitions).into_iter().map(topic).collect()))
                 .with_timeout_ms(self.timeout_ms())
         };
-        let judge = |r: &ListPartitionReassignmentsResponse| judge_codes([r.error_code]);
-        let answer = self
+        let judge = |response: &ListPartitionReassignmentsResponse| judge_codes([response.error_code]);
+        let response = self
             .request("listPartitionReassignments", Target::Controller, make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())?;
-        let mut moves = Vec::new();
-        for topic in &answer.topics {
-            for p in &topic.partitions {
-                let moving = PartitionReassignment {
-                    replicas: ids(&p.replicas),
-                    adding_replicas: ids(&p.adding_replicas),
-                    removing_replicas: ids(&p.removing_replicas),
+        ApiError::check(response.error_code, response.error_message.as_deref())?;
+
+        let mut reassignments = Vec::new();
+        for topic in &response.topics {
+            for partition in &topic.partitions {
+                let reassignment = PartitionReassignment {
+                    replicas: ids(&partition.replicas),
+                    adding_replicas: ids(&partition.adding_replicas),
+                    removing_replicas: ids(&partition.removing_replicas),
                 };
-                moves.push((TopicPartition::new(topic.name.as_str(), p.partition_index), moving));
+                reassignments.push((
+                    TopicPartition::new(topic.name.as_str(), partition.partition_index),
+                    reassignment,
+                ));
             }
         }
-        moves.sort_by(|a, b| a.0.cmp(&b.0));
-        Ok(moves)
+        reassignments.sort_by(|a, b| a.0.cmp(&b.0));
+        Ok(reassignments)
     }
 
-    /// Kafka: `electLeaders`, for the given partitions or all. A given partition that needs no election fails with
-    /// `ELECTION_NOT_NEEDED`. With `None`, the result contains only partitions that had an election. Keeps the order of
-    /// the response, which affects the order of Java's maps.
+    /// Kafka: `electLeaders`, for the given partitions, or for all with `None`.
+    ///
+    /// A given partition that needs no election fails with `ELECTION_NOT_NEEDED`. With `None`, the result contains only
+    /// the partitions that had an election. Results stay in response order, which callers need to reproduce the order
+    /// of Java's maps.
     #[boxed]
     pub async fn elect_leaders(
         &self,
@@ -159,22 +161,28 @@ impl Admin {
                     .with_partitions(indexes)
             };
             ElectLeadersRequest::default()
-                .with_topic_partitions(partitions.map(|all| by_topic(all).into_iter().map(topic).collect()))
+                .with_topic_partitions(
+                    partitions.map(|partitions| by_topic(partitions).into_iter().map(topic).collect()),
+                )
                 .with_timeout_ms(self.timeout_ms())
                 .with_election_type(election as i8)
         };
-        let judge = |r: &ElectLeadersResponse| judge_codes([r.error_code]);
+        let judge = |response: &ElectLeadersResponse| judge_codes([response.error_code]);
         let spec = self.spec("electLeaders", Target::Controller);
         let spec = spec.since(1, election != ElectionType::Preferred);
-        let refusal = |_| "API Version 0 only supports PREFERRED election type".to_owned();
-        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal);
-        let answer = answer.or_lacking(|_| ("UNCLEAN".to_owned(), 1))?;
-        ApiError::check(answer.error_code, None)?;
+        let too_old_message = |_| "API Version 0 only supports PREFERRED election type".to_owned();
+        let response = self.router.call(spec, make, judge).await.or_too_old(too_old_message);
+        let response = response.or_lacking(|_| ("UNCLEAN".to_owned(), 1))?;
+        ApiError::check(response.error_code, None)?;
+
         let mut items = Items::new();
-        for topic in &answer.replica_election_results {
-            for p in &topic.partition_result {
-                let tp = TopicPartition::new(topic.topic.as_str(), p.partition_id);
-                items.push((tp, ApiError::check(p.error_code, p.error_message.as_deref())));
+        for topic in &response.replica_election_results {
+            for partition in &topic.partition_result {
+                let tp = TopicPartition::new(topic.topic.as_str(), partition.partition_id);
+                items.push((
+                    tp,
+                    ApiError::check(partition.error_code, partition.error_message.as_deref()),
+                ));
             }
         }
         Ok(items)

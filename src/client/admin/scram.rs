@@ -1,4 +1,5 @@
-//! SCRAM credentials of users (KIP-554). Passwords are salted here and never sent in the clear.
+//! Describes and alters the SCRAM credentials of users (KIP-554). The client salts passwords itself, and never sends
+//! them in the clear.
 
 use bytes::Bytes;
 use kt_formats::boxed;
@@ -58,23 +59,30 @@ impl Admin {
         &self,
         users: Option<&[String]>,
     ) -> Result<Items<String, Vec<(ScramMechanism, i32)>>, AdminError> {
-        // A null list also means all users, but Kafka throws while it builds the refusal of one, and never responds.
+        // An empty list means all users. So does a null list, but a broker that refuses such a request throws while it
+        // builds the error response, and never responds.
         let names = users.unwrap_or_default();
         let make = |_| {
             let names = names.iter().map(|name| UserName::default().with_name(text(name)));
             DescribeUserScramCredentialsRequest::default().with_users(Some(names.collect()))
         };
-        let judge = |r: &DescribeUserScramCredentialsResponse| judge_codes([r.error_code]);
-        let answer = self
+        let judge = |response: &DescribeUserScramCredentialsResponse| judge_codes([response.error_code]);
+        let response = self
             .request("describeUserScramCredentials", self.any_or_controller(), make, judge)
             .await?;
-        ApiError::check(answer.error_code, answer.error_message.as_deref())?;
-        let item = |r: &kt_formats::wire::messages::describe_user_scram_credentials_response::DescribeUserScramCredentialsResult| {
-            let infos = r.credential_infos.iter();
-            let infos = infos.filter_map(|c| Some((ScramMechanism::by_code(c.mechanism)?, c.iterations))).collect();
-            (r.user.to_string(), ApiError::check(r.error_code, r.error_message.as_deref()).map(|()| infos))
-        };
-        Ok(answer.results.iter().map(item).collect())
+        ApiError::check(response.error_code, response.error_message.as_deref())?;
+
+        let mut items = Items::new();
+        for result in &response.results {
+            let credentials = result
+                .credential_infos
+                .iter()
+                .filter_map(|info| Some((ScramMechanism::by_code(info.mechanism)?, info.iterations)))
+                .collect();
+            let checked = ApiError::check(result.error_code, result.error_message.as_deref());
+            items.push((result.user.to_string(), checked.map(|()| credentials)));
+        }
+        Ok(items)
     }
 
     /// Kafka: `alterUserScramCredentials`. Returns one result per user, in order of first appearance.
@@ -83,22 +91,16 @@ impl Admin {
         &self,
         alterations: &[ScramAlteration],
     ) -> Result<Items<String, ()>, AdminError> {
-        let invalid = |a: &ScramAlteration| {
-            let text = match a {
-                _ if a.user().is_empty() => "Username must not be empty",
-                ScramAlteration::Upsert { password, .. } if password.is_empty() => "Password must not be empty",
-                _ => return None,
-            };
-            Some((
-                a.user().to_string(),
-                ApiError::with_text(ErrorCode::UNACCEPTABLE_CREDENTIAL, text),
-            ))
-        };
-        let rejected: Vec<(String, ApiError)> = alterations.iter().filter_map(invalid).collect();
-        let rejection = |user: &str| rejected.iter().find(|(u, _)| u == user).map(|(_, e)| e.clone());
+        // If one alteration of a user is invalid, none of that user's alterations is sent.
+        let rejected: Vec<(String, ApiError)> = alterations.iter().filter_map(validation_error).collect();
+        let rejection = |user: &str| rejected.iter().find(|(name, _)| name == user).map(|(_, e)| e.clone());
+
         let mut deletions = Vec::new();
         let mut upsertions = Vec::new();
-        for alteration in alterations.iter().filter(|a| rejection(a.user()).is_none()) {
+        for alteration in alterations
+            .iter()
+            .filter(|alteration| rejection(alteration.user()).is_none())
+        {
             match alteration {
                 ScramAlteration::Delete { user, mechanism } => {
                     let deletion = ScramCredentialDeletion::default();
@@ -107,37 +109,52 @@ impl Admin {
                 ScramAlteration::Upsert { .. } => upsertions.push(upsertion(alteration)),
             }
         }
-        let mut answers: Items<String, ()> = Items::new();
+
+        let mut results: Items<String, ()> = Items::new();
         if !deletions.is_empty() || !upsertions.is_empty() {
             let make = |_| {
                 AlterUserScramCredentialsRequest::default()
                     .with_deletions(deletions.clone())
                     .with_upsertions(upsertions.clone())
             };
-            let judge = |r: &AlterUserScramCredentialsResponse| judge_codes(r.results.iter().map(|u| u.error_code));
-            let answer = self
+            let judge = |response: &AlterUserScramCredentialsResponse| {
+                judge_codes(response.results.iter().map(|result| result.error_code))
+            };
+            let response = self
                 .request("alterUserScramCredentials", Target::Controller, make, judge)
                 .await?;
-            let results = answer.results.iter();
-            answers = results
-                .map(|r| {
-                    (
-                        r.user.to_string(),
-                        ApiError::check(r.error_code, r.error_message.as_deref()),
-                    )
-                })
-                .collect();
+
+            for result in &response.results {
+                let checked = ApiError::check(result.error_code, result.error_message.as_deref());
+                results.push((result.user.to_string(), checked));
+            }
         }
-        let users: indexmap::IndexSet<String> = alterations.iter().map(|a| a.user().to_string()).collect();
-        let mut answers = Answers::new(answers);
+
+        let users: indexmap::IndexSet<String> = alterations
+            .iter()
+            .map(|alteration| alteration.user().to_string())
+            .collect();
+        let mut results = ResultsByKey::new(results);
         Ok(users
             .into_iter()
             .map(|user| match rejection(&user) {
                 Some(e) => (user, Err(e)),
-                None => answers.take(&user),
+                None => results.take(&user),
             })
             .collect())
     }
+}
+
+/// Returns the user and the error, if an alteration has an empty user name or password.
+fn validation_error(alteration: &ScramAlteration) -> Option<(String, ApiError)> {
+    let message = match alteration {
+        _ if alteration.user().is_empty() => "Username must not be empty",
+        ScramAlteration::Upsert { password, .. } if password.is_empty() => "Password must not be empty",
+        _ => return None,
+    };
+
+    let error = ApiError::with_text(ErrorCode::UNACCEPTABLE_CREDENTIAL, message);
+    Some((alteration.user().to_string(), error))
 }
 
 fn upsertion(alteration: &ScramAlteration) -> ScramCredentialUpsertion {
@@ -152,7 +169,8 @@ fn upsertion(alteration: &ScramAlteration) -> ScramCredentialUpsertion {
         return ScramCredentialUpsertion::default();
     };
     let salt = salt.clone().unwrap_or_else(|| random_text().into_bytes());
-    // The broker validates the count. Clamp it here: salting with one outside Kafka's limits would only waste time.
+    // The broker validates the iteration count, so the request carries it unchanged. Salting uses a clamped count,
+    // because a count outside Kafka's limits would only waste time.
     let rounds = u32::try_from(*iterations)
         .unwrap_or(1)
         .clamp(1, kt_formats::wire::sasl::MAX_ITERATIONS);

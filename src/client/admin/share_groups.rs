@@ -32,7 +32,7 @@ pub struct ShareOffset {
     pub lag: Option<i64>,
 }
 
-/// The partitions that a share group reads, sorted. `None` marks one that it has not read from yet.
+/// The partitions that a share group reads, sorted. `None` marks a partition that it has not read from yet.
 pub type ShareOffsets = Vec<(TopicPartition, Option<ShareOffset>)>;
 
 impl Admin {
@@ -41,23 +41,25 @@ impl Admin {
     pub async fn describe_share_groups(&self, groups: &[String]) -> Items<String, GroupDescription> {
         let names = CallNames {
             lookup: "describeShareGroups(api=FIND_COORDINATOR)",
-            fulfil: "describeShareGroups(api=SHARE_GROUP_DESCRIBE)",
+            request: "describeShareGroups(api=SHARE_GROUP_DESCRIBE)",
         };
         self.drive_groups(names, groups, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
                 let coordinator = admin.coordinator_node(&spec).await?;
                 let make = |_| {
-                    ShareGroupDescribeRequest::default().with_group_ids(keys.iter().map(|g| GroupId(text(g))).collect())
+                    ShareGroupDescribeRequest::default()
+                        .with_group_ids(keys.iter().map(|group| GroupId(text(group))).collect())
                 };
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                let item = |g: &DescribedGroup| {
-                    let describe = || description(g, coordinator.clone());
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+
+                let item = |group: &DescribedGroup| {
+                    let describe = || description(group, coordinator.clone());
                     (
-                        g.group_id.to_string(),
-                        Outcome::from_coordinator_code(g.error_code, g.error_message.as_deref(), describe),
+                        group.group_id.to_string(),
+                        Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), describe),
                     )
                 };
-                Ok(answer.groups.iter().map(item).collect())
+                Ok(response.groups.iter().map(item).collect())
             }
             .boxed()
         })
@@ -69,7 +71,7 @@ impl Admin {
     pub async fn delete_share_groups(&self, groups: &[String]) -> Items<String, ()> {
         let names = CallNames {
             lookup: "deleteShareGroups(api=FIND_COORDINATOR)",
-            fulfil: "deleteShareGroups(api=DELETE_GROUPS)",
+            request: "deleteShareGroups(api=DELETE_GROUPS)",
         };
         self.delete_groups_as(names, groups).await
     }
@@ -79,27 +81,30 @@ impl Admin {
     pub async fn list_share_group_offsets(&self, groups: &[String]) -> Items<String, ShareOffsets> {
         let names = CallNames {
             lookup: "describeShareGroupOffsets(api=FIND_COORDINATOR)",
-            fulfil: "describeShareGroupOffsets(api=DESCRIBE_SHARE_GROUP_OFFSETS)",
+            request: "describeShareGroupOffsets(api=DESCRIBE_SHARE_GROUP_OFFSETS)",
         };
         self.drive_groups(names, groups, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
-                let group = |g: &String| {
+                let group = |group: &String| {
                     DescribeShareGroupOffsetsRequestGroup::default()
-                        .with_group_id(GroupId(text(g)))
+                        .with_group_id(GroupId(text(group)))
                         .with_topics(None)
                 };
                 let make = |_| {
                     let groups = keys.iter().map(group).collect();
                     DescribeShareGroupOffsetsRequest::default().with_groups(groups)
                 };
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                let item = |g: &DescribedOffsets| {
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+
+                let item = |group: &DescribedOffsets| {
                     (
-                        g.group_id.to_string(),
-                        Outcome::from_coordinator_code(g.error_code, g.error_message.as_deref(), || offsets(g)),
+                        group.group_id.to_string(),
+                        Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), || {
+                            offsets(group)
+                        }),
                     )
                 };
-                Ok(answer.groups.iter().map(item).collect())
+                Ok(response.groups.iter().map(item).collect())
             }
             .boxed()
         })
@@ -118,21 +123,22 @@ impl Admin {
     ) -> Result<Items<TopicPartition, ()>, AdminError> {
         let names = CallNames {
             lookup: "alterShareGroupOffsets(api=FIND_COORDINATOR)",
-            fulfil: "alterShareGroupOffsets(api=ALTER_SHARE_GROUP_OFFSETS)",
+            request: "alterShareGroupOffsets(api=ALTER_SHARE_GROUP_OFFSETS)",
         };
-        let alter = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        let alter = |admin: Admin, spec: CallSpec| {
             async move {
-                let answer = admin
+                let response = admin
                     .router
                     .call(spec, |_| alter_request(group, offsets), |_| Verdict::Done)
                     .await?;
-                Ok(vec![(keys[0].clone(), altered(&answer, offsets))])
+                Ok(altered(&response, offsets))
             }
             .boxed()
         };
-        let keys = [group.to_string()];
-        let items = self.drive_groups(names, &keys, alter).await.remove(0).1?;
-        let mut items = Answers::new(items);
+
+        let items = self.drive_group(names, group, alter).await?;
+
+        let mut items = ResultsByKey::new(items);
         Ok(offsets.iter().map(|(tp, _)| items.take(tp)).collect())
     }
 
@@ -148,84 +154,88 @@ impl Admin {
     ) -> Result<Items<String, ()>, AdminError> {
         let names = CallNames {
             lookup: "deleteShareGroupOffsets(api=FIND_COORDINATOR)",
-            fulfil: "deleteShareGroupOffsets(api=DELETE_SHARE_GROUP_OFFSETS)",
+            request: "deleteShareGroupOffsets(api=DELETE_SHARE_GROUP_OFFSETS)",
         };
-        let delete = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        let delete = |admin: Admin, spec: CallSpec| {
             async move {
-                let topic = |t: &String| DeleteShareGroupOffsetsRequestTopic::default().with_topic_name(topic_name(t));
+                let topic =
+                    |topic: &String| DeleteShareGroupOffsetsRequestTopic::default().with_topic_name(topic_name(topic));
                 let make = |_| {
                     DeleteShareGroupOffsetsRequest::default()
                         .with_group_id(GroupId(text(group)))
                         .with_topics(topics.iter().map(topic).collect())
                 };
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                let items = || {
-                    let topics = answer.responses.iter();
-                    let result = |code, message: Option<&StrBytes>| ApiError::check(code, message.map(|m| &**m));
-                    topics
-                        .map(|t| (t.topic_name.to_string(), result(t.error_code, t.error_message.as_ref())))
-                        .collect::<Items<String, ()>>()
-                };
-                let outcome = Outcome::from_coordinator_code(answer.error_code, answer.error_message.as_deref(), items);
-                Ok(vec![(keys[0].clone(), outcome)])
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+
+                let mut items = Items::new();
+                for topic in &response.responses {
+                    let result = ApiError::check(topic.error_code, topic.error_message.as_deref());
+                    items.push((topic.topic_name.to_string(), result));
+                }
+                Ok(Outcome::from_coordinator_code(
+                    response.error_code,
+                    response.error_message.as_deref(),
+                    || items,
+                ))
             }
             .boxed()
         };
-        let keys = [group.to_string()];
-        let items = self.drive_groups(names, &keys, delete).await.remove(0).1?;
-        let mut items = Answers::new(items);
-        Ok(topics.iter().map(|t| items.take(t)).collect())
+
+        let items = self.drive_group(names, group, delete).await?;
+
+        let mut items = ResultsByKey::new(items);
+        Ok(topics.iter().map(|topic| items.take(topic)).collect())
     }
 }
 
-fn description(g: &DescribedGroup, coordinator: NodeInfo) -> GroupDescription {
-    let member = |m: &Member| {
-        let topics = m.assignment.topic_partitions.iter();
+fn description(group: &DescribedGroup, coordinator: NodeInfo) -> GroupDescription {
+    let member = |member: &Member| {
+        let topics = member.assignment.topic_partitions.iter();
         MemberDescription {
-            member_id: m.member_id.to_string(),
+            member_id: member.member_id.to_string(),
             group_instance_id: None,
-            client_id: m.client_id.to_string(),
-            host: m.client_host.to_string(),
-            assignment: partitions_of(topics.map(|t| (t.topic_name.as_str(), t.partitions.as_slice()))),
+            client_id: member.client_id.to_string(),
+            host: member.client_host.to_string(),
+            assignment: partitions_of(topics.map(|topic| (topic.topic_name.as_str(), topic.partitions.as_slice()))),
             target_assignment: None,
-            member_epoch: Some(m.member_epoch),
+            member_epoch: Some(member.member_epoch),
             upgraded: None,
-            rack_id: m.rack_id.as_ref().map(|r| r.to_string()),
+            rack_id: member.rack_id.as_ref().map(|rack| rack.to_string()),
         }
     };
     GroupDescription {
-        group_id: g.group_id.to_string(),
+        group_id: group.group_id.to_string(),
         group_type: GroupType::Share,
         protocol: "share".into(),
-        state: parse(&g.group_state),
-        partition_assignor: g.assignor_name.to_string(),
-        members: g.members.iter().map(member).collect(),
+        state: parse(&group.group_state),
+        partition_assignor: group.assignor_name.to_string(),
+        members: group.members.iter().map(member).collect(),
         coordinator,
-        authorized_operations: g.authorized_operations,
-        group_epoch: Some(g.group_epoch),
-        target_assignment_epoch: Some(g.assignment_epoch),
+        authorized_operations: group.authorized_operations,
+        group_epoch: Some(group.group_epoch),
+        target_assignment_epoch: Some(group.assignment_epoch),
     }
 }
 
 /// The offsets in a response. Skips partitions that have an error, as Kafka does.
 fn offsets(group: &DescribedOffsets) -> ShareOffsets {
-    let offset = |p: &DescribedPartition| {
-        (p.start_offset >= 0).then(|| ShareOffset {
-            start_offset: p.start_offset,
-            leader_epoch: Some(p.leader_epoch).filter(|&e| e >= 0),
-            lag: Some(p.lag).filter(|&l| l >= 0),
+    let offset = |partition: &DescribedPartition| {
+        (partition.start_offset >= 0).then(|| ShareOffset {
+            start_offset: partition.start_offset,
+            leader_epoch: Some(partition.leader_epoch).filter(|&epoch| epoch >= 0),
+            lag: Some(partition.lag).filter(|&lag| lag >= 0),
         })
     };
-    let mut all = ShareOffsets::new();
+    let mut offsets = ShareOffsets::new();
     for topic in &group.topics {
-        let found = topic.partitions.iter().filter(|p| p.error_code == 0);
-        all.extend(found.map(|p| {
-            let tp = TopicPartition::new(topic.topic_name.as_str(), p.partition_index);
-            (tp, offset(p))
+        let found = topic.partitions.iter().filter(|partition| partition.error_code == 0);
+        offsets.extend(found.map(|partition| {
+            let tp = TopicPartition::new(topic.topic_name.as_str(), partition.partition_index);
+            (tp, offset(partition))
         }));
     }
-    all.sort_by(|a, b| a.0.cmp(&b.0));
-    all
+    offsets.sort_by(|a, b| a.0.cmp(&b.0));
+    offsets
 }
 
 fn alter_request(group: &str, offsets: &[(TopicPartition, i64)]) -> AlterShareGroupOffsetsRequest {
@@ -246,29 +256,33 @@ fn alter_request(group: &str, offsets: &[(TopicPartition, i64)]) -> AlterShareGr
         .with_topics(topics.into_iter().map(topic).collect())
 }
 
+/// Interprets an AlterShareGroupOffsets response. A final error of the group becomes the error of every partition.
 fn altered(
-    answer: &AlterShareGroupOffsetsResponse,
+    response: &AlterShareGroupOffsetsResponse,
     offsets: &[(TopicPartition, i64)],
 ) -> Outcome<Items<TopicPartition, ()>> {
-    match ErrorCode::from(answer.error_code) {
+    match ErrorCode::from(response.error_code) {
         ErrorCode::NONE => {}
         code @ (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::REBALANCE_IN_PROGRESS) => {
             return Outcome::Retry(code.into());
         }
         code @ (ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR) => {
-            return Outcome::Unmap(code.into());
+            return Outcome::Relocate(code.into());
         }
         code => {
-            let e = ApiError::new(code, answer.error_message.as_ref().map(|m| m.to_string()));
+            let e = ApiError::new(code, response.error_message.as_ref().map(ToString::to_string));
             let items = offsets.iter().map(|(tp, _)| (tp.clone(), Err(e.clone())));
             return Outcome::Done(Ok(items.collect()));
         }
     }
     let mut items = Items::new();
-    for topic in &answer.responses {
-        items.extend(topic.partitions.iter().map(|p| {
-            let tp = TopicPartition::new(topic.topic_name.as_str(), p.partition_index);
-            (tp, ApiError::check(p.error_code, p.error_message.as_deref()))
+    for topic in &response.responses {
+        items.extend(topic.partitions.iter().map(|partition| {
+            let tp = TopicPartition::new(topic.topic_name.as_str(), partition.partition_index);
+            (
+                tp,
+                ApiError::check(partition.error_code, partition.error_message.as_deref()),
+            )
         }));
     }
     Outcome::Done(Ok(items))

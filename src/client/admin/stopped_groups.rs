@@ -1,5 +1,7 @@
-//! A group that has committed offsets exists. Some hosted services forget a group when its last member leaves, and keep
-//! only its offsets.
+//! Describes stopped consumer groups on hosted services that forget them.
+//!
+//! Some services report a group as missing once its last member has left, although they keep its committed offsets.
+//! Apache Kafka reports such a group as `Empty`, and kt does the same everywhere.
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::GroupId;
@@ -11,7 +13,7 @@ use crate::error::ApiError;
 use crate::net::router::View;
 
 impl Admin {
-    /// Describes such groups as empty, as Kafka would.
+    /// Replaces each missing or dead group in `described` with an empty group, if it has committed offsets.
     pub(super) async fn add_stopped_groups(&self, described: &mut Items<String, GroupDescription>) {
         let missing = described.iter().filter(|(_, group)| is_missing(group));
         let requests: Vec<_> = missing.map(|(name, _)| (name.clone(), None)).collect();
@@ -26,9 +28,13 @@ impl Admin {
             }
         }
 
-        // Kafka itself has offsets but no consumer group under the name of a streams group.
+        // A streams group also has committed offsets without being a consumer group, so it must not count as stopped.
         for (name, streams_group) in self.describe_streams_groups(&stopped).await {
-            if !streams_group.is_err_and(|e| e.code == ErrorCode::GROUP_ID_NOT_FOUND || self.tolerates(&e)) {
+            let may_be_streams_group = match streams_group {
+                Ok(_) => true,
+                Err(e) => e.code != ErrorCode::GROUP_ID_NOT_FOUND && !self.tolerates(&e),
+            };
+            if may_be_streams_group {
                 stopped.retain(|other| *other != name);
             }
         }

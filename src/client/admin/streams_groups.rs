@@ -66,7 +66,7 @@ pub struct TaskIds {
     pub partitions: Vec<i32>,
 }
 
-/// A group with what brokers say about it since Kafka 4.4.
+/// A streams group with the additional details that brokers report since Kafka 4.4.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct StreamsGroupDetails {
@@ -97,6 +97,7 @@ impl Admin {
             .collect()
     }
 
+    /// Like [`Self::describe_streams_groups`], with the assignor and, if requested, the description of the topology.
     #[doc(hidden)]
     #[boxed]
     pub async fn streams_group_details(
@@ -106,18 +107,22 @@ impl Admin {
     ) -> Items<String, StreamsGroupDetails> {
         let names = CallNames {
             lookup: "describeStreamsGroups(api=FIND_COORDINATOR)",
-            fulfil: "describeStreamsGroups(api=STREAMS_GROUP_DESCRIBE)",
+            request: "describeStreamsGroups(api=STREAMS_GROUP_DESCRIBE)",
         };
         self.drive_groups(names, groups, move |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
                 let coordinator = admin.coordinator_node(&spec).await?;
                 let make = |_| StreamsGroupDescribeRequest {
-                    group_ids: keys.iter().map(|g| GroupId(text(g))).collect(),
+                    group_ids: keys.iter().map(|group| GroupId(text(group))).collect(),
                     include_authorized_operations: false,
                     include_topology_description: with_topology,
                 };
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                Ok(answer.groups.iter().map(|g| item(g, &coordinator)).collect())
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+                Ok(response
+                    .groups
+                    .iter()
+                    .map(|group| group_outcome(group, &coordinator))
+                    .collect())
             }
             .boxed()
         })
@@ -125,80 +130,83 @@ impl Admin {
     }
 }
 
-fn item(g: &DescribedGroup, coordinator: &NodeInfo) -> (String, Outcome<StreamsGroupDetails>) {
-    let id = g.group_id.to_string();
-    let outcome = match &g.topology {
-        None if g.error_code == 0 => {
+/// Interprets one group of a StreamsGroupDescribe response.
+fn group_outcome(group: &DescribedGroup, coordinator: &NodeInfo) -> (String, Outcome<StreamsGroupDetails>) {
+    let id = group.group_id.to_string();
+    let outcome = match &group.topology {
+        None if group.error_code == 0 => {
             let class = "java.lang.IllegalStateException";
             Outcome::Done(Err(ApiError::with_class(class, "Topology information is missing")))
         }
-        topology => Outcome::from_coordinator_code(g.error_code, g.error_message.as_deref(), || StreamsGroupDetails {
-            group: description(g, &topology.clone().unwrap_or_default(), coordinator.clone()),
-            assignor: g.assignor_name.as_ref().map(ToString::to_string),
-            topology: match (&g.topology_description, g.topology_description_status) {
-                (Some(description), _) => DescribedTopology::Available(description.clone()),
-                (None, 1) => DescribedTopology::NotStored,
-                (None, 2) => DescribedTopology::Failed,
-                (None, status) => DescribedTopology::Other(status),
-            },
+        topology => Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), || {
+            StreamsGroupDetails {
+                group: description(group, &topology.clone().unwrap_or_default(), coordinator.clone()),
+                assignor: group.assignor_name.as_ref().map(ToString::to_string),
+                topology: match (&group.topology_description, group.topology_description_status) {
+                    (Some(description), _) => DescribedTopology::Available(description.clone()),
+                    (None, 1) => DescribedTopology::NotStored,
+                    (None, 2) => DescribedTopology::Failed,
+                    (None, status) => DescribedTopology::Other(status),
+                },
+            }
         }),
     };
     (id, outcome)
 }
 
-fn description(g: &DescribedGroup, topology: &Topology, coordinator: NodeInfo) -> StreamsGroupDescription {
-    let Ok(state) = g.group_state.parse();
+fn description(group: &DescribedGroup, topology: &Topology, coordinator: NodeInfo) -> StreamsGroupDescription {
+    let Ok(state) = group.group_state.parse();
     StreamsGroupDescription {
-        group_id: g.group_id.to_string(),
+        group_id: group.group_id.to_string(),
         state,
-        group_epoch: g.group_epoch,
-        target_assignment_epoch: g.assignment_epoch,
+        group_epoch: group.group_epoch,
+        target_assignment_epoch: group.assignment_epoch,
         topology_epoch: topology.epoch,
         subtopologies: topology.subtopologies.iter().flatten().map(subtopology).collect(),
-        members: g.members.iter().map(member).collect(),
+        members: group.members.iter().map(member).collect(),
         coordinator,
     }
 }
 
-fn subtopology(s: &Subtopology) -> StreamsSubtopology {
+fn subtopology(subtopology: &Subtopology) -> StreamsSubtopology {
     let infos = |infos: &[TopicInfo]| infos.iter().map(|info| info.name.to_string()).collect();
     StreamsSubtopology {
-        id: s.subtopology_id.to_string(),
-        source_topics: s
+        id: subtopology.subtopology_id.to_string(),
+        source_topics: subtopology
             .source_topics
             .iter()
             .map(|name: &TopicName| name.to_string())
             .collect(),
-        repartition_topics: infos(&s.repartition_source_topics),
-        changelog_topics: infos(&s.state_changelog_topics),
+        repartition_topics: infos(&subtopology.repartition_source_topics),
+        changelog_topics: infos(&subtopology.state_changelog_topics),
     }
 }
 
-fn member(m: &Member) -> StreamsMember {
+fn member(member: &Member) -> StreamsMember {
     StreamsMember {
-        member_id: m.member_id.to_string(),
-        member_epoch: m.member_epoch,
-        process_id: m.process_id.to_string(),
-        client_id: m.client_id.to_string(),
-        host: m.client_host.to_string(),
-        is_classic: m.is_classic,
-        tasks: tasks(&m.assignment),
-        target_tasks: tasks(&m.target_assignment),
+        member_id: member.member_id.to_string(),
+        member_epoch: member.member_epoch,
+        process_id: member.process_id.to_string(),
+        client_id: member.client_id.to_string(),
+        host: member.client_host.to_string(),
+        is_classic: member.is_classic,
+        tasks: tasks(&member.assignment),
+        target_tasks: tasks(&member.target_assignment),
     }
 }
 
-fn tasks(a: &Assignment) -> StreamsTasks {
+fn tasks(assignment: &Assignment) -> StreamsTasks {
     let ids = |tasks: &[streams_group_describe_response::TaskIds]| {
-        let ids = tasks.iter().map(|t| TaskIds {
-            subtopology_id: t.subtopology_id.to_string(),
-            partitions: t.partitions.clone(),
+        let ids = tasks.iter().map(|task_ids| TaskIds {
+            subtopology_id: task_ids.subtopology_id.to_string(),
+            partitions: task_ids.partitions.clone(),
         });
         ids.collect()
     };
     StreamsTasks {
-        active: ids(&a.active_tasks),
-        standby: ids(&a.standby_tasks),
-        warmup: ids(&a.warmup_tasks),
+        active: ids(&assignment.active_tasks),
+        standby: ids(&assignment.standby_tasks),
+        warmup: ids(&assignment.warmup_tasks),
     }
 }
 
@@ -223,7 +231,7 @@ mod tests {
             group_state: text("NotReady"),
             ..DescribedGroup::default()
         };
-        let (id, outcome) = item(&described, &coordinator());
+        let (id, outcome) = group_outcome(&described, &coordinator());
         let Outcome::Done(Err(e)) = outcome else {
             panic!("{outcome:?}")
         };
@@ -233,7 +241,7 @@ mod tests {
             topology: Some(Topology::default()),
             ..described.clone()
         };
-        let (_, outcome) = item(&with_topology, &coordinator());
+        let (_, outcome) = group_outcome(&with_topology, &coordinator());
         assert!(matches!(outcome, Outcome::Done(Ok(d)) if d.group.state == GroupState::NotReady));
 
         // The error comes first: a failed group has no topology.
@@ -242,7 +250,7 @@ mod tests {
             error_message: Some(text("Group app not found.")),
             ..described
         };
-        let (_, outcome) = item(&refused, &coordinator());
+        let (_, outcome) = group_outcome(&refused, &coordinator());
         assert!(matches!(outcome, Outcome::Done(Err(e)) if e.text() == "Group app not found."));
     }
 }

@@ -1,4 +1,5 @@
-//! Delegation tokens (KIP-48, KIP-373). They can be used only over connections with SASL or two-way TLS.
+//! Creates, renews, expires and describes delegation tokens (KIP-48, KIP-373). Brokers accept these requests only on
+//! connections that are authenticated with SASL or mutual TLS.
 
 use std::str::FromStr;
 
@@ -96,10 +97,10 @@ impl Admin {
         &self,
         options: &CreateDelegationTokenOptions,
     ) -> Result<DelegationToken, AdminError> {
-        let renewer = |p: &Principal| {
+        let renewer = |principal: &Principal| {
             CreatableRenewers::default()
-                .with_principal_type(text(&p.principal_type))
-                .with_principal_name(text(&p.name))
+                .with_principal_type(text(&principal.principal_type))
+                .with_principal_name(text(&principal.name))
         };
         let make = |_| {
             let request = CreateDelegationTokenRequest::default()
@@ -112,22 +113,22 @@ impl Admin {
                 None => request,
             }
         };
-        let answer = self
+        let response = self
             .request("createDelegationToken", Target::Any, make, |_| Verdict::Done)
             .await?;
-        ApiError::check(answer.error_code, None)?;
+        ApiError::check(response.error_code, None)?;
         Ok(DelegationToken {
-            token_id: answer.token_id.to_string(),
-            hmac: answer.hmac.to_vec(),
-            owner: principal(&answer.principal_type, &answer.principal_name),
+            token_id: response.token_id.to_string(),
+            hmac: response.hmac.to_vec(),
+            owner: principal(&response.principal_type, &response.principal_name),
             requester: principal(
-                &answer.token_requester_principal_type,
-                &answer.token_requester_principal_name,
+                &response.token_requester_principal_type,
+                &response.token_requester_principal_name,
             ),
             renewers: options.renewers.clone(),
-            issue_timestamp: answer.issue_timestamp_ms,
-            expiry_timestamp: answer.expiry_timestamp_ms,
-            max_timestamp: answer.max_timestamp_ms,
+            issue_timestamp: response.issue_timestamp_ms,
+            expiry_timestamp: response.expiry_timestamp_ms,
+            max_timestamp: response.max_timestamp_ms,
         })
     }
 
@@ -140,11 +141,11 @@ impl Admin {
                 .with_hmac(Bytes::copy_from_slice(hmac))
                 .with_renew_period_ms(renew_period_ms)
         };
-        let answer = self
+        let response = self
             .request("renewDelegationToken", Target::Any, make, |_| Verdict::Done)
             .await?;
-        ApiError::check(answer.error_code, None)?;
-        Ok(answer.expiry_timestamp_ms)
+        ApiError::check(response.error_code, None)?;
+        Ok(response.expiry_timestamp_ms)
     }
 
     /// Kafka: `expireDelegationToken`. Returns the new expiry timestamp. A negative period expires the token now.
@@ -155,11 +156,11 @@ impl Admin {
                 .with_hmac(Bytes::copy_from_slice(hmac))
                 .with_expiry_time_period_ms(expiry_period_ms)
         };
-        let answer = self
+        let response = self
             .request("expireDelegationToken", Target::Any, make, |_| Verdict::Done)
             .await?;
-        ApiError::check(answer.error_code, None)?;
-        Ok(answer.expiry_timestamp_ms)
+        ApiError::check(response.error_code, None)?;
+        Ok(response.expiry_timestamp_ms)
     }
 
     /// Kafka: `describeDelegationToken`. Returns the tokens of these owners that the client may see, or with `None` all
@@ -169,19 +170,20 @@ impl Admin {
         &self,
         owners: Option<&[Principal]>,
     ) -> Result<Vec<DelegationToken>, AdminError> {
-        let owner = |p: &Principal| {
+        let owner = |principal: &Principal| {
             DescribeDelegationTokenOwner::default()
-                .with_principal_type(text(&p.principal_type))
-                .with_principal_name(text(&p.name))
+                .with_principal_type(text(&principal.principal_type))
+                .with_principal_name(text(&principal.name))
         };
         let make = |_| {
-            DescribeDelegationTokenRequest::default().with_owners(owners.map(|all| all.iter().map(owner).collect()))
+            DescribeDelegationTokenRequest::default()
+                .with_owners(owners.map(|owners| owners.iter().map(owner).collect()))
         };
-        let answer = self
+        let response = self
             .request("describeDelegationToken", Target::Any, make, |_| Verdict::Done)
             .await?;
-        ApiError::check(answer.error_code, None)?;
-        Ok(answer.tokens.iter().map(described).collect())
+        ApiError::check(response.error_code, None)?;
+        Ok(response.tokens.iter().map(described).collect())
     }
 }
 
@@ -203,7 +205,7 @@ fn described(token: &DescribedDelegationToken) -> DelegationToken {
             &token.token_requester_principal_name,
         ),
         renewers: renewers
-            .map(|r| principal(&r.principal_type, &r.principal_name))
+            .map(|renewer| principal(&renewer.principal_type, &renewer.principal_name))
             .collect(),
         issue_timestamp: token.issue_timestamp,
         expiry_timestamp: token.expiry_timestamp,

@@ -20,7 +20,7 @@ use kt_formats::wire::messages::{
 };
 use uuid::Uuid;
 
-use super::topics::empty_name_error;
+use super::topics::in_request_order;
 use super::versions::OrTooOld;
 use super::*;
 
@@ -40,7 +40,8 @@ pub struct NewTopic {
 impl NewTopic {
     /// Whether the broker has to choose the number of partitions or of replicas (KIP-464).
     fn uses_defaults(&self) -> bool {
-        let (partitions, factor) = (self.partitions.unwrap_or(-1), self.replication_factor.unwrap_or(-1));
+        let partitions = self.partitions.unwrap_or(-1);
+        let factor = self.replication_factor.unwrap_or(-1);
         self.assignments.is_empty() && (partitions == -1 || factor == -1)
     }
 }
@@ -64,96 +65,120 @@ pub struct NewPartitions {
 }
 
 impl NewPartitions {
-    /// What can be checked without the controller, in its words.
+    /// Checks that the partition count increases, with the controller's error messages.
     fn check(&self, topic: &TopicDescription) -> Result<(), ApiError> {
-        let (has, wanted) = (
-            i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
-            self.total_count,
-        );
-        let text = match wanted.cmp(&has) {
+        let current = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);
+        let requested = self.total_count;
+
+        let text = match requested.cmp(&current) {
             std::cmp::Ordering::Greater => return Ok(()),
-            std::cmp::Ordering::Equal => format!("Topic already has {has} partition(s)."),
+            std::cmp::Ordering::Equal => format!("Topic already has {current} partition(s)."),
             std::cmp::Ordering::Less => {
-                format!("Topic currently has {has} partitions, which is higher than the requested {wanted}.")
+                format!("Topic currently has {current} partitions, which is higher than the requested {requested}.")
             }
         };
         Err(ApiError::with_text(ErrorCode::INVALID_PARTITIONS, text))
     }
 }
 
-/// The result of one request: an outcome per topic, and the throttle time in milliseconds.
-type Changed<V> = Result<(Items<String, V>, i32), ApiError>;
+/// The controller's response to one request.
+struct ControllerResponse<V> {
+    results: Items<String, V>,
+    throttle_time_ms: i32,
+}
 
 impl Admin {
     /// Kafka: `createTopics`. Throttled topics are retried until the deadline, as in Kafka.
     #[boxed]
     pub async fn create_topics(&self, topics: &[NewTopic], validate_only: bool) -> Items<String, CreatedTopic> {
-        let names: Vec<String> = topics.iter().map(|t| t.name.clone()).collect();
-        let created = |t: &CreatableTopicResult| CreatedTopic {
-            topic_id: Some(t.topic_id).filter(|id| !id.is_nil()),
-            partitions: Some(t.num_partitions).filter(|&n| n >= 0),
-            replication_factor: Some(t.replication_factor).filter(|&n| n >= 0),
+        let names: Vec<String> = topics.iter().map(|topic| topic.name.clone()).collect();
+        let send = |spec, pending| self.send_create_topics(spec, topics, pending, validate_only).boxed();
+
+        self.send_with_throttle_retries("createTopics", &names, send).await
+    }
+
+    /// Sends one CreateTopics request for the `topics` that `pending` names.
+    async fn send_create_topics(
+        &self,
+        spec: CallSpec,
+        topics: &[NewTopic],
+        pending: Vec<String>,
+        validate_only: bool,
+    ) -> Result<ControllerResponse<CreatedTopic>, ApiError> {
+        let pending: BTreeSet<String> = pending.into_iter().collect();
+        let topics: Vec<&NewTopic> = topics.iter().filter(|topic| pending.contains(&topic.name)).collect();
+
+        // Only version 4 and later can leave the partition count or the replication factor to the broker.
+        let using_defaults = topics.iter().filter(|topic| topic.uses_defaults());
+        let using_defaults: Vec<&str> = using_defaults.map(|topic| topic.name.as_str()).collect();
+        let spec = spec.since(4, !using_defaults.is_empty());
+
+        let make = |_| {
+            CreateTopicsRequest::default()
+                .with_topics(topics.iter().copied().map(creatable).collect())
+                .with_timeout_ms(self.timeout_ms())
+                .with_validate_only(validate_only)
         };
-        let ask = |spec: CallSpec, pending: Vec<String>| {
-            async move {
-                let pending: BTreeSet<String> = pending.into_iter().collect();
-                let make = |_| {
-                    let pending = topics.iter().filter(|t| pending.contains(&t.name));
-                    CreateTopicsRequest::default()
-                        .with_topics(pending.map(creatable).collect())
-                        .with_timeout_ms(self.timeout_ms())
-                        .with_validate_only(validate_only)
-                };
-                let judge = |r: &CreateTopicsResponse| judge_codes(r.topics.iter().map(|t| t.error_code));
-                let incomplete = topics.iter().filter(|t| pending.contains(&t.name) && t.uses_defaults());
-                let incomplete: Vec<&str> = incomplete.map(|t| t.name.as_str()).collect();
-                let refusal = |_| {
-                    format!(
-                        "Creating topics with default partitions/replication factor are only supported in \
-                         CreateTopicRequest version 4+. The following topics need values for partitions and replicas: [{}]",
-                        incomplete.join(", ")
-                    )
-                };
-                let spec = spec.since(4, !incomplete.is_empty());
-                let answer = self.validating_if(validate_only).router.call(spec, make, judge).await;
-                let field = |_| (format!("default partitions/replication for topics [{}]", incomplete.join(",")), 4);
-                let answer = answer.or_too_old(refusal).or_lacking(field)?;
-                let outcome = |t: &CreatableTopicResult| {
-                    let result = ApiError::check(t.error_code, t.error_message.as_deref()).map(|()| created(t));
-                    (t.name.to_string(), result)
-                };
-                Ok((answer.topics.iter().map(outcome).collect(), answer.throttle_time_ms))
-            }
-            .boxed()
+        let judge = |response: &CreateTopicsResponse| judge_codes(response.topics.iter().map(|topic| topic.error_code));
+        let response = self.validating_if(validate_only).router.call(spec, make, judge).await;
+
+        let too_old_message = |_| {
+            format!(
+                "Creating topics with default partitions/replication factor are only supported in \
+                 CreateTopicRequest version 4+. The following topics need values for partitions and replicas: [{}]",
+                using_defaults.join(", ")
+            )
         };
-        self.change("createTopics", &names, ask).await
+        let missing_field = |_| {
+            let names = using_defaults.join(",");
+            (format!("default partitions/replication for topics [{names}]"), 4)
+        };
+        let response = response.or_too_old(too_old_message).or_lacking(missing_field)?;
+
+        let results = response
+            .topics
+            .iter()
+            .map(|topic| (topic.name.to_string(), created_topic(topic)));
+        Ok(ControllerResponse {
+            results: results.collect(),
+            throttle_time_ms: response.throttle_time_ms,
+        })
     }
 
     /// Kafka: `deleteTopics`, by name.
     #[boxed]
     pub async fn delete_topics(&self, names: &[String]) -> Items<String, ()> {
-        let ask = |spec: CallSpec, pending: Vec<String>| {
+        let send = |spec: CallSpec, pending: Vec<String>| {
             async move {
                 let make = |version: i16| {
                     let request = DeleteTopicsRequest::default().with_timeout_ms(self.timeout_ms());
                     if version >= 6 {
-                        let state = |n: &String| DeleteTopicState::default().with_name(Some(topic_name(n)));
+                        let state = |name: &String| DeleteTopicState::default().with_name(Some(topic_name(name)));
                         request.with_topics(pending.iter().map(state).collect())
                     } else {
-                        request.with_topic_names(pending.iter().map(|n| topic_name(n)).collect())
+                        request.with_topic_names(pending.iter().map(|name| topic_name(name)).collect())
                     }
                 };
-                let judge = |r: &DeleteTopicsResponse| judge_codes(r.responses.iter().map(|t| t.error_code));
-                let answer = self.router.call(spec, make, judge).await?;
-                let outcome = |r: &DeletableTopicResult| {
-                    let name = r.name.as_ref().map(|n| n.to_string()).unwrap_or_default();
-                    (name, ApiError::check(r.error_code, r.error_message.as_deref()))
+                let judge = |response: &DeleteTopicsResponse| {
+                    judge_codes(response.responses.iter().map(|topic| topic.error_code))
                 };
-                Ok((answer.responses.iter().map(outcome).collect(), answer.throttle_time_ms))
+                let response = self.router.call(spec, make, judge).await?;
+
+                let outcome = |result: &DeletableTopicResult| {
+                    let name = result.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
+                    (
+                        name,
+                        ApiError::check(result.error_code, result.error_message.as_deref()),
+                    )
+                };
+                Ok(ControllerResponse {
+                    results: response.responses.iter().map(outcome).collect(),
+                    throttle_time_ms: response.throttle_time_ms,
+                })
             }
             .boxed()
         };
-        self.change("deleteTopics", names, ask).await
+        self.send_with_throttle_retries("deleteTopics", names, send).await
     }
 
     /// Kafka: `createPartitions`.
@@ -164,12 +189,15 @@ impl Admin {
         validate_only: bool,
     ) -> Items<String, ()> {
         let names: Vec<String> = topics.iter().map(|(name, _)| name.clone()).collect();
+
+        // An older cluster might really add the partitions, so the client validates the request itself.
         if validate_only && !self.validates_partitions().await {
             let described = self.describe_topics(&names, false).await.into_iter().zip(topics);
-            let checked = described.map(|((name, now), (_, new))| (name, now.and_then(|now| new.check(&now))));
+            let checked = described.map(|((name, topic), (_, new))| (name, topic.and_then(|topic| new.check(&topic))));
             return checked.collect();
         }
-        let ask = |spec: CallSpec, pending: Vec<String>| {
+
+        let send = |spec: CallSpec, pending: Vec<String>| {
             async move {
                 let pending: BTreeSet<String> = pending.into_iter().collect();
                 let make = |_| {
@@ -179,23 +207,30 @@ impl Admin {
                         .with_timeout_ms(self.timeout_ms())
                         .with_validate_only(validate_only)
                 };
-                let judge = |r: &CreatePartitionsResponse| judge_codes(r.results.iter().map(|t| t.error_code));
-                let answer = self.validating_if(validate_only).router.call(spec, make, judge).await?;
-                let outcome = |r: &CreatePartitionsTopicResult| {
+                let judge = |response: &CreatePartitionsResponse| {
+                    judge_codes(response.results.iter().map(|topic| topic.error_code))
+                };
+                let response = self.validating_if(validate_only).router.call(spec, make, judge).await?;
+
+                let outcome = |result: &CreatePartitionsTopicResult| {
                     (
-                        r.name.to_string(),
-                        ApiError::check(r.error_code, r.error_message.as_deref()),
+                        result.name.to_string(),
+                        ApiError::check(result.error_code, result.error_message.as_deref()),
                     )
                 };
-                Ok((answer.results.iter().map(outcome).collect(), answer.throttle_time_ms))
+                Ok(ControllerResponse {
+                    results: response.results.iter().map(outcome).collect(),
+                    throttle_time_ms: response.throttle_time_ms,
+                })
             }
             .boxed()
         };
-        self.change("createPartitions", &names, ask).await
+        self.send_with_throttle_retries("createPartitions", &names, send).await
     }
 
-    /// Whether the cluster is known to be of Kafka 3.3 or later. Before 3.2.1, KRaft ignores `validate_only` in
-    /// CreatePartitions, and adds the partitions (KAFKA-13861).
+    /// Whether the cluster is known to honor `validate_only` in CreatePartitions. Before 3.2.1, KRaft ignores the flag
+    /// and adds the partitions (KAFKA-13861). The version of DescribeLogDirs shows whether a broker has at least Kafka
+    /// 3.3.
     async fn validates_partitions(&self) -> bool {
         const DESCRIBE_LOG_DIRS_OF_3_3: i16 = 4;
         let Ok(conn) = self.any_connection().await else {
@@ -205,8 +240,10 @@ impl Admin {
         versions.is_some_and(|versions| versions.max >= DESCRIBE_LOG_DIRS_OF_3_3)
     }
 
-    /// The names of the configs that topics can have here, if the cluster tells. `name` is that of a topic which the user
-    /// may create. Nothing is created.
+    /// Returns the names of all topic configs that this cluster knows, or `None` if it does not report them.
+    ///
+    /// The names come from a CreateTopics request that only validates, so nothing is created. `name` must be a topic
+    /// that the user has the permission to create.
     #[doc(hidden)]
     #[boxed]
     pub async fn topic_config_names(&self, name: &str) -> Option<BTreeSet<String>> {
@@ -220,55 +257,68 @@ impl Admin {
                 .with_timeout_ms(self.timeout_ms())
                 .with_validate_only(true)
         };
-        let judge = |r: &CreateTopicsResponse| judge_codes(r.topics.iter().map(|t| t.error_code));
-        let (admin, spec) = (self.validating_if(true), self.spec("createTopics", Target::Controller));
-        let answer = admin.router.call(spec, make, judge).await.ok()?;
-        let configs = answer.topics.into_iter().flat_map(|topic| topic.configs).flatten();
-        let names = BTreeSet::from_iter(configs.map(|config| config.name.to_string()));
+        let judge = |response: &CreateTopicsResponse| judge_codes(response.topics.iter().map(|topic| topic.error_code));
+        let admin = self.validating_if(true);
+        let spec = self.spec("createTopics", Target::Controller);
+        let response = admin.router.call(spec, make, judge).await.ok()?;
+        let configs = response.topics.into_iter().flat_map(|topic| topic.configs).flatten();
+        let names: BTreeSet<String> = configs.map(|config| config.name.to_string()).collect();
         (!names.is_empty()).then_some(names)
     }
 
-    /// Sends a request to the controller. Retries throttled topics after the throttle time, until the deadline.
-    async fn change<'a, V: Send>(
+    /// Calls `send` to send a request for the topics `names` to the controller. Topics that exceed the mutation quota
+    /// are sent again after the throttle time, until the deadline.
+    async fn send_with_throttle_retries<'a, V: Send>(
         &self,
         name: &'static str,
         names: &[String],
-        ask: impl Fn(CallSpec, Vec<String>) -> BoxFuture<'a, Changed<V>> + Send + Sync,
+        send: impl Fn(CallSpec, Vec<String>) -> BoxFuture<'a, Result<ControllerResponse<V>, ApiError>> + Send + Sync,
     ) -> Items<String, V> {
         let spec = self.spec(name, Target::Controller);
         let mut done: Items<String, V> = Items::new();
-        let mut pending: Vec<String> = names.iter().filter(|n| !n.is_empty()).cloned().collect();
+        let mut pending: Vec<String> = names.iter().filter(|name| !name.is_empty()).cloned().collect();
+
         while !pending.is_empty() {
-            let (answers, throttle_ms) = match ask(spec, pending.clone()).await {
-                Ok(answered) => answered,
+            let response = match send(spec, pending.clone()).await {
+                Ok(response) => response,
                 Err(e) => {
-                    done.extend(pending.into_iter().map(|n| (n, Err(e.clone()))));
+                    done.extend(pending.into_iter().map(|name| (name, Err(e.clone()))));
                     break;
                 }
             };
-            let retry_at = Instant::now() + Duration::from_millis(u64::try_from(throttle_ms).unwrap_or(0).max(1));
-            let mut answers = Answers::new(answers);
+
+            let throttle_ms = u64::try_from(response.throttle_time_ms).unwrap_or(0).max(1);
+            let retry_at = Instant::now() + Duration::from_millis(throttle_ms);
+
+            let mut results = ResultsByKey::new(response.results);
             let mut throttled = Vec::new();
             for topic in pending {
-                match answers.take(&topic) {
+                match results.take(&topic) {
                     (_, Err(e)) if e.code == ErrorCode::THROTTLING_QUOTA_EXCEEDED && retry_at < spec.deadline => {
                         throttled.push(topic);
                     }
-                    answered => done.push(answered),
+                    item => done.push(item),
                 }
             }
+
             pending = throttled;
             if !pending.is_empty() {
                 tokio::time::sleep_until(retry_at).await;
             }
         }
-        let mut done = Answers::new(done);
-        let outcome = |n: &String| match empty_name_error(n) {
-            Some(e) => (n.clone(), Err(e)),
-            None => done.take(n),
-        };
-        names.iter().map(outcome).collect()
+
+        in_request_order(names, Ok(done))
     }
+}
+
+fn created_topic(result: &CreatableTopicResult) -> Result<CreatedTopic, ApiError> {
+    ApiError::check(result.error_code, result.error_message.as_deref())?;
+
+    Ok(CreatedTopic {
+        topic_id: Some(result.topic_id).filter(|id| !id.is_nil()),
+        partitions: Some(result.num_partitions).filter(|&count| count >= 0),
+        replication_factor: Some(result.replication_factor).filter(|&factor| factor >= 0),
+    })
 }
 
 fn creatable(topic: &NewTopic) -> CreatableTopic {
@@ -300,5 +350,9 @@ fn partitions_to_create((name, new): &(String, NewPartitions)) -> CreatePartitio
     CreatePartitionsTopic::default()
         .with_name(topic_name(name))
         .with_count(new.total_count)
-        .with_assignments(new.assignments.as_ref().map(|all| all.iter().map(replicas).collect()))
+        .with_assignments(
+            new.assignments
+                .as_ref()
+                .map(|assignments| assignments.iter().map(replicas).collect()),
+        )
 }

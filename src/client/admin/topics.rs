@@ -72,8 +72,9 @@ impl Admin {
     pub async fn list_topics(&self, list_internal: bool) -> Result<Vec<TopicListing>, AdminError> {
         self.brokers_only()?;
 
-        // A cluster whose advertised addresses are unreachable must not look usable.
-        let answer = match self.router.cache().take_prefetched(&Prefetch::AllTopics) {
+        // The prefetched response came from a bootstrap server. It is only used if an advertised broker is reachable
+        // too, because the cluster would otherwise look usable when it is not.
+        let response = match self.router.cache().take_prefetched(&Prefetch::AllTopics) {
             Some(prefetched) if self.any_connection().await.is_ok() => prefetched,
             _ => {
                 let make = |version| TopicScope::All.request(version);
@@ -81,20 +82,22 @@ impl Admin {
             }
         };
 
-        let listing = |t: &MetadataResponseTopic| {
+        let listing = |topic: &MetadataResponseTopic| {
             Some(TopicListing {
-                name: t.name.as_ref()?.to_string(),
-                topic_id: t.topic_id,
-                is_internal: t.is_internal,
+                name: topic.name.as_ref()?.to_string(),
+                topic_id: topic.topic_id,
+                is_internal: topic.is_internal,
             })
         };
-        let mut topics: Vec<TopicListing> = answer.topics.iter().filter_map(listing).collect();
-        topics.retain(|t| list_internal || !t.is_internal);
+
+        let mut topics: Vec<TopicListing> = response.topics.iter().filter_map(listing).collect();
+        topics.retain(|topic| list_internal || !topic.is_internal);
         topics.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(topics)
     }
 
-    /// Those of these topics that [`Self::list_topics`] would return, sorted, without reading the others.
+    /// Returns the names among `names` that [`Self::list_topics`] would list, sorted. It avoids fetching the metadata
+    /// of all topics where it can.
     #[doc(hidden)]
     #[boxed]
     pub async fn existing_topics(&self, names: &[&str]) -> Result<Vec<String>, AdminError> {
@@ -106,7 +109,8 @@ impl Admin {
         const FIRST_WITHOUT_AUTO_CREATION: i16 = 4;
         self.brokers_only()?;
 
-        // Old brokers create a topic that they are asked about. Before Kafka 2.8, all of them do so for an internal one.
+        // Naming a topic in the request could create it: old versions cannot forbid auto-creation, and brokers before
+        // Kafka 2.8 create internal topics regardless. In those cases, the request is for all topics.
         let has_internal = names.iter().any(|name| kt_formats::topic_name::is_internal(name));
         let make = |version| {
             if has_internal || version < FIRST_WITHOUT_AUTO_CREATION {
@@ -154,25 +158,26 @@ impl Admin {
         authorized_operations: bool,
         partition_limit: i32,
     ) -> Items<String, TopicDescription> {
-        let mut unique_names: Vec<String> = names.iter().filter(|n| !n.is_empty()).cloned().collect();
+        let mut unique_names: Vec<String> = names.iter().filter(|name| !name.is_empty()).cloned().collect();
         unique_names.sort();
         unique_names.dedup();
         if unique_names.is_empty() {
-            return in_request_order(names, Ok(()), |()| Vec::new());
+            return in_request_order(names, Ok(Vec::new()));
         }
+
         let paged = match self.brokers_only() {
             Ok(()) => self.describe_by_pages(&unique_names, partition_limit).await,
             Err(e) => Err(e),
         };
-        let answers = match paged {
+        let results = match paged {
             Err(e) if self.tolerates(&e) => self.describe_by_metadata(&unique_names, authorized_operations).await,
             other => other,
         };
 
-        for (name, described) in answers.iter().flatten() {
+        for (name, described) in results.iter().flatten() {
             self.cache_leaders(name, described.as_ref().ok());
         }
-        in_request_order(names, answers, |answers| answers)
+        in_request_order(names, results)
     }
 
     /// Like [`Self::describe_topics`], for callers that need neither eligible leader replicas nor authorized operations.
@@ -193,6 +198,7 @@ impl Admin {
         self.describe_topics(names, false).await
     }
 
+    /// Updates the metadata cache from a topic's description, or drops the topic if it could not be described.
     fn cache_leaders(&self, name: &str, described: Option<&TopicDescription>) {
         let Some(described) = described.filter(|topic| !topic.partitions.is_empty()) else {
             return self.router.cache().invalidate_topic(name);
@@ -226,39 +232,45 @@ impl Admin {
                 .with_allow_auto_topic_creation(false)
                 .with_include_topic_authorized_operations(authorized_operations)
         };
+
         let spec = self.spec("describeTopicsWithIds", Target::Any).since(12, true);
-        let refusal = |version| format!("MetadataRequest version {version} does not support non-zero topic IDs.");
-        let answer = self
+        let too_old_message =
+            |version| format!("MetadataRequest version {version} does not support non-zero topic IDs.");
+        let response = self
             .router
             .call(spec, make, |_| Verdict::Done)
             .await
-            .or_too_old(refusal)
+            .or_too_old(too_old_message)
             .or_lacking(|_| ("non-zero topic IDs".to_owned(), 12));
+
         let item = |id: &Uuid| {
             let shown = format_topic_id(id);
             if id.is_nil() {
                 let text = format!("The given topic id '{shown}' cannot be represented in a request.");
                 return Err(ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, text));
             }
-            let answer = answer.as_ref().map_err(Clone::clone)?;
+            let response = response.as_ref().map_err(Clone::clone)?;
             let not_found = || ApiError::with_text(ErrorCode::UNKNOWN_TOPIC_ID, format!("TopicId {shown} not found."));
-            let topic = answer
+            let topic = response
                 .topics
                 .iter()
-                .find(|t| t.topic_id == *id && t.name.is_some())
+                .find(|topic| topic.topic_id == *id && topic.name.is_some())
                 .ok_or_else(not_found)?;
             ApiError::check(topic.error_code, None)?;
-            Ok(description_of_metadata(topic, &View::of(answer)))
+            Ok(description_of_metadata(topic, &View::of(response)))
         };
         topic_ids.iter().map(|id| (*id, item(id))).collect()
     }
 
+    /// Describes topics with DescribeTopicPartitions. Its responses have only broker ids, so the nodes are fetched
+    /// concurrently.
     async fn describe_by_pages(
         &self,
         names: &[String],
         partition_limit: i32,
     ) -> Result<Items<String, TopicDescription>, AdminError> {
-        // The errors of an unreachable cluster name the first call, as in Kafka.
+        // Waiting for metadata first makes the timeout of an unreachable cluster name the call `listNodes`, as in
+        // Kafka.
         self.view(&self.spec("listNodes", Target::Any)).await?;
 
         let (cluster, pages) = tokio::join!(
@@ -270,13 +282,14 @@ impl Admin {
             ..View::default()
         };
 
-        let mut done = Pages::new();
+        let mut merged = Pages::new();
         for topic in pages? {
-            merge_page(&mut done, &topic, &view);
+            merge_page(&mut merged, &topic, &view);
         }
-        Ok(done.into_iter().collect())
+        Ok(merged.into_iter().collect())
     }
 
+    /// Follows the cursor through all pages. `names` must be sorted. Each page gets a new deadline.
     async fn fetch_pages(
         &self,
         names: &[String],
@@ -286,12 +299,12 @@ impl Admin {
         let mut topics = Vec::new();
         let mut cursor: Option<(String, i32)> = None;
         loop {
-            // Names are in the broker's order, so those before the cursor have been answered.
+            // The broker returns topics in sorted order, so the names before the cursor are already complete.
             let from = cursor
                 .as_ref()
-                .map_or(0, |(topic, _)| names.partition_point(|n| n < topic));
+                .map_or(0, |(topic, _)| names.partition_point(|name| name < topic));
             let make = |_| {
-                let topic = |n: &String| TopicRequest::default().with_name(topic_name(n));
+                let topic = |name: &String| TopicRequest::default().with_name(topic_name(name));
                 let cursor = cursor.as_ref().map(|(topic, partition)| {
                     Cursor::default()
                         .with_topic_name(topic_name(topic))
@@ -302,11 +315,12 @@ impl Admin {
                     .with_response_partition_limit(partition_limit)
                     .with_cursor(cursor)
             };
-            let answer = self.router.call(spec, make, |_| Verdict::Done).await?;
-            topics.extend(answer.topics);
-            let next = answer
+            let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+            topics.extend(response.topics);
+
+            let next = response
                 .next_cursor
-                .map(|c| (c.topic_name.to_string(), c.partition_index));
+                .map(|cursor| (cursor.topic_name.to_string(), cursor.partition_index));
             match next {
                 None => return Ok(topics),
                 Some(next) if Some(&next) == cursor.as_ref() => {
@@ -326,20 +340,21 @@ impl Admin {
         authorized_operations: bool,
     ) -> Result<Items<String, TopicDescription>, AdminError> {
         let make = |version| {
-            let topic = |n: &String| MetadataRequestTopic::default().with_name(Some(topic_name(n)));
+            let topic = |name: &String| MetadataRequestTopic::default().with_name(Some(topic_name(name)));
             MetadataRequest::default()
                 .with_topics(Some(names.iter().map(topic).collect()))
                 .with_allow_auto_topic_creation(version < 4)
                 .with_include_topic_authorized_operations(authorized_operations && version >= 8)
         };
-        let answer = self
+        let response = self
             .request("describeTopics", Target::Any, make, |_| Verdict::Done)
             .await?;
-        let view = View::of(&answer);
-        let named = answer
+
+        let view = View::of(&response);
+        let named = response
             .topics
             .iter()
-            .filter_map(|t| Some((t.name.as_ref()?.as_str(), t)));
+            .filter_map(|topic| Some((topic.name.as_ref()?.as_str(), topic)));
         let by_name: HashMap<&str, &MetadataResponseTopic> = named.collect();
         let item = |name: &String| {
             let not_found = || {
@@ -352,37 +367,28 @@ impl Admin {
             ApiError::check(topic.error_code, None)?;
             Ok(description_of_metadata(topic, &view))
         };
-        Ok(names.iter().map(|n| (n.clone(), item(n))).collect())
+        Ok(names.iter().map(|name| (name.clone(), item(name))).collect())
     }
 }
 
 /// Returns the results in request order. An outer error becomes the error of every topic.
-fn in_request_order<A, V>(
-    names: &[String],
-    answer: Result<A, ApiError>,
-    items: impl FnOnce(A) -> Items<String, V>,
-) -> Items<String, V> {
-    let answers = match answer {
-        Ok(answer) => items(answer),
-        Err(e) => {
-            return names
-                .iter()
-                .map(|n| (n.clone(), Err(empty_name_error(n).unwrap_or_else(|| e.clone()))))
-                .collect();
+pub(super) fn in_request_order<V>(names: &[String], results: Result<Items<String, V>, ApiError>) -> Items<String, V> {
+    let mut results = results.map(ResultsByKey::new);
+
+    let item = |name: &String| {
+        if let Some(error) = empty_name_error(name) {
+            return (name.clone(), Err(error));
+        }
+        match &mut results {
+            Ok(results) => results.take(name),
+            Err(error) => (name.clone(), Err(error.clone())),
         }
     };
-    let mut answers = Answers::new(answers);
-    names
-        .iter()
-        .map(|n| match empty_name_error(n) {
-            Some(e) => (n.clone(), Err(e)),
-            None => answers.take(n),
-        })
-        .collect()
+    names.iter().map(item).collect()
 }
 
 /// Returns the error for an empty topic name.
-pub(super) fn empty_name_error(name: &str) -> Option<ApiError> {
+fn empty_name_error(name: &str) -> Option<ApiError> {
     let text = || format!("The given topic name '{name}' cannot be represented in a request.");
     name.is_empty()
         .then(|| ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, text()))
@@ -391,33 +397,38 @@ pub(super) fn empty_name_error(name: &str) -> Option<ApiError> {
 /// The topics of all pages so far.
 type Pages = indexmap::IndexMap<String, Result<TopicDescription, ApiError>>;
 
-/// Adds a topic from a response page. It may continue any earlier topic, as brokers end each page with the topics that
-/// the client may not see. An error replaces the partitions so far, which would look like the whole topic.
-fn merge_page(done: &mut Pages, topic: &DescribeTopicPartitionsResponseTopic, view: &View) {
-    let Some(name) = topic.name.as_ref().map(|n| n.to_string()) else {
+/// Adds a topic from a response page to the earlier pages.
+///
+/// The topic may continue any earlier topic, not just the last, because brokers end each page with the topics that the
+/// client is not authorized to see. An error replaces the partitions collected so far, which would otherwise look like
+/// the whole topic.
+fn merge_page(merged: &mut Pages, topic: &DescribeTopicPartitionsResponseTopic, view: &View) {
+    let Some(name) = topic.name.as_ref().map(|name| name.to_string()) else {
         return;
     };
     if let Err(e) = ApiError::check(topic.error_code, None) {
-        done.insert(name, Err(e));
+        merged.insert(name, Err(e));
         return;
     }
     let nodes = |ids: &[BrokerId]| ids.iter().map(|id| view.node_or_placeholder(id.0)).collect::<Vec<_>>();
-    let partitions = topic.partitions.iter().map(|p| TopicPartitionInfo {
-        partition: p.partition_index,
-        leader: view.nodes.get(&p.leader_id.0).cloned(),
-        leader_epoch: p.leader_epoch,
-        replicas: nodes(&p.replica_nodes),
-        isr: nodes(&p.isr_nodes),
-        offline_replicas: ids(&p.offline_replicas),
-        elr: Some(nodes(p.eligible_leader_replicas.as_deref().unwrap_or_default())),
-        last_known_elr: Some(nodes(p.last_known_elr.as_deref().unwrap_or_default())),
+    let partitions = topic.partitions.iter().map(|partition| TopicPartitionInfo {
+        partition: partition.partition_index,
+        leader: view.nodes.get(&partition.leader_id.0).cloned(),
+        leader_epoch: partition.leader_epoch,
+        replicas: nodes(&partition.replica_nodes),
+        isr: nodes(&partition.isr_nodes),
+        offline_replicas: ids(&partition.offline_replicas),
+        elr: Some(nodes(partition.eligible_leader_replicas.as_deref().unwrap_or_default())),
+        last_known_elr: Some(nodes(partition.last_known_elr.as_deref().unwrap_or_default())),
     });
-    if let Some(earlier) = done.get_mut(&name) {
+
+    if let Some(earlier) = merged.get_mut(&name) {
         if let Ok(description) = earlier {
             description.partitions.extend(partitions);
         }
         return;
     }
+
     let description = TopicDescription {
         name: name.clone(),
         topic_id: topic.topic_id,
@@ -425,7 +436,7 @@ fn merge_page(done: &mut Pages, topic: &DescribeTopicPartitionsResponseTopic, vi
         partitions: partitions.collect(),
         authorized_operations: topic.topic_authorized_operations,
     };
-    done.insert(name, Ok(description));
+    merged.insert(name, Ok(description));
 }
 
 fn description_of_metadata(topic: &MetadataResponseTopic, view: &View) -> TopicDescription {
@@ -433,20 +444,20 @@ fn description_of_metadata(topic: &MetadataResponseTopic, view: &View) -> TopicD
     let mut partitions: Vec<TopicPartitionInfo> = topic
         .partitions
         .iter()
-        .map(|p| TopicPartitionInfo {
-            partition: p.partition_index,
-            leader: view.nodes.get(&p.leader_id.0).cloned(),
-            leader_epoch: p.leader_epoch,
-            replicas: nodes(&p.replica_nodes),
-            isr: nodes(&p.isr_nodes),
-            offline_replicas: ids(&p.offline_replicas),
+        .map(|partition| TopicPartitionInfo {
+            partition: partition.partition_index,
+            leader: view.nodes.get(&partition.leader_id.0).cloned(),
+            leader_epoch: partition.leader_epoch,
+            replicas: nodes(&partition.replica_nodes),
+            isr: nodes(&partition.isr_nodes),
+            offline_replicas: ids(&partition.offline_replicas),
             elr: None,
             last_known_elr: None,
         })
         .collect();
-    partitions.sort_by_key(|p| p.partition);
+    partitions.sort_by_key(|partition| partition.partition);
     TopicDescription {
-        name: topic.name.as_ref().map(|n| n.to_string()).unwrap_or_default(),
+        name: topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default(),
         topic_id: topic.topic_id,
         is_internal: topic.is_internal,
         partitions,

@@ -1,7 +1,7 @@
-//! Transactions, and the active producers of partitions (KIP-664, KIP-360).
+//! Lists and describes transactions and the active producers of partitions, aborts hanging transactions, and fences
+//! producers (KIP-664, KIP-360).
 
 use futures_util::FutureExt;
-use indexmap::IndexMap;
 use kt_formats::boxed;
 use kt_formats::wire::messages::describe_producers_request::TopicRequest;
 use kt_formats::wire::messages::describe_producers_response::ProducerState as WireProducer;
@@ -14,6 +14,7 @@ use kt_formats::wire::messages::{
 
 use super::coordinators::CoordinatorType;
 use super::driver::{CallNames, Outcome, fixed_node, leaders};
+use super::groups::partitions_of;
 use super::versions::OrTooOld;
 use super::*;
 use kt_formats::TopicPartition;
@@ -84,7 +85,8 @@ impl std::fmt::Display for AbortTransactionSpec {
 }
 
 impl Admin {
-    /// Kafka: `listTransactions`. Asks every broker for the transactions it coordinates. Keys are broker ids.
+    /// Kafka: `listTransactions`. Collects from every broker the transactions that it coordinates.
+    /// The keys of the result are broker ids.
     ///
     /// # Errors
     /// No broker can be found.
@@ -95,10 +97,12 @@ impl Admin {
     ) -> Result<Items<i32, Vec<TransactionListing>>, AdminError> {
         self.brokers_only()?;
         let spec = self.spec("listTransactions(api=METADATA)", Target::Any);
-        let ask = |node| self.list_transactions_at(node, options);
+        let list_at = |node| self.list_transactions_at(node, options);
 
         let listed = self
-            .ask_coordinators(&spec, CoordinatorType::Transaction, ask, |one| &one.transactional_id)
+            .list_at_all_brokers(&spec, CoordinatorType::Transaction, list_at, |listing| {
+                &listing.transactional_id
+            })
             .await?;
         Ok(listed.into_iter().map(|(node, found)| (node.id, found)).collect())
     }
@@ -113,55 +117,54 @@ impl Admin {
         let spec = spec
             .since(1, has_duration)
             .since(2, options.transactional_id_pattern.is_some());
-        let refusal = |version| {
-            let (filter, since, advice) = match has_duration && version < 1 {
-                true => ("Duration", 1, "duration filter or set duration filter to -1"),
-                false => ("Transactional ID pattern", 2, "the pattern filter"),
+        let too_old_message = |version| {
+            let (filter, since, advice) = if has_duration && version < 1 {
+                ("Duration", 1, "duration filter or set duration filter to -1")
+            } else {
+                ("Transactional ID pattern", 2, "the pattern filter")
             };
             format!(
                 "{filter} filter can be set only when using API version {since} or higher. If client is connected to an \
                  older broker, do not specify {advice}."
             )
         };
+
         let make = |_| {
             ListTransactionsRequest::default()
-                .with_state_filters(options.states.iter().map(|s| text(s)).collect())
+                .with_state_filters(options.states.iter().map(|state| text(state)).collect())
                 .with_producer_id_filters(options.producer_ids.iter().map(|&id| ProducerId(id)).collect())
                 .with_duration_filter(options.running_longer_than_ms.unwrap_or(-1))
                 .with_transactional_id_pattern(options.transactional_id_pattern.as_deref().map(text))
         };
-        let judge = |r: &ListTransactionsResponse| match ErrorCode::from(r.error_code) {
+        let judge = |response: &ListTransactionsResponse| match ErrorCode::from(response.error_code) {
             code @ ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => Verdict::Retry(code.into()),
             _ => Verdict::Done,
         };
-        let answer = self.router.call(spec, make, judge).await.or_too_old(refusal);
-        let answer = answer.or_lacking(|version| match has_duration && version < 1 {
-            true => ("DurationFilter".to_owned(), 1),
-            false => ("TransactionalIdPattern".to_owned(), 2),
+        let response = self.router.call(spec, make, judge).await.or_too_old(too_old_message);
+        let response = response.or_lacking(|version| {
+            if has_duration && version < 1 {
+                ("DurationFilter".to_owned(), 1)
+            } else {
+                ("TransactionalIdPattern".to_owned(), 2)
+            }
         })?;
-        match ErrorCode::from(answer.error_code) {
-            ErrorCode::NONE => {}
-            code @ ErrorCode::COORDINATOR_NOT_AVAILABLE => {
-                let why = "failed because the coordinator is shutting down";
-                return Err(ApiError::with_text(
-                    code,
-                    format!("ListTransactions request sent to broker {node} {why}"),
-                ));
-            }
-            code => {
-                let why = "failed with an unexpected exception";
-                return Err(ApiError::with_text(
-                    code,
-                    format!("ListTransactions request sent to broker {node} {why}"),
-                ));
-            }
+
+        let code = ErrorCode::from(response.error_code);
+        if code != ErrorCode::NONE {
+            let why = match code {
+                ErrorCode::COORDINATOR_NOT_AVAILABLE => "failed because the coordinator is shutting down",
+                _ => "failed with an unexpected exception",
+            };
+            let message = format!("ListTransactions request sent to broker {node} {why}");
+            return Err(ApiError::with_text(code, message));
         }
-        let states = answer.transaction_states.iter();
+
+        let states = response.transaction_states.iter();
         Ok(states
-            .map(|t| TransactionListing {
-                transactional_id: t.transactional_id.to_string(),
-                producer_id: t.producer_id.0,
-                state: t.transaction_state.to_string(),
+            .map(|transaction| TransactionListing {
+                transactional_id: transaction.transactional_id.to_string(),
+                producer_id: transaction.producer_id.0,
+                state: transaction.transaction_state.to_string(),
             })
             .collect())
     }
@@ -171,35 +174,25 @@ impl Admin {
     pub async fn describe_transactions(&self, transactional_ids: &[String]) -> Items<String, TransactionDescription> {
         let names = CallNames {
             lookup: "describeTransactions(api=FIND_COORDINATOR)",
-            fulfil: "describeTransactions(api=DESCRIBE_TRANSACTIONS)",
+            request: "describeTransactions(api=DESCRIBE_TRANSACTIONS)",
         };
-        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        let send = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
                 let make = |_| {
-                    let ids = keys.iter().map(|k| TransactionalId(text(k))).collect();
+                    let ids = keys.iter().map(|id| TransactionalId(text(id))).collect();
                     DescribeTransactionsRequest::default().with_transactional_ids(ids)
                 };
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
                 let coordinator = if let Target::Node(id) = spec.target { id } else { -1 };
-                let item = |t: &WireTransaction| {
-                    let id = t.transactional_id.to_string();
-                    let outcome =
-                        Outcome::from_coordinator_code(t.error_code, None, || transaction_description(t, coordinator));
-                    let outcome = outcome.explain(|code| {
-                        let why = match code {
-                            ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => "due to authorization failure",
-                            ErrorCode::TRANSACTIONAL_ID_NOT_FOUND => "because the ID could not be found",
-                            _ => "due to unexpected error",
-                        };
-                        format!("DescribeTransactions request for transactionalId `{id}` failed {why}")
-                    });
-                    (id, outcome)
-                };
-                Ok(answer.transaction_states.iter().map(item).collect())
+
+                let transactions = response.transaction_states.iter();
+                Ok(transactions
+                    .map(|transaction| transaction_outcome(transaction, coordinator))
+                    .collect())
             }
             .boxed()
         };
-        self.drive(names, transactional_ids, transaction_coordinators, fulfil)
+        self.drive(names, transactional_ids, transaction_coordinators, send)
             .await
     }
 
@@ -212,42 +205,39 @@ impl Admin {
     ) -> Items<TopicPartition, Vec<ProducerState>> {
         let names = CallNames {
             lookup: "describeProducers(api=METADATA)",
-            fulfil: "describeProducers(api=DESCRIBE_PRODUCERS)",
+            request: "describeProducers(api=DESCRIBE_PRODUCERS)",
         };
-        let fulfil = move |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
+        let send = move |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
             async move {
                 let make = |_| {
-                    let mut topics: IndexMap<&str, Vec<i32>> = IndexMap::new();
-                    for tp in &keys {
-                        topics.entry(&tp.topic).or_default().push(tp.partition);
-                    }
                     let topic = |(name, indexes): (&str, Vec<i32>)| {
                         TopicRequest::default()
                             .with_name(topic_name(name))
                             .with_partition_indexes(indexes)
                     };
-                    DescribeProducersRequest::default().with_topics(topics.into_iter().map(topic).collect())
+                    DescribeProducersRequest::default().with_topics(by_topic(&keys).into_iter().map(topic).collect())
                 };
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                let mut out = Vec::new();
-                for topic in &answer.topics {
-                    for p in &topic.partitions {
-                        let tp = TopicPartition::new(topic.name.as_str(), p.partition_index);
-                        let states = || p.active_producers.iter().map(producer_state).collect();
-                        let outcome = producers_outcome(&tp, p.error_code.into(), broker, states);
-                        out.push((tp, outcome));
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+
+                let mut outcomes = Vec::new();
+                for topic in &response.topics {
+                    for partition in &topic.partitions {
+                        let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                        let states = || partition.active_producers.iter().map(producer_state).collect();
+                        let outcome = producers_outcome(&tp, partition.error_code.into(), broker, states);
+                        outcomes.push((tp, outcome));
                     }
                 }
-                Ok(out)
+                Ok(outcomes)
             }
             .boxed()
         };
         match broker {
             Some(node) => {
                 let lookup = move |_: Admin, _: CallSpec, keys| fixed_node(node, keys);
-                self.drive(names, partitions, lookup, fulfil).await
+                self.drive(names, partitions, lookup, send).await
             }
-            None => self.drive(names, partitions, leaders, fulfil).await,
+            None => self.drive(names, partitions, leaders, send).await,
         }
     }
 
@@ -259,26 +249,24 @@ impl Admin {
     pub async fn abort_transaction(&self, abort: &AbortTransactionSpec) -> Result<(), AdminError> {
         let names = CallNames {
             lookup: "abortTransaction(api=METADATA)",
-            fulfil: "abortTransaction(api=WRITE_TXN_MARKERS)",
+            request: "abortTransaction(api=WRITE_TXN_MARKERS)",
         };
-        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
+        let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
             async move {
                 let make = |_| abort_request(abort);
-                let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                let results = answer
-                    .markers
-                    .iter()
-                    .flat_map(|m| &m.topics)
-                    .flat_map(|t| &t.partitions);
-                let code = results.map(|p| ErrorCode::from(p.error_code)).next();
+                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+
+                // The request names one partition, so the response has at most one result.
+                let topics = response.markers.iter().flat_map(|marker| &marker.topics);
+                let result = topics.flat_map(|topic| &topic.partitions).next();
+                let code = result.map(|partition| ErrorCode::from(partition.error_code));
                 Ok(vec![(keys[0].clone(), abort_outcome(abort, code))])
             }
             .boxed()
         };
-        self.drive(names, std::slice::from_ref(&abort.partition), leaders, fulfil)
-            .await
-            .remove(0)
-            .1
+
+        let partitions = std::slice::from_ref(&abort.partition);
+        only_result(self.drive(names, partitions, leaders, send).await)
     }
 
     /// Kafka: `fenceProducers`. Gives each transactional id a new epoch, which aborts its ongoing transaction. Returns
@@ -287,53 +275,54 @@ impl Admin {
     pub async fn fence_producers(&self, transactional_ids: &[String]) -> Items<String, (i64, i16)> {
         let names = CallNames {
             lookup: "fenceProducer(api=FIND_COORDINATOR)",
-            fulfil: "fenceProducer(api=INIT_PRODUCER_ID)",
+            request: "fenceProducer(api=INIT_PRODUCER_ID)",
         };
-        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        let send = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             async move {
-                // A producer also gets its id this way. An Admin client has no such property.
-                let given_ms = admin.property("transaction.timeout.ms").and_then(|ms| ms.parse().ok());
-                let timeout_ms =
-                    given_ms.unwrap_or(i32::try_from(admin.request_timeout().as_millis()).unwrap_or(i32::MAX));
-                let asks = keys.iter().map(|id| {
-                    let admin = &admin;
-                    async move {
-                        let make = |_| {
-                            InitProducerIdRequest::default()
-                                .with_transactional_id(Some(TransactionalId(text(id))))
-                                .with_transaction_timeout_ms(timeout_ms)
-                                .with_producer_id(ProducerId(-1))
-                                .with_producer_epoch(-1)
-                        };
-                        let answer = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                        let outcome = match ErrorCode::from(answer.error_code) {
-                            code @ ErrorCode::CONCURRENT_TRANSACTIONS => Outcome::Retry(code.into()),
-                            _ => Outcome::from_coordinator_code(answer.error_code, None, || {
-                                (answer.producer_id.0, answer.producer_epoch)
-                            }),
-                        };
-                        let outcome = outcome.explain(|code| {
-                            let why = match code {
-                                ErrorCode::CLUSTER_AUTHORIZATION_FAILED => "cluster authorization failure",
-                                ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => {
-                                    "transactional ID authorization failure"
-                                }
-                                _ => "unexpected error",
-                            };
-                            format!("InitProducerId request for transactionalId `{id}` failed due to {why}")
-                        });
-                        Ok((id.clone(), outcome))
-                    }
-                });
-                join_all(asks).await.into_iter().collect()
+                let requests = keys.iter().map(|id| admin.fence_producer(spec, id));
+                join_all(requests).await.into_iter().collect()
             }
             .boxed()
         };
-        self.drive(names, transactional_ids, transaction_coordinators, fulfil)
+        self.drive(names, transactional_ids, transaction_coordinators, send)
             .await
+    }
+
+    /// Sends InitProducerId for one transactional id to its coordinator.
+    async fn fence_producer(&self, spec: CallSpec, id: &str) -> Result<(String, Outcome<(i64, i16)>), ApiError> {
+        // A transactional producer also gets its id through this method, and may have set `transaction.timeout.ms`. An
+        // admin client has no such property, and uses its request timeout.
+        let configured_ms = self.property("transaction.timeout.ms").and_then(|ms| ms.parse().ok());
+        let request_timeout_ms = i32::try_from(self.request_timeout().as_millis()).unwrap_or(i32::MAX);
+        let timeout_ms = configured_ms.unwrap_or(request_timeout_ms);
+
+        let make = |_| {
+            InitProducerIdRequest::default()
+                .with_transactional_id(Some(TransactionalId(text(id))))
+                .with_transaction_timeout_ms(timeout_ms)
+                .with_producer_id(ProducerId(-1))
+                .with_producer_epoch(-1)
+        };
+        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+
+        let id_and_epoch = || (response.producer_id.0, response.producer_epoch);
+        let outcome = match ErrorCode::from(response.error_code) {
+            code @ ErrorCode::CONCURRENT_TRANSACTIONS => Outcome::Retry(code.into()),
+            _ => Outcome::from_coordinator_code(response.error_code, None, id_and_epoch),
+        };
+        let outcome = outcome.explain(|code| {
+            let why = match code {
+                ErrorCode::CLUSTER_AUTHORIZATION_FAILED => "cluster authorization failure",
+                ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => "transactional ID authorization failure",
+                _ => "unexpected error",
+            };
+            format!("InitProducerId request for transactionalId `{id}` failed due to {why}")
+        });
+        Ok((id.to_owned(), outcome))
     }
 }
 
+/// Looks up transaction coordinators for [`Admin::drive`].
 pub(super) fn transaction_coordinators<'a>(
     admin: Admin,
     spec: CallSpec,
@@ -342,36 +331,45 @@ pub(super) fn transaction_coordinators<'a>(
     async move { admin.find_coordinators(spec, CoordinatorType::Transaction, &keys).await }.boxed()
 }
 
-fn transaction_description(t: &WireTransaction, coordinator_id: i32) -> TransactionDescription {
-    let topics = t.topics.iter();
-    let mut partitions: Vec<_> = topics
-        .flat_map(|topic| {
-            topic
-                .partitions
-                .iter()
-                .map(move |p| TopicPartition::new(topic.topic.as_str(), *p))
-        })
-        .collect();
-    partitions.sort();
+/// Interprets one entry of a DescribeTransactions response, and returns it with its transactional id.
+fn transaction_outcome(transaction: &WireTransaction, coordinator: i32) -> (String, Outcome<TransactionDescription>) {
+    let id = transaction.transactional_id.to_string();
+    let describe = || transaction_description(transaction, coordinator);
+
+    let outcome = Outcome::from_coordinator_code(transaction.error_code, None, describe).explain(|code| {
+        let why = match code {
+            ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => "due to authorization failure",
+            ErrorCode::TRANSACTIONAL_ID_NOT_FOUND => "because the ID could not be found",
+            _ => "due to unexpected error",
+        };
+        format!("DescribeTransactions request for transactionalId `{id}` failed {why}")
+    });
+    (id, outcome)
+}
+
+fn transaction_description(transaction: &WireTransaction, coordinator_id: i32) -> TransactionDescription {
+    let topics = transaction.topics.iter();
+    let partitions = partitions_of(topics.map(|topic| (topic.topic.as_str(), topic.partitions.as_slice())));
+
     TransactionDescription {
         coordinator_id,
-        state: t.transaction_state.to_string(),
-        producer_id: t.producer_id.0,
-        producer_epoch: i32::from(t.producer_epoch),
-        transaction_timeout_ms: i64::from(t.transaction_timeout_ms),
-        start_time_ms: Some(t.transaction_start_time_ms).filter(|&ms| ms >= 0),
+        state: transaction.transaction_state.to_string(),
+        producer_id: transaction.producer_id.0,
+        producer_epoch: i32::from(transaction.producer_epoch),
+        transaction_timeout_ms: i64::from(transaction.transaction_timeout_ms),
+        start_time_ms: Some(transaction.transaction_start_time_ms).filter(|&ms| ms >= 0),
         partitions,
     }
 }
 
-fn producer_state(p: &WireProducer) -> ProducerState {
+fn producer_state(producer: &WireProducer) -> ProducerState {
     ProducerState {
-        producer_id: p.producer_id.0,
-        producer_epoch: p.producer_epoch,
-        last_sequence: p.last_sequence,
-        last_timestamp: p.last_timestamp,
-        coordinator_epoch: Some(p.coordinator_epoch).filter(|&e| e >= 0),
-        current_transaction_start_offset: Some(p.current_txn_start_offset).filter(|&o| o >= 0),
+        producer_id: producer.producer_id.0,
+        producer_epoch: producer.producer_epoch,
+        last_sequence: producer.last_sequence,
+        last_timestamp: producer.last_timestamp,
+        coordinator_epoch: Some(producer.coordinator_epoch).filter(|&epoch| epoch >= 0),
+        current_transaction_start_offset: Some(producer.current_txn_start_offset).filter(|&offset| offset >= 0),
     }
 }
 
@@ -384,10 +382,11 @@ fn producers_outcome(
 ) -> Outcome<Vec<ProducerState>> {
     let failed = "Failed to describe active producers for partition";
     let response = "in `DescribeProducers` response for partition";
-    let (log, text) = match (code, broker) {
+
+    let (log_line, text) = match (code, broker) {
         (ErrorCode::NONE, _) => return Outcome::Done(Ok(states())),
         (ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, _) => return Outcome::Retry(code.into()),
-        (ErrorCode::NOT_LEADER_OR_FOLLOWER, None) => return Outcome::Unmap(code.into()),
+        (ErrorCode::NOT_LEADER_OR_FOLLOWER, None) => return Outcome::Relocate(code.into()),
         (ErrorCode::NOT_LEADER_OR_FOLLOWER, Some(broker)) => (
             format!("Not leader error {response} {partition} for brokerId {broker} set in options"),
             format!("{failed} {partition} on brokerId {broker}"),
@@ -412,7 +411,7 @@ fn producers_outcome(
         ),
     };
     let class = "org.apache.kafka.clients.admin.internals.DescribeProducersHandler";
-    Outcome::Done(Err(ApiError::with_text(code, text).logged_by(class, log)))
+    Outcome::Done(Err(ApiError::with_text(code, text).logged_by(class, log_line)))
 }
 
 fn abort_request(abort: &AbortTransactionSpec) -> WriteTxnMarkersRequest {
@@ -428,8 +427,10 @@ fn abort_request(abort: &AbortTransactionSpec) -> WriteTxnMarkersRequest {
     WriteTxnMarkersRequest::default().with_markers(vec![marker])
 }
 
+/// Interprets the partition's error code in a WriteTxnMarkers response, with the log line and message of Kafka's
+/// client. `code` is `None` if the response lacks the partition.
 fn abort_outcome(abort: &AbortTransactionSpec, code: Option<ErrorCode>) -> Outcome<()> {
-    let (log, why) = match code {
+    let (log_line, why) = match code {
         None => {
             return Outcome::Done(Err(ApiError::kafka(
                 "WriteTxnMarkers response did not contain the partition",
@@ -441,7 +442,7 @@ fn abort_outcome(abort: &AbortTransactionSpec, code: Option<ErrorCode>) -> Outco
             | ErrorCode::REPLICA_NOT_AVAILABLE
             | ErrorCode::BROKER_NOT_AVAILABLE
             | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION),
-        ) => return Outcome::Unmap(code.into()),
+        ) => return Outcome::Relocate(code.into()),
         Some(ErrorCode::CLUSTER_AUTHORIZATION_FAILED) => (
             "cluster authorization".to_string(),
             "due to cluster authorization error".to_string(),
@@ -462,13 +463,14 @@ fn abort_outcome(abort: &AbortTransactionSpec, code: Option<ErrorCode>) -> Outco
             format!("due to unexpected error: {}", code.message()),
         ),
     };
+
     let error = ApiError::with_text(
         code.unwrap_or_default(),
         format!("WriteTxnMarkers request with {abort} failed {why}"),
     );
     let class = "org.apache.kafka.clients.admin.internals.AbortTransactionHandler";
-    let log = format!("WriteTxnMarkers request for abort spec {abort} failed {log}");
-    Outcome::Done(Err(error.logged_by(class, log)))
+    let log_line = format!("WriteTxnMarkers request for abort spec {abort} failed {log_line}");
+    Outcome::Done(Err(error.logged_by(class, log_line)))
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
-//! The requests of a transactional producer to its coordinator, in the versions before KIP-890. All brokers take them,
-//! and the epoch stays the same from one transaction to the next.
+//! Sends the requests of a transactional producer to its coordinator.
+//!
+//! The requests use the API versions from before KIP-890. All brokers accept those versions, and the producer epoch
+//! stays the same from one transaction to the next.
 
 use futures_util::FutureExt;
 use kt_formats::TopicPartition;
@@ -29,35 +31,41 @@ impl Admin {
     /// Adds partitions to the open transaction, or begins one with them.
     ///
     /// # Errors
-    /// The producer is fenced, may not write to a topic, or gets no answer.
-    pub async fn add_to_transaction(&self, producer: Transactor<'_>, all: &[TopicPartition]) -> Result<(), ApiError> {
+    /// The producer is fenced, lacks the permission to write to a topic, or gets no response.
+    pub async fn add_to_transaction(
+        &self,
+        producer: Transactor<'_>,
+        partitions: &[TopicPartition],
+    ) -> Result<(), ApiError> {
         let topic = |partitions: &[TopicPartition]| {
             AddPartitionsToTxnTopic::default()
                 .with_name(topic_name(&partitions[0].topic))
                 .with_partitions(partitions.iter().map(|tp| tp.partition).collect())
         };
-        let mut all = all.to_vec();
-        all.sort();
+        let mut sorted = partitions.to_vec();
+        sorted.sort();
         let request = AddPartitionsToTxnRequest::default()
             .with_v3_and_below_transactional_id(TransactionalId(text(producer.transactional_id)))
             .with_v3_and_below_producer_id(ProducerId(producer.producer_id))
             .with_v3_and_below_producer_epoch(producer.epoch)
-            .with_v3_and_below_topics(all.chunk_by(|a, b| a.topic == b.topic).map(topic).collect());
-        self.tell_coordinator(producer, "addPartitionsToTransaction", request, 3, |response| {
+            .with_v3_and_below_topics(sorted.chunk_by(|a, b| a.topic == b.topic).map(topic).collect());
+        self.send_to_coordinator(producer, "addPartitionsToTransaction", request, 3, |response| {
             let results = response.results_by_topic_v3_and_below.iter();
             let codes = results.flat_map(|topic| &topic.results_by_partition);
             let mut codes = codes.map(|partition| partition.partition_error_code);
+
+            // If one partition fails, the others report OPERATION_NOT_ATTEMPTED, which is not the cause.
             let is_cause = |code: &i16| *code != 0 && *code != ErrorCode::OPERATION_NOT_ATTEMPTED.code();
             codes.find(is_cause).unwrap_or(0)
         })
         .await
     }
 
-    /// Makes offsets of a group part of the open transaction, or begins one with them. The group's members are not asked, so
-    /// the transactional id has to keep other owners of the partitions out.
+    /// Adds a group's offsets to the open transaction, or begins a transaction with them. The commit names no member or
+    /// generation of the group, so only the transactional id fences other owners of the partitions.
     ///
     /// # Errors
-    /// The producer is fenced, may not use the group, or gets no answer.
+    /// The producer is fenced, lacks the permission to use the group, or gets no response.
     pub async fn add_offsets_to_transaction(
         &self,
         producer: Transactor<'_>,
@@ -67,6 +75,7 @@ impl Admin {
         self.add_offsets_with_metadata(producer, group, offsets, "").await
     }
 
+    /// Sends AddOffsetsToTxn to the transaction coordinator, and then TxnOffsetCommit to the group coordinator.
     pub(crate) async fn add_offsets_with_metadata(
         &self,
         producer: Transactor<'_>,
@@ -79,7 +88,7 @@ impl Admin {
             .with_producer_id(ProducerId(producer.producer_id))
             .with_producer_epoch(producer.epoch)
             .with_group_id(GroupId(text(group)));
-        self.tell_coordinator(producer, "addOffsetsToTransaction", request, 3, |response| {
+        self.send_to_coordinator(producer, "addOffsetsToTransaction", request, 3, |response| {
             response.error_code
         })
         .await?;
@@ -90,11 +99,12 @@ impl Admin {
                 .with_committed_offset(*offset)
                 .with_committed_metadata(Some(text(metadata)))
         };
-        let topic = |all: &[(TopicPartition, i64)]| {
+        let topic = |topic_offsets: &[(TopicPartition, i64)]| {
             TxnOffsetCommitRequestTopic::default()
-                .with_name(topic_name(&all[0].0.topic))
-                .with_partitions(all.iter().map(partition).collect())
+                .with_name(topic_name(&topic_offsets[0].0.topic))
+                .with_partitions(topic_offsets.iter().map(partition).collect())
         };
+
         let request = &TxnOffsetCommitRequest::default()
             .with_transactional_id(TransactionalId(text(producer.transactional_id)))
             .with_producer_id(ProducerId(producer.producer_id))
@@ -103,9 +113,9 @@ impl Admin {
             .with_topics(offsets.chunk_by(|a, b| a.0.topic == b.0.topic).map(topic).collect());
         let names = CallNames {
             lookup: "txnOffsetCommit(api=FIND_COORDINATOR)",
-            fulfil: "txnOffsetCommit",
+            request: "txnOffsetCommit",
         };
-        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        let send = |admin: Admin, spec: CallSpec| {
             async move {
                 let spec = CallSpec {
                     versions: VersionRange { min: 0, max: 3 },
@@ -117,30 +127,33 @@ impl Admin {
                     .map(|partition| partition.error_code)
                     .find(|code| *code != 0)
                     .unwrap_or(0);
-                Ok(keys.into_iter().map(|key| (key, outcome(code))).collect())
+                Ok(outcome(code))
             }
             .boxed()
         };
-        self.drive_groups(names, &[group.to_owned()], fulfil).await.remove(0).1
+        self.drive_group(names, group, send).await
     }
 
     /// Commits the open transaction.
     ///
     /// # Errors
-    /// The producer is fenced, the transaction has timed out, or there is no answer. Then it may have been committed.
+    /// The producer is fenced, the transaction has timed out, or there is no response. Without a response, the
+    /// transaction may still have been committed.
     pub async fn commit_transaction(&self, producer: Transactor<'_>) -> Result<(), ApiError> {
         let request = EndTxnRequest::default()
             .with_transactional_id(TransactionalId(text(producer.transactional_id)))
             .with_producer_id(ProducerId(producer.producer_id))
             .with_producer_epoch(producer.epoch)
             .with_committed(true);
-        self.tell_coordinator(producer, "commitTransaction", request, 4, |response| {
+        self.send_to_coordinator(producer, "commitTransaction", request, 4, |response| {
             response.error_code
         })
         .await
     }
 
-    async fn tell_coordinator<R: Request<Response: Send> + Clone + Send + Sync>(
+    /// Sends a request to the producer's transaction coordinator, in a version up to `max_version`. `code_of` extracts
+    /// the error code from the response.
+    async fn send_to_coordinator<R: Request<Response: Send> + Clone + Send + Sync>(
         &self,
         producer: Transactor<'_>,
         name: &'static str,
@@ -150,9 +163,9 @@ impl Admin {
     ) -> Result<(), ApiError> {
         let names = CallNames {
             lookup: "findTransaction(api=FIND_COORDINATOR)",
-            fulfil: name,
+            request: name,
         };
-        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
+        let send = |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             let request = &request;
             async move {
                 let versions = VersionRange {
@@ -165,14 +178,14 @@ impl Admin {
             }
             .boxed()
         };
+
         let key = [producer.transactional_id.to_owned()];
-        self.drive(names, &key, transaction_coordinators, fulfil)
-            .await
-            .remove(0)
-            .1
+        only_result(self.drive(names, &key, transaction_coordinators, send).await)
     }
 }
 
+/// Interprets a coordinator's error code. `CONCURRENT_TRANSACTIONS` is retried, because it means that the previous
+/// transaction is still being completed.
 fn outcome(code: i16) -> Outcome<()> {
     match ErrorCode::from(code) {
         code @ ErrorCode::CONCURRENT_TRANSACTIONS => Outcome::Retry(code.into()),

@@ -1,5 +1,8 @@
-//! Requests that old versions of their API cannot express (Kafka: the checks in each `Builder.build`). Sending them
-//! without the field would make the broker do something else, so they fail.
+//! Handles brokers that are too old for a request, and infers a cluster's age from its API versions.
+//!
+//! An old API version may lack a field that a request needs. Without the field, the broker would do something other
+//! than what was requested, so the call must fail (Kafka: the checks in each `Builder.build`). [`CallSpec::since`] sets
+//! the minimum version, and [`OrTooOld`] gives the error the message that Kafka's client has.
 
 use kt_formats::wire::api::ApiKey;
 
@@ -15,11 +18,13 @@ impl CallSpec {
     }
 }
 
+/// Rewords the error of a call that failed because the node's API version is too old. Other results are unchanged.
 pub(super) trait OrTooOld {
-    /// Gives the error of a call with [`CallSpec::since`] Kafka's text. `text` gets the node's newest version.
+    /// Replaces the message with the result of `text`, which gets the node's newest version.
     fn or_too_old(self, text: impl FnOnce(i16) -> String) -> Self;
 
-    /// The same for Kafka's later text. `field` returns what that version lacks, and the first one that has it.
+    /// Uses the message of Kafka 4.4, if kt reproduces the output of that release. `field` gets the node's newest
+    /// version, and returns the name of the missing field and the first version that has it.
     fn or_lacking(self, field: impl FnOnce(i16) -> (String, i16)) -> Self;
 }
 
@@ -33,8 +38,8 @@ impl<T> OrTooOld for Result<T, ApiError> {
     }
 }
 
-/// The release that brought a value, and the value in plain words.
-pub(super) type Novelty = (&'static str, &'static str);
+/// The Kafka release that introduced a feature, and a description of the feature: `("3.7", "client metrics")`.
+pub(super) type NewerFeature = (&'static str, &'static str);
 
 impl Admin {
     /// Returns a connection to any node, to look at its API versions.
@@ -42,7 +47,7 @@ impl Admin {
         self.router.connection_to(&self.spec("apiVersions", Target::Any)).await
     }
 
-    /// Whether the brokers are known to be of an earlier release of Kafka.
+    /// Whether the API versions of a broker show that it is older than this Kafka release.
     #[doc(hidden)]
     #[boxed]
     pub async fn is_older_than(&self, release: &str) -> Result<bool, ApiError> {
@@ -51,7 +56,8 @@ impl Admin {
         Ok(release.parse().is_ok_and(|release| too_old::is_older(&conn, release)))
     }
 
-    /// Whether the cluster's metadata is known to have no topic ids. Some services return one only when they create a topic.
+    /// Whether the cluster's metadata is known to have no topic ids. Some hosted services return an id only when they
+    /// create a topic.
     #[doc(hidden)]
     #[boxed]
     pub async fn lacks_topic_ids(&self) -> bool {
@@ -74,14 +80,15 @@ impl Admin {
         conn.is_ok_and(|conn| conn.versions().contains_key(&(ApiKey::DescribeQuorum as i16)))
     }
 
-    /// Old brokers call a value that they do not know invalid, like a mistake. Notes the release that it needs, if the
-    /// cluster is older.
-    pub(super) async fn note_rejected(&self, novelties: Vec<Novelty>) {
-        if novelties.is_empty() {
+    /// Records that a failed request has used these features, so that the user can be told which release they need if
+    /// the cluster is older. The error itself does not show that, because an old broker rejects an unknown value as
+    /// invalid.
+    pub(super) async fn note_rejected(&self, newer_features: Vec<NewerFeature>) {
+        if newer_features.is_empty() {
             return;
         }
         if let Ok(conn) = self.any_connection().await {
-            for (release, what) in novelties {
+            for (release, what) in newer_features {
                 too_old::rejected(self.observer(), &conn, release, what);
             }
         }

@@ -1,7 +1,8 @@
-//! The parts of a cluster that its producers and consumers depend on.
+//! Finds out what producers and consumers are waiting for.
 //!
-//! Those clients retry without a word, and librdkafka does not tell what it waits for. So [`keep_checking`] makes Admin
-//! calls that need the same leaders and coordinators, and whose waits show up in [`super::pending_calls`].
+//! Those clients retry silently, and librdkafka does not say why. So each client registers the leaders and coordinators
+//! that it depends on as [`Need`]s, and [`keep_checking`] makes admin calls that need the same nodes. If such a call
+//! has to wait, the reason shows up in [`super::pending_calls`].
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,13 +20,14 @@ use crate::net::reach::Observer;
 use crate::props::Properties;
 use crate::wording;
 
-/// How long after a new need it is checked. Most commands end sooner.
+/// The time before a new need is checked. Most commands finish sooner, and so cause no checks.
 pub(crate) const DELAY: Duration = Duration::from_secs(1);
 /// The pause between two checks of the same needs.
 const INTERVAL: Duration = Duration::from_secs(5);
-/// How long a call of a check waits. The listener reports it before that.
+/// The timeout of each admin call in a check. It is long enough for the observer's listener to report the wait.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// A part of the cluster that a producer or consumer cannot work without.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Need {
     /// The leader of a partition.
@@ -54,75 +56,99 @@ pub fn add_writes(props: &Properties, topic: &str) {
     let awaits_replicas = !matches!(props.get("acks").map(str::trim), Some("0" | "1"));
     let observer = props.observer();
     observer.need([Need::Topic(topic.to_owned())]);
-    observer.need(awaits_replicas.then(|| Need::Replicas(topic.to_owned())));
+    if awaits_replicas {
+        observer.need([Need::Replicas(topic.to_owned())]);
+    }
 }
 
-/// Checks the needs again and again. Connects only once there are some.
+/// Checks the registered needs periodically, until the future is dropped. It connects only once a need is registered.
 pub async fn keep_checking(observer: &Observer, servers: &Servers) {
     let Ok(admin) = Admin::of_servers(servers, observer) else {
         return;
     };
     let admin = admin.read_only();
-    let (mut checked, mut checked_at) = (BTreeSet::new(), Instant::now());
+    let mut checked = BTreeSet::new();
+    let mut checked_at = Instant::now();
+
     loop {
         sleep(DELAY).await;
         let needs = observer.0.needs.lock().clone();
         if !needs.is_empty() && (needs != checked || checked_at.elapsed() >= INTERVAL) {
             check(&admin.with_timeout(CALL_TIMEOUT + observer.time_to_connect()), &needs).await;
-            (checked, checked_at) = (needs, Instant::now());
+            checked = needs;
+            checked_at = Instant::now();
         }
     }
 }
 
-/// The results do not matter: a call either ends at once, or says what it waits for.
+/// Makes an admin call for each need. The results are ignored: a call either finishes at once, or records what it is
+/// waiting for.
 async fn check(admin: &Admin, needs: &BTreeSet<Need>) {
-    let (mut partitions, mut topics, mut groups, mut transactions) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut partitions = Vec::new();
+    let mut topics = Vec::new();
+    let mut groups = Vec::new();
+    let mut transactions = Vec::new();
     for need in needs.iter().cloned() {
         match need {
             Need::Partition(partition) => partitions.push(partition),
             Need::Topic(topic) => topics.push(topic),
+            // This need comes with a `Need::Topic`, and is handled with that topic below.
             Need::Replicas(_) => {}
             Need::Group(group) => groups.push((group, Some(Vec::new()))),
             Need::Transaction(id) => transactions.push(id),
         }
     }
-    let mut brokers = BTreeSet::new();
-    if partitions.is_empty() && !(groups.is_empty() && transactions.is_empty()) {
-        // A coordinator waits for the replicas of its own topic, which few users may describe.
+
+    let mut brokers_to_ping = BTreeSet::new();
+    let needs_coordinator = !groups.is_empty() || !transactions.is_empty();
+    if partitions.is_empty() && needs_coordinator {
+        // A coordinator also waits for the replicas of its internal topic. Few users have the permission to describe
+        // that topic, so all brokers are pinged.
         admin.invalidate_metadata();
-        brokers.extend(admin.cluster().await.iter().flat_map(|view| view.nodes.keys()));
+        brokers_to_ping.extend(admin.cluster().await.iter().flat_map(|view| view.nodes.keys()));
     }
-    let mut replicated = Vec::new();
-    let described = match topics.is_empty() {
-        true => Vec::new(),
-        false => admin.describe_topics(&topics, false).await,
+
+    let mut acks_all_topics = Vec::new();
+    let described = if topics.is_empty() {
+        Vec::new()
+    } else {
+        admin.describe_topics(&topics, false).await
     };
     for topic in described.into_iter().filter_map(|(_, topic)| topic.ok()) {
-        let numbers = topic.partitions.iter().map(|p| p.partition);
-        partitions.extend(numbers.map(|n| TopicPartition::new(topic.name.as_str(), n)));
+        let numbers = topic.partitions.iter().map(|partition| partition.partition);
+        partitions.extend(numbers.map(|number| TopicPartition::new(topic.name.as_str(), number)));
+
         if needs.contains(&Need::Replicas(topic.name.clone())) {
-            let led = topic.partitions.iter().filter(|p| p.leader.is_some());
-            brokers.extend(led.flat_map(|p| &p.isr).map(|node| node.id));
-            replicated.push(topic);
+            let with_leader = topic.partitions.iter().filter(|partition| partition.leader.is_some());
+            brokers_to_ping.extend(with_leader.flat_map(|partition| &partition.isr).map(|node| node.id));
+            acks_all_topics.push(topic);
         }
     }
-    let ends: Vec<_> = partitions.into_iter().map(|p| (p, OffsetSpec::Latest)).collect();
+
+    let ends: Vec<_> = partitions
+        .into_iter()
+        .map(|partition| (partition, OffsetSpec::Latest))
+        .collect();
     tokio::join!(
         admin.list_offsets(&ends, IsolationLevel::ReadUncommitted),
         admin.list_group_offsets(&groups, false),
         admin.describe_transactions(&transactions),
-        join_all(brokers.into_iter().map(|id| admin.ping(id))),
-        join_all(replicated.iter().map(|topic| check_min_isr(admin, topic))),
+        join_all(brokers_to_ping.into_iter().map(|id| admin.ping(id))),
+        join_all(acks_all_topics.iter().map(|topic| check_min_isr(admin, topic))),
     );
 }
 
-/// Waits like a call if partitions refuse records because too few of their replicas are in sync.
+/// Reports the partitions that reject writes because too few replicas are in sync. No admin call would wait for that,
+/// so this function records a wait and sleeps for the timeout.
 async fn check_min_isr(admin: &Admin, topic: &TopicDescription) {
-    let led = topic.partitions.iter().filter(|p| p.leader.is_some());
-    let shrunk: Vec<_> = led.filter(|p| p.isr.len() < p.replicas.len()).collect();
-    if shrunk.is_empty() {
+    let with_leader = topic.partitions.iter().filter(|partition| partition.leader.is_some());
+    let under_replicated: Vec<_> = with_leader
+        .filter(|partition| partition.isr.len() < partition.replicas.len())
+        .collect();
+    if under_replicated.is_empty() {
         return;
     }
+
     let resource = [ConfigResource::new(ResourceType::Topic, topic.name.as_str())];
     let described = admin
         .describe_configs(&resource, DescribeConfigsOptions::default())
@@ -130,12 +156,15 @@ async fn check_min_isr(admin: &Admin, topic: &TopicDescription) {
     let mut entries = described.into_iter().filter_map(|(_, entries)| entries.ok()).flatten();
     let entry = entries.find(|entry| entry.name == "min.insync.replicas");
     let min: usize = entry.and_then(|entry| entry.value?.parse().ok()).unwrap_or(1);
-    let refusing = shrunk.iter().filter(|p| p.isr.len() < min);
-    let refusing: Vec<String> = refusing.map(|p| format!("{}-{}", topic.name, p.partition)).collect();
-    if !refusing.is_empty() {
+
+    let below_min_isr = under_replicated.iter().filter(|partition| partition.isr.len() < min);
+    let below_min_isr: Vec<String> = below_min_isr
+        .map(|partition| format!("{}-{}", topic.name, partition.partition))
+        .collect();
+    if !below_min_isr.is_empty() {
         let wait = Wait::begin(admin.observer());
         let why = || format!("fewer than {min} replicas are in sync (min.insync.replicas)");
-        wait.set(|| wording::list("partition", &refusing), why);
+        wait.set(|| wording::list("partition", &below_min_isr), why);
         sleep(admin.timeout()).await;
     }
 }

@@ -1,5 +1,8 @@
-//! What a list of groups or transactions lacks without an error: brokers list only those that they coordinate, and
-//! nobody coordinates those in an offline partition. Only looked for if the [`Observer`] has a listener.
+//! Detects when a list of groups or transactions is silently incomplete.
+//!
+//! Each broker lists only the groups and transactions that it coordinates. If a partition of `__consumer_offsets` or
+//! `__transaction_state` is offline, its entries have no coordinator, and are missing without any error. The check runs
+//! only if the [`Observer`] has a listener.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +19,7 @@ impl Observer {
         std::mem::take(&mut self.0.gaps.lock())
     }
 
-    /// Notes that a list of `what` lacks those in these partitions, if there are any.
+    /// Records a warning if any partitions are offline. `what` is "groups" or "transactions".
     pub(crate) fn note_gap(&self, offline: &[TopicPartition], what: &str) {
         if !offline.is_empty() {
             let partitions = wording::list("partition", offline);
@@ -26,7 +29,8 @@ impl Observer {
     }
 }
 
-/// The offline partitions of a coordinators' topic, if this user may describe it.
+/// Returns the offline partitions of a coordinator's internal topic. The result is empty if the user lacks the
+/// permission to describe the topic.
 pub(crate) async fn offline_partitions(admin: &Admin, topic: &str) -> Vec<TopicPartition> {
     if !admin.observer().has_listener() {
         return Vec::new();
@@ -46,8 +50,8 @@ pub(crate) async fn offline_partitions(admin: &Admin, topic: &str) -> Vec<TopicP
         .map(|number| (TopicPartition::new(topic, number), OffsetSpec::Latest))
         .collect();
     let is_offline = |code| matches!(code, ErrorCode::LEADER_NOT_AVAILABLE | ErrorCode::KAFKA_STORAGE_ERROR);
-    let mut answers = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await;
-    answers.retain(|(_, end)| end.as_ref().is_err_and(|e| is_offline(e.code)));
+    let mut results = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await;
+    results.retain(|(_, end)| end.as_ref().is_err_and(|e| is_offline(e.code)));
 
-    answers.into_iter().map(|(partition, _)| partition).collect()
+    results.into_iter().map(|(partition, _)| partition).collect()
 }

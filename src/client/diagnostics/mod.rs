@@ -3,14 +3,15 @@
 //! The clients never print. They report to the [`Observer`](crate::reach::Observer) in their properties, and a command
 //! decides what to show.
 //!
-//! | module | answers |
+//! | module | question |
 //! | --- | --- |
 //! | [`pending_calls`] | Which broker, partition or coordinator is an Admin call waiting for? |
-//! | [`dependencies`] | The same for producers and consumers, which retry silently. |
-//! | [`incomplete_listings`] | Does a list of groups or transactions lack those in an offline partition? |
+//! | [`dependencies`] | What is a producer or consumer waiting for while it retries silently? |
+//! | [`incomplete_listings`] | Does a list of groups or transactions lack the entries of an offline partition? |
 //! | [`too_old`] | Which Kafka release does a refused request need? |
 //! | [`request_log`] | Which requests were sent, for `kt -v`? |
 //! | [`prompts`] | What has a helper program printed while it authenticates? |
+//! | [`wording`] | How do these reports name brokers, lists and errors? |
 
 pub mod dependencies;
 pub mod incomplete_listings;

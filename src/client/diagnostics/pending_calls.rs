@@ -1,5 +1,7 @@
-//! What the calls to a cluster are waiting for: which broker, partition or coordinator, and why. The listener of their
-//! [`Observer`] tells the user. Without one, nothing is recorded.
+//! Records which broker, partition or coordinator each call in progress is waiting for, and why.
+//!
+//! A call holds a `Wait` and updates it at each step. The listener of the [`Observer`] polls the waits, and shows the
+//! slow ones to the user. Without a listener, nothing is recorded.
 
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -11,10 +13,10 @@ use crate::error::ApiError;
 use crate::net::reach::Observer;
 use kt_formats::TopicPartition;
 
-/// Something that a call cannot go on without.
+/// What a call is waiting for, and why, in words for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Awaited {
-    /// `broker 2 (b2:9092)`, `partition orders-3`
+    /// For example `broker 2 (b2:9092)` or `partition orders-3`.
     pub subject: String,
     pub why: String,
 }
@@ -36,32 +38,38 @@ impl Observer {
         let old = entries
             .iter()
             .filter_map(Weak::upgrade)
-            .filter(|e| e.since.elapsed() >= age);
+            .filter(|entry| entry.since.elapsed() >= age);
         old.filter_map(|entry| entry.awaited.lock().clone()).collect()
     }
 }
 
-/// The wait of one call. It ends when this is dropped.
+/// Describes what one call is waiting for, until it is dropped. It is empty if the observer has no listener.
 #[derive(Debug)]
 pub(crate) struct Wait(Option<Arc<Entry>>);
 
 impl Wait {
     pub fn begin(observer: &Observer) -> Self {
-        Self(observer.has_listener().then(|| {
-            let entry = Arc::new(Entry {
-                since: Instant::now(),
-                awaited: Mutex::default(),
-            });
-            let mut entries = observer.0.waits.0.lock();
-            if entries.len() == entries.capacity() {
-                entries.retain(|entry| entry.strong_count() > 0);
-            }
-            entries.push(Arc::downgrade(&entry));
-            entry
-        }))
+        if !observer.has_listener() {
+            return Self(None);
+        }
+
+        let entry = Arc::new(Entry {
+            since: Instant::now(),
+            awaited: Mutex::default(),
+        });
+
+        // The entries of finished calls are removed only when the list would otherwise have to grow.
+        let mut entries = observer.0.waits.0.lock();
+        if entries.len() == entries.capacity() {
+            entries.retain(|entry| entry.strong_count() > 0);
+        }
+        entries.push(Arc::downgrade(&entry));
+
+        Self(Some(entry))
     }
 
-    /// Continues an `earlier` wait or begins one, for partitions that have failed together.
+    /// Records that these partitions have failed with `cause`. An `earlier` wait is reused, so that it keeps its start
+    /// time.
     pub fn for_partitions(
         earlier: Option<Arc<Self>>,
         observer: &Observer,
@@ -75,10 +83,14 @@ impl Wait {
         wait
     }
 
+    /// Records what the call is waiting for. The closures run only if there is a listener.
     pub fn set(&self, subject: impl FnOnce() -> String, why: impl FnOnce() -> String) {
         if let Some(entry) = &self.0 {
-            let (subject, why) = (subject(), why());
-            *entry.awaited.lock() = Some(Awaited { subject, why });
+            let awaited = Awaited {
+                subject: subject(),
+                why: why(),
+            };
+            *entry.awaited.lock() = Some(awaited);
         }
     }
 

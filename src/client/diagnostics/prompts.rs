@@ -12,9 +12,11 @@ const DELAY: Duration = Duration::from_secs(1);
 /// How much of a program's output is kept.
 const KEPT_BYTES: usize = 16 << 10;
 
-/// A process has one terminal, so this is process-wide. Without it, prompts are logged.
+/// The function that shows a line to the user. It is process-wide because a process has one terminal. If it is not set,
+/// lines are logged as warnings.
 static SHOW: OnceLock<fn(&str)> = OnceLock::new();
 
+/// Sets the function that shows prompts. Only the first call has an effect.
 pub fn show_with(show: fn(&str)) {
     SHOW.get_or_init(|| show);
 }
@@ -29,11 +31,11 @@ pub(crate) struct Output {
 }
 
 impl Output {
-    /// `observe` gets all output, also after this value has been dropped.
+    /// Starts a thread that reads the pipe. `observe` gets all output, even after the returned value has been dropped.
     pub fn follow(mut pipe: impl Read + Send + 'static, observe: impl Fn(&[u8]) + Send + 'static) -> Self {
         let (sender, chunks) = mpsc::channel();
 
-        // A prompt need not end with a line break.
+        // The thread reads chunks and not lines, because a prompt need not end with a line break.
         std::thread::spawn(move || {
             let mut buffer = [0; 4096];
             loop {
@@ -56,7 +58,8 @@ impl Output {
         }
     }
 
-    /// Waits up to a second for more output. Returns false at the end of the pipe, or if the program has ended.
+    /// Waits up to a second for more output, and shows the new output to the user once a second. Returns `false` at the
+    /// end of the pipe, or if the program has exited.
     pub fn wait(&mut self, has_ended: impl FnOnce() -> bool) -> bool {
         match self
             .chunks

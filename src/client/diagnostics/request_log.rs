@@ -1,13 +1,14 @@
-//! A log of connections and requests, for `kt -v`. It has names, sizes and times, but never what a request contains.
+//! Logs connections and requests for `kt -v`. The log has names, sizes and times, but never the contents of a request.
 
 use std::fmt;
 use std::sync::OnceLock;
 
 use kt_formats::wire::api::ApiKey;
 
-/// A process has one stderr, so this is process-wide.
+/// The function that prints a line. It is process-wide because a process has one stderr.
 static SHOW: OnceLock<fn(&str)> = OnceLock::new();
 
+/// Turns the log on. Only the first call has an effect.
 pub fn show_with(show: fn(&str)) {
     SHOW.get_or_init(|| show);
 }

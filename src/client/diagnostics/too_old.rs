@@ -1,8 +1,10 @@
-//! Finds out which Kafka release a request needs, if a node is too old for it.
+//! Tells the user which Kafka release a request needs, if a node is too old for it.
 //!
-//! Tools print errors in Kafka's many ways, and some go on after one. So every request that a node was too old for is
-//! also noted, and the command line asks for [`Observer::advice`] when a command has failed. Code that gets along
-//! without the request says so with [`Admin::tolerates`].
+//! The advice cannot travel with the error, because tools print errors in Kafka's many formats, and some continue after
+//! an error. So the [`Observer`] records every request that a node was too old for, and the command line prints
+//! [`Observer::advice`] if the command fails.
+//!
+//! Code that falls back to another request on old brokers must call [`Admin::tolerates`], which removes the record.
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
@@ -26,11 +28,11 @@ pub(crate) struct MissingApi {
     needed: i16,
     /// The newest version that the node has.
     available: Option<i16>,
-    /// Whether the node has APIs of later releases, so that its age is not the reason.
+    /// Whether the node has APIs of later releases. If so, it omits this API for a reason other than its age.
     is_omitted: bool,
 }
 
-/// Something that a request needed, and the release that brought it.
+/// A feature that a request needed and the node lacked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Need {
     Api(MissingApi),
@@ -48,22 +50,27 @@ impl Need {
 
     fn advice(&self) -> Option<String> {
         let release = self.release()?;
-        let (mode, lack) = match *self {
+
+        let (note, lack) = match *self {
             Self::Api(MissingApi {
-                key, is_omitted: true, ..
+                key,
+                needed,
+                available,
+                is_omitted,
             }) => {
-                return Some(format!("This cluster does not offer the {key:?} API."));
+                if is_omitted {
+                    return Some(format!("This cluster does not offer the {key:?} API."));
+                }
+                match available {
+                    Some(available) => ("", format!("has version {available} of the {key:?} API, not {needed}")),
+                    None => (kraft_note(key), format!("does not have the {key:?} API")),
+                }
             }
-            Self::Api(MissingApi {
-                key, needed, available, ..
-            }) => match available {
-                Some(available) => ("", format!("has version {available} of the {key:?} API, not {needed}")),
-                None => (mode(key), format!("does not have the {key:?} API")),
-            },
             Self::Value(_, what) => ("", format!("does not know {what}")),
         };
+
         Some(format!(
-            "This needs Kafka {release} or later{mode}: the cluster {lack}."
+            "This needs Kafka {release} or later{note}: the cluster {lack}."
         ))
     }
 }
@@ -74,15 +81,15 @@ pub(crate) struct Missed(Mutex<Vec<Need>>);
 
 impl Missed {
     fn add(&self, need: Need) {
-        let mut all = self.0.lock();
-        if !all.contains(&need) {
-            all.push(need);
+        let mut needs = self.0.lock();
+        if !needs.contains(&need) {
+            needs.push(need);
         }
     }
 }
 
 impl Observer {
-    /// Notes what [`explain`] has added to an error.
+    /// Records the missing API version that [`explain`] has attached to an error, and returns the error.
     pub(crate) fn note_missing(&self, error: ApiError) -> ApiError {
         if let Some(missing) = error.missing {
             self.0.missed.add(Need::Api(missing));
@@ -97,8 +104,8 @@ impl Observer {
 }
 
 impl Admin {
-    /// Returns whether the node was too old for the request. The caller gets along without it, so it will not be part
-    /// of the [`Observer::advice`].
+    /// Returns whether the error means that the node is too old for the request. By calling this, the caller declares
+    /// that it has a fallback, so the request is left out of [`Observer::advice`].
     pub fn tolerates(&self, error: &ApiError) -> bool {
         if let Some(missing) = error.missing {
             let missed = &self.observer().0.missed;
@@ -108,18 +115,20 @@ impl Admin {
     }
 }
 
-/// Adds to an error what the node lacks for a request. `fits` tells whether a version can carry the request. Other
-/// errors are returned unchanged.
+/// Attaches to an `UNSUPPORTED_VERSION` error the API version that the node lacks. `fits` returns whether a version can
+/// carry the request. Other errors are returned unchanged.
 pub(crate) fn explain(mut error: ApiError, conn: &Conn, api: ApiRange, fits: &dyn Fn(i16) -> bool) -> ApiError {
     let (ErrorCode::UNSUPPORTED_VERSION, Ok(key)) = (error.code, ApiKey::try_from(api.key)) else {
         return error;
     };
+
     let available = conn.versions().get(&api.key).map(|theirs| theirs.max);
     let is_newer = |version: &i16| available.is_none_or(|newest| *version > newest);
     let mut newer = (api.versions.min..=api.versions.max).filter(is_newer);
     if let Some(needed) = newer.find(|version| fits(*version)) {
-        let is_omitted =
-            available.is_none() && mode(key).is_empty() && newest_release(conn) > Release::first_with(key, needed);
+        let is_omitted = available.is_none()
+            && kraft_note(key).is_empty()
+            && newest_release(conn) > Release::first_with(key, needed);
 
         error.missing = Some(MissingApi {
             key,
@@ -139,7 +148,7 @@ fn newest_release(conn: &Conn) -> Option<Release> {
         .max()
 }
 
-/// Notes that a node has rejected `what`, if it is older than `release`.
+/// Records that a node has rejected the value `what`, if the node is older than the `release` that introduced it.
 pub(crate) fn rejected(observer: &Observer, conn: &Conn, release: &str, what: &'static str) {
     let Ok(release) = release.parse::<Release>() else {
         return;
@@ -149,20 +158,25 @@ pub(crate) fn rejected(observer: &Observer, conn: &Conn, release: &str, what: &'
     }
 }
 
+/// Whether the node's API versions show that it is older than `release`.
 pub(crate) fn is_older(conn: &Conn, release: Release) -> bool {
-    // Every broker has these two, and most releases raised one of them.
     let is_behind = |key: ApiKey| {
-        let both = conn
-            .versions()
-            .get(&(key as i16))
-            .zip(release.versions(key, key.versions()));
-        both.is_some_and(|(theirs, expected)| theirs.max < expected.max)
+        let supported = conn.versions().get(&(key as i16));
+        let expected = release.versions(key, key.versions());
+        supported
+            .zip(expected)
+            .is_some_and(|(supported, expected)| supported.max < expected.max)
     };
+
+    // Every broker has these two APIs, and most releases raised the version of at least one of them.
     is_behind(ApiKey::Fetch) || is_behind(ApiKey::Metadata)
 }
 
-/// Returns the error of Java's consumer if the cluster is too old for a group member with these properties, and never
-/// returns otherwise. librdkafka would wait for the new group protocol forever, and drop `group.instance.id`.
+/// Returns the error of Java's consumer if the cluster is too old for a group member with these properties. Otherwise
+/// the future stays pending forever.
+///
+/// librdkafka does not report these cases: it would wait forever for the new group protocol, and would silently drop
+/// `group.instance.id`.
 pub async fn member_refusal(props: &Properties) -> ApiError {
     match check_member(props).await {
         Some(refusal) => refusal,
@@ -175,14 +189,18 @@ async fn check_member(props: &Properties) -> Option<ApiError> {
     if is_classic && !props.contains_key("group.instance.id") {
         return None;
     }
+
     let connect = ConnectConfig::of_client(props);
     // The consumer reports invalid properties and unreachable brokers itself.
     let conn = Admin::connect(&connect).await.ok()?.any_connection().await.ok()?;
+
     let text = if is_classic {
-        let version = conn
-            .version_of::<JoinGroupRequest>()
-            .ok()
-            .filter(|version| *version < 5)?;
+        // JoinGroup carries `group.instance.id` since version 5.
+        let version = conn.version_of::<JoinGroupRequest>().ok()?;
+        if version >= 5 {
+            return None;
+        }
+
         rejected(&props.observer(), &conn, "2.3", "group.instance.id");
         format!("The broker join group protocol version {version} does not support usage of config group.instance.id.")
     } else {
@@ -210,7 +228,8 @@ pub(crate) fn reword(mut error: ApiError, text: impl FnOnce(i16) -> String) -> A
     error
 }
 
-/// Gives an error of [`explain`] the text and class that Kafka has since 4.4 for a field or value that a version lacks.
+/// Gives an error from [`explain`] the message and exception class that Kafka has used since 4.4 for an unsupported
+/// field. `field` gets the node's newest version, and returns the field's name and the version that it needs.
 pub(crate) fn name_field(mut error: ApiError, field: impl FnOnce(i16) -> (String, i16)) -> ApiError {
     if let Some(MissingApi {
         key,
@@ -230,8 +249,8 @@ pub(crate) fn name_field(mut error: ApiError, field: impl FnOnce(i16) -> (String
     error
 }
 
-/// What it takes besides the release for a broker to have an API.
-fn mode(key: ApiKey) -> &'static str {
+/// The words that follow the release in the advice, if an API's availability also depends on KRaft.
+fn kraft_note(key: ApiKey) -> &'static str {
     use ApiKey::*;
     match key {
         DescribeQuorum | UnregisterBroker | UnregisterController | AddRaftVoter | RemoveRaftVoter

@@ -1,4 +1,4 @@
-//! Brokers, lists of names and temporary errors in the words of a message.
+//! Formats brokers, lists of names and retriable errors for messages to the user.
 
 use std::fmt::Display;
 
@@ -13,21 +13,21 @@ pub fn broker(node: &NodeInfo) -> String {
 }
 
 /// `partition t-1`, `partitions t-1, t-2, t-3, t-4, t-5 and 7 more`
-pub fn list<T: Display>(noun: &str, all: &[T]) -> String {
-    format!("{noun}{} {}", if all.len() == 1 { "" } else { "s" }, brief(all))
+pub fn list<T: Display>(noun: &str, items: &[T]) -> String {
+    format!("{noun}{} {}", if items.len() == 1 { "" } else { "s" }, brief(items))
 }
 
 /// `t-1, t-2, t-3, t-4, t-5 and 7 more`
-pub fn brief<T: Display>(all: &[T]) -> String {
+pub fn brief<T: Display>(items: &[T]) -> String {
     const MAX_NAMED: usize = 5;
-    let named: Vec<String> = all.iter().take(MAX_NAMED).map(ToString::to_string).collect();
-    match all.len().saturating_sub(MAX_NAMED) {
+    let named: Vec<String> = items.iter().take(MAX_NAMED).map(ToString::to_string).collect();
+    match items.len().saturating_sub(MAX_NAMED) {
         0 => named.join(", "),
         more => format!("{} and {more} more", named.join(", ")),
     }
 }
 
-/// Says in plain words why a call failed that may succeed later.
+/// Describes the root cause of a retriable error in plain words.
 pub fn obstacle(error: &ApiError) -> String {
     let cause = error.chain().last().unwrap_or(error);
     let text = cause.text();

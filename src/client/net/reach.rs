@@ -6,7 +6,7 @@
 //! Until the first response, clients with a listener keep retrying and return no connection errors. Clients without a
 //! listener, as when `kt` runs under the name of a Kafka script, fail after Kafka's timeouts.
 //!
-//! The observer also collects the [`diagnostics`](crate::diagnostics) of its clients.
+//! The observer also collects the diagnostics of its clients, such as what a slow call is waiting for.
 
 mod process_wide;
 

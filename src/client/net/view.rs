@@ -1,5 +1,5 @@
 //! The list of a cluster's nodes, as one node reports it (Kafka: `Node`, `Cluster`). Topics and their leaders are in
-//! [`super::metadata`].
+//! `net::metadata`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,10 @@
-//! Finds the first record at or after an offset. Usually that takes only the batch that contains it (KIP-74).
+//! Finds the first record at or after an offset, for example to learn the timestamp of a group's position.
+//!
+//! Kafka has no API for this, so the client fetches the record. A tiny Fetch request is usually enough, because a
+//! broker returns at least the whole batch that contains the offset (KIP-74). More rounds are needed if the offset
+//! points at transaction markers, aborted records, or a gap that compaction has left.
+//!
+//! This file sends the Fetch requests. `search` decides what to fetch, and interprets the responses.
 
 mod search;
 #[cfg(test)]
@@ -25,11 +31,11 @@ use super::driver::{CallNames, Outcome, leaders};
 use super::*;
 
 /// Maximum number of concurrent requests to one broker.
-const IN_FLIGHT: usize = 2048;
-/// The search gives up after this many rounds without a record: only markers, aborted records and compacted batches.
+const MAX_IN_FLIGHT: usize = 2048;
+/// The search gives up after this many rounds that found only markers, aborted records and compacted batches.
 const MAX_ROUNDS: usize = 32;
 
-/// What lies ahead of an offset.
+/// The result of searching for the first record at or after an offset.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ahead {
@@ -38,9 +44,9 @@ pub enum Ahead {
         time_ms: i64,
         key: Option<Vec<u8>>,
     },
-    /// No record, up to this offset, which is the end.
+    /// There is no record before `until`, which is the end of the log.
     Nothing { until: i64 },
-    /// No record up to this offset, where the search has given up.
+    /// The search found no record before `from`, and gave up there.
     Unseen { from: i64 },
 }
 
@@ -67,8 +73,8 @@ impl Admin {
         found.into_iter().map(|(tp, ahead)| (tp, ahead.map(time))).collect()
     }
 
-    /// Finds the first record at or after each offset. With `ReadCommitted` it passes over aborted records, but those of
-    /// an open transaction count. A partition may be requested with several offsets.
+    /// Finds the first record at or after each offset. With `ReadCommitted`, aborted records are skipped, but the
+    /// records of an open transaction count. A partition may be requested with several offsets.
     #[doc(hidden)]
     #[boxed]
     pub async fn look_ahead(
@@ -93,41 +99,45 @@ impl Admin {
             offsets.entry(partition.clone()).or_default().insert(*offset);
         }
 
-        let search = |(partition, wanted): (TopicPartition, _)| {
-            let search = Search::new(partition.clone(), wanted, isolation);
+        let search = |(partition, offsets): (TopicPartition, _)| {
+            let search = Search::new(partition.clone(), offsets, isolation);
             (partition, Mutex::new(search))
         };
         let searches: &IndexMap<TopicPartition, Mutex<Search>> = &offsets.into_iter().map(search).collect();
 
         let names = CallNames {
             lookup: "recordTimes(api=METADATA)",
-            fulfil: "recordTimes(api=FETCH)",
+            request: "recordTimes(api=FETCH)",
         };
-        let fulfil = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
+        let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
             async move {
                 // Newer versions identify topics only by id.
                 let versions = VersionRange { min: 4, max: 12 };
                 let leader = &Leader {
                     admin,
                     spec: CallSpec { versions, ..spec },
-                    in_flight: Semaphore::new(IN_FLIGHT),
+                    in_flight: Semaphore::new(MAX_IN_FLIGHT),
                 };
 
                 let run = |partition: TopicPartition| async move {
                     let outcome = match leader.search(&partition, &searches[&partition]).await {
-                        Err(e) if e.is_retriable() => Outcome::Unmap(e),
-                        end => Outcome::Done(end),
+                        Err(e) if e.is_retriable() => Outcome::Relocate(e),
+                        result => Outcome::Done(result),
                     };
                     (partition, outcome)
                 };
-                Ok(stream::iter(keys).map(run).buffer_unordered(IN_FLIGHT).collect().await)
+                Ok(stream::iter(keys)
+                    .map(run)
+                    .buffer_unordered(MAX_IN_FLIGHT)
+                    .collect()
+                    .await)
             }
             .boxed()
         };
 
         let partitions: Vec<TopicPartition> = searches.keys().cloned().collect();
-        let ends: HashMap<_, _> = self
-            .drive(names, &partitions, leaders, fulfil)
+        let search_results: HashMap<_, _> = self
+            .drive(names, &partitions, leaders, send)
             .await
             .into_iter()
             .collect();
@@ -137,11 +147,11 @@ impl Admin {
             .map(|search| search.lock().fetched_bytes)
             .sum::<usize>();
 
-        // What was found before a failure still counts.
+        // An offset keeps a result that was found before its partition's search failed.
         let result = |(partition, offset): &(TopicPartition, i64)| {
             let ahead = match searches[partition].lock().progress(*offset) {
                 ControlFlow::Break(result) => result.clone(),
-                ControlFlow::Continue(from) => ends[partition].clone().map(|()| Ahead::Unseen { from }),
+                ControlFlow::Continue(from) => search_results[partition].clone().map(|()| Ahead::Unseen { from }),
             };
             (partition.clone(), ahead)
         };
@@ -157,7 +167,8 @@ struct Leader {
 }
 
 impl Leader {
-    /// Fails only if a retry may help.
+    /// Fetches in rounds until every offset of the partition has a result. Only retriable errors are returned. Other
+    /// errors are recorded in `search`.
     async fn search(&self, partition: &TopicPartition, search: &Mutex<Search>) -> Result<(), ApiError> {
         for round in 0..MAX_ROUNDS {
             let fetches = search.lock().plan(round);
@@ -187,7 +198,7 @@ impl Leader {
     }
 }
 
-/// At least one batch, whatever its size, without waiting for new records.
+/// Builds a Fetch request that does not wait for new records. The broker returns at least one batch, whatever its size.
 fn request(tp: &TopicPartition, fetch: Fetch) -> FetchRequest {
     let bytes = i32::try_from(fetch.bytes).unwrap_or(i32::MAX);
     let partition = FetchPartition::default()

@@ -1,8 +1,14 @@
-//! Decides what to fetch for the offsets of one partition, and keeps what the responses show. It sends nothing itself.
+//! Plans the fetches that find the first record at or after each requested offset of one partition, and records what
+//! the responses contain. This module does no I/O.
 //!
-//! A fetch returns at least a whole batch, which may have a megabyte and serve many offsets. So the first round takes a
-//! sample, which shows how large batches are. The second fetches about one offset in each batch, and the later ones all
-//! that are left. An offset at a marker or an aborted record moves on with each round.
+//! A fetch returns at least one whole batch, which may hold a megabyte and cover many of the requested offsets. To
+//! avoid downloading the same batch many times, the search runs in rounds:
+//!
+//! 1. The first round fetches a few sample offsets, to learn how many offsets a batch spans.
+//! 2. The second round fetches about one offset per batch.
+//! 3. Later rounds fetch every offset that still has no result.
+//!
+//! If a response has only transaction markers or aborted records, the next round continues after them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -18,98 +24,107 @@ use crate::admin::IsolationLevel;
 use crate::consumer::fetch::{self, Aborted, Fetched};
 use crate::error::ApiError;
 
-/// Enough for a marker and a small batch after it.
+/// The usual fetch size, which is enough for a transaction marker and a small batch after it.
 const SMALL_FETCH_BYTES: usize = 1 << 10;
-/// For a run of markers and aborted records.
+/// The fetch size for skipping a long run of markers and aborted records.
 const LARGE_FETCH_BYTES: usize = 1 << 20;
-/// The large fetches of a round may overlap, so they share this size.
+/// The large fetches of a round may return the same data, so they share this budget.
 const LARGE_BYTES_PER_ROUND: usize = 4 << 20;
 
-/// A marker does not show the size of batches, so a sample of many offsets has more than the first and the last.
+/// The first round fetches one in this many offsets. The first and the last offset are not enough, because a fetch that
+/// hits a marker does not reveal the size of batches.
 const OFFSETS_PER_SAMPLE: usize = 8;
 const MAX_SAMPLES: usize = 5;
 
+/// One Fetch request to send.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Fetch {
     pub offset: i64,
     pub bytes: usize,
+    /// Whether to fetch with `read_committed`.
     pub skips_aborted: bool,
 }
 
+/// The state of the search in one partition.
 pub(super) struct Search {
     partition: TopicPartition,
-    wanted: BTreeSet<i64>,
-    seen: RangeSet<i64>,
-    /// The offsets at which a search ends. Of the records, it has only those that a wanted offset can lead to.
-    stops: BTreeMap<i64, Result<Ahead, ApiError>>,
+    requested: BTreeSet<i64>,
+    /// The offset ranges that responses have covered.
+    scanned: RangeSet<i64>,
+    /// The offsets at which a search ends: at a record, at the end of the log, or at an error. The result for a
+    /// requested offset is the first entry at or after it, provided that everything in between has been scanned.
+    results: BTreeMap<i64, Result<Ahead, ApiError>>,
     log_start: i64,
-    /// From here on, all records count. A `read_committed` fetch would not return those of an open transaction.
+    /// Fetches from this offset on use `read_uncommitted`, because a `read_committed` fetch would not return the
+    /// records of an open transaction.
     uncommitted_from: i64,
-    /// The most offsets that a small fetch has returned.
-    batch_offsets: i64,
+    /// An estimate of how many offsets a batch spans: the most that a small fetch has returned.
+    offsets_per_batch: i64,
+    /// Whether any response has listed an aborted transaction.
     has_aborted: bool,
     pub fetched_bytes: usize,
 }
 
 impl Search {
-    pub fn new(partition: TopicPartition, wanted: BTreeSet<i64>, isolation: IsolationLevel) -> Self {
+    pub fn new(partition: TopicPartition, requested: BTreeSet<i64>, isolation: IsolationLevel) -> Self {
         Self {
             partition,
-            wanted,
-            seen: RangeSet::new(),
-            stops: BTreeMap::new(),
+            requested,
+            scanned: RangeSet::new(),
+            results: BTreeMap::new(),
             log_start: 0,
             uncommitted_from: match isolation {
                 IsolationLevel::ReadCommitted => i64::MAX,
                 IsolationLevel::ReadUncommitted => i64::MIN,
             },
-            batch_offsets: 0,
+            offsets_per_batch: 0,
             has_aborted: false,
             fetched_bytes: 0,
         }
     }
 
-    /// Returns the result for a wanted offset, or the offset at which its search continues.
+    /// Returns the result for a requested offset, or the offset at which its search continues.
     pub fn progress(&self, offset: i64) -> ControlFlow<&Result<Ahead, ApiError>, i64> {
-        let unseen = self.seen.get(&offset).map_or(offset, |seen| seen.end);
+        let first_unscanned = self.scanned.get(&offset).map_or(offset, |scanned| scanned.end);
 
-        match self.stops.range(offset..=unseen).next() {
+        match self.results.range(offset..=first_unscanned).next() {
             Some((_, result)) => ControlFlow::Break(result),
-            None => ControlFlow::Continue(unseen),
+            None => ControlFlow::Continue(first_unscanned),
         }
     }
 
     /// The fetches of a round, counted from 0. Empty once every offset has its result.
     pub fn plan(&self, round: usize) -> Vec<Fetch> {
         let mut positions = Vec::new();
-        let mut in_runs = BTreeSet::new();
+        let mut needs_large_fetch = BTreeSet::new();
 
-        for &offset in &self.wanted {
+        for &offset in &self.requested {
             let ControlFlow::Continue(position) = self.progress(offset) else {
                 continue;
             };
             positions.push(position);
 
-            // Consumers of a transactional topic often stand at a single marker.
-            let passed = position.saturating_sub(offset.max(self.log_start));
-            if passed > 1 || (passed == 1 && self.has_aborted) {
-                in_runs.insert(position);
+            // Skipping one offset is normal, because a consumer's position in a transactional topic is often at a
+            // commit marker. Skipping more, or skipping in a log with aborted transactions, suggests a long run.
+            let skipped = position.saturating_sub(offset.max(self.log_start));
+            if skipped > 1 || (skipped == 1 && self.has_aborted) {
+                needs_large_fetch.insert(position);
             }
         }
         positions.dedup();
 
         let chosen = match round {
             0 => sample(&positions),
-            // Batches vary in size.
-            1 => spaced(&positions, self.batch_offsets / 8 * 7),
+            // Batches vary in size, so the spacing stays a little below the estimate.
+            1 => spaced(&positions, self.offsets_per_batch / 8 * 7),
             _ => positions,
         };
 
-        let share = LARGE_BYTES_PER_ROUND / in_runs.len().max(1);
+        let budget_per_fetch = LARGE_BYTES_PER_ROUND / needs_large_fetch.len().max(1);
         let fetch = |offset| Fetch {
             offset,
-            bytes: if in_runs.contains(&offset) {
-                share.clamp(SMALL_FETCH_BYTES, LARGE_FETCH_BYTES)
+            bytes: if needs_large_fetch.contains(&offset) {
+                budget_per_fetch.clamp(SMALL_FETCH_BYTES, LARGE_FETCH_BYTES)
             } else {
                 SMALL_FETCH_BYTES
             },
@@ -118,13 +133,14 @@ impl Search {
         chosen.into_iter().map(fetch).collect()
     }
 
-    /// Fails only if a retry may help. Other errors are the result for the offsets that led to this fetch.
+    /// Records the response to a fetch. Only retriable errors are returned. Any other error becomes the result for the
+    /// offsets that led to this fetch.
     pub fn add(&mut self, fetch: Fetch, response: Result<PartitionData, ApiError>) -> Result<(), ApiError> {
         if let Err(e) = response.and_then(|data| self.add_response(fetch, data)) {
             if e.is_retriable() {
                 return Err(e);
             }
-            self.stops.insert(fetch.offset, Err(e));
+            self.results.insert(fetch.offset, Err(e));
         }
         Ok(())
     }
@@ -133,13 +149,17 @@ impl Search {
         self.fetched_bytes += data.records.as_ref().map_or(0, |records| records.len());
         self.log_start = self.log_start.max(data.log_start_offset);
 
+        // Offsets before the start of the log count as scanned, so the search continues at the start.
         if data.error_code == ErrorCode::OFFSET_OUT_OF_RANGE.code() && fetch.offset < data.log_start_offset {
-            self.seen.insert(i64::MIN..data.log_start_offset);
+            self.scanned.insert(i64::MIN..data.log_start_offset);
             return Ok(());
         }
         ApiError::check(data.error_code, None)?;
 
-        self.has_aborted |= data.aborted_transactions.as_ref().is_some_and(|all| !all.is_empty());
+        self.has_aborted |= data
+            .aborted_transactions
+            .as_ref()
+            .is_some_and(|aborted| !aborted.is_empty());
         if (0..data.high_watermark).contains(&data.last_stable_offset) {
             self.uncommitted_from = self.uncommitted_from.min(data.last_stable_offset);
         }
@@ -148,29 +168,32 @@ impl Search {
         let fetched = self.whole_batches(fetch, data);
         if fetch.bytes == SMALL_FETCH_BYTES {
             let offsets = fetched.next_offset.saturating_sub(fetched.from);
-            self.batch_offsets = self.batch_offsets.max(offsets);
+            self.offsets_per_batch = self.offsets_per_batch.max(offsets);
         }
 
         let mut end = fetched.next_offset.max(fetch.offset);
         if let Err(damage) = self.add_records(&fetched) {
             end = damage.offset.max(fetch.offset);
             let error = fetch::corrupt(&self.partition, end, damage.error);
-            self.stops.insert(end, Err(error));
+            self.results.insert(end, Err(error));
         } else if end >= high_watermark {
-            self.stops.entry(end).or_insert(Ok(Ahead::Nothing { until: end }));
+            self.results.entry(end).or_insert(Ok(Ahead::Nothing { until: end }));
         } else if end == fetch.offset && fetch.skips_aborted {
+            // A `read_committed` fetch has returned nothing before the high watermark, so a transaction is open here.
             self.uncommitted_from = self.uncommitted_from.min(end);
         } else if end == fetch.offset {
-            self.stops.entry(end).or_insert(Ok(Ahead::Unseen { from: end }));
+            // Even a `read_uncommitted` fetch has made no progress, so the search gives up.
+            self.results.entry(end).or_insert(Ok(Ahead::Unseen { from: end }));
         }
 
         if fetched.from < end {
-            self.seen.insert(fetched.from..end);
+            self.scanned.insert(fetched.from..end);
         }
         Ok(())
     }
 
-    /// The first batch also serves the wanted offsets before that of the fetch.
+    /// Prepares a response for reading from the start of its first batch. That batch may begin before the fetch offset,
+    /// and then also covers earlier requested offsets.
     fn whole_batches(&self, fetch: Fetch, data: PartitionData) -> Fetched {
         let aborted = data.aborted_transactions.iter().flatten().map(|transaction| Aborted {
             producer_id: transaction.producer_id.0,
@@ -187,14 +210,15 @@ impl Search {
         Fetched::of(self.partition.clone(), from, records, aborted)
     }
 
+    /// Stores the first record at or after each requested offset that the response covers.
     fn add_records(&mut self, fetched: &Fetched) -> Result<(), fetch::Damage> {
-        // The search for an earlier offset may arrive at the first record.
-        let wanted = self.wanted.range(fetched.from..fetched.next_offset);
-        let mut starts = std::iter::once(&fetched.from).chain(wanted).peekable();
+        // The very first record is stored as well, because the search for an earlier offset may continue up to it.
+        let requested = self.requested.range(fetched.from..fetched.next_offset);
+        let mut starts = std::iter::once(&fetched.from).chain(requested).peekable();
 
         let read = fetched.read(&mut |record| {
             while starts.next_if(|start| **start <= record.offset).is_some() {
-                self.stops.insert(record.offset, Ok(Ahead::of(record)));
+                self.results.insert(record.offset, Ok(Ahead::of(record)));
             }
 
             match starts.peek() {
@@ -214,10 +238,11 @@ fn sample(offsets: &[i64]) -> Vec<i64> {
     }
 
     let last = offsets.len() - 1;
-    (0..count).map(|n| offsets[n * last / (count - 1)]).collect()
+    (0..count).map(|index| offsets[index * last / (count - 1)]).collect()
 }
 
-/// Skips the offsets between two chosen ones that are at most `width` apart. One of those two batches should have them.
+/// Thins out sorted offsets to about one per batch. An offset is skipped if its two neighbors are at most `width`
+/// apart, because the batch of one of them probably contains it.
 fn spaced(offsets: &[i64], width: i64) -> Vec<i64> {
     let mut chosen = Vec::<i64>::new();
 
