@@ -1,5 +1,5 @@
-//! A consumer's thread. It fetches while the caller is busy, and keeps the catalog up to date even if the caller
-//! asks for nothing, as a paused connector does.
+//! The consumer's background thread. It runs the fetches while the caller processes records, and refreshes the topics'
+//! metadata periodically. So the catalog stays up to date even if the caller does not poll, as with a paused connector.
 
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -20,22 +20,22 @@ use crate::net::metadata::{Answer, Metadata, Topic, TopicScope};
 use crate::net::router::{Target, Verdict};
 use crate::net::thread::{RuntimeThread, Task};
 
-/// How often a second broker is asked for the leaders.
+/// How often the known leaders are compared with the metadata of a second broker.
 const COMPARISON_INTERVAL: Duration = Duration::from_secs(5);
-/// That broker may be down, and must not hold up the regular lookups.
+/// The second broker may be down, and must not delay the regular refreshes for long.
 const COMPARISON_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What the thread has for the consumer, in the order in which it happened.
+/// What the thread sends to the consumer. One channel carries all messages, so they keep their order.
 #[derive(Debug)]
 pub(super) enum Message {
-    /// With the number of the [`super::fetch::Reading`], which may have been replaced since.
+    /// A fetch result, with the id of its [`super::fetch::Reading`]. The consumer may have replaced that reading since.
     Read(u64, Result<Fetched, ApiError>),
     Changed(Change),
-    /// The topics of the pattern cannot be found.
+    /// The topics that match the pattern cannot be listed. The refresh loop has ended.
     Failed(ApiError),
 }
 
-/// Gets the topics that match the pattern, whenever they change.
+/// Called with the topics that match the pattern whenever they change. A group member subscribes to them.
 pub(super) type Subscriber = Box<dyn Fn(&[Arc<str>]) -> Result<(), ApiError> + Send + Sync>;
 
 /// What the tasks of the thread share with each other, with the consumer, and with its group member.
@@ -45,11 +45,11 @@ pub(crate) struct Shared {
     pub(super) runtime: Handle,
     pub(super) subscriber: OnceLock<Subscriber>,
     pattern: Option<Pattern>,
-    /// What the subscriber has got last.
+    /// The topics that were last passed to the subscriber.
     subscribed: Mutex<Vec<Arc<str>>>,
     admin: OnceCell<Admin>,
     catalog: Mutex<Catalog>,
-    out: mpsc::UnboundedSender<Message>,
+    sender: mpsc::UnboundedSender<Message>,
 }
 
 impl std::fmt::Debug for Shared {
@@ -69,7 +69,7 @@ pub(super) struct Background {
 impl Background {
     pub fn start(mut settings: Settings, catalog: Catalog, pattern: Option<Pattern>) -> Result<Self, ApiError> {
         let thread = RuntimeThread::start("kt-fetch")?;
-        let (out, messages) = mpsc::unbounded_channel();
+        let (sender, messages) = mpsc::unbounded_channel();
         settings.connect = settings.connect.inside_client();
         let shared = Arc::new(Shared {
             settings,
@@ -80,7 +80,7 @@ impl Background {
             subscribed: Mutex::default(),
             admin: OnceCell::new(),
             catalog: Mutex::new(catalog),
-            out,
+            sender,
         });
 
         Ok(Self {
@@ -90,14 +90,15 @@ impl Background {
         })
     }
 
-    /// Looks at the topics again and again: the first time at once, or after an interval.
-    pub fn watch(&self, at_once: bool) -> Task<()> {
+    /// Refreshes the topics' metadata periodically, until the task is dropped.
+    pub fn spawn_refresh_loop(&self, immediately: bool) -> Task<()> {
         let shared = self.shared.clone();
+
         Task(self.shared.runtime.spawn(async move {
-            if !at_once {
-                tokio::time::sleep(shared.settings.look_interval(0)).await;
+            if !immediately {
+                tokio::time::sleep(shared.settings.refresh_interval(0)).await;
             }
-            shared.watch().await;
+            shared.refresh_loop().await;
         }))
     }
 }
@@ -109,7 +110,7 @@ impl Shared {
     }
 
     pub(super) fn use_admin(&self, admin: &Admin) {
-        // Fails only if a lookup has already connected another, which works as well.
+        // This fails only if a lookup has already created an admin client, which works just as well.
         let _ = self.admin.set(admin.clone().read_only());
     }
 
@@ -119,18 +120,18 @@ impl Shared {
 
     pub(super) fn send(&self, message: Message) {
         // Fails only if the consumer is being dropped.
-        let _ = self.out.send(message);
+        let _ = self.sender.send(message);
     }
 
-    async fn watch(&self) {
+    async fn refresh_loop(&self) {
         let mut backoff = Backoff::of_effective(&self.settings.connect.props);
         let mut compared_at = Instant::now();
 
         loop {
-            match self.look().await {
+            match self.refresh_topics().await {
                 Ok(partitions) => {
                     backoff.reset();
-                    let pause = tokio::time::sleep(self.settings.look_interval(partitions));
+                    let pause = tokio::time::sleep(self.settings.refresh_interval(partitions));
 
                     if compared_at.elapsed() >= COMPARISON_INTERVAL {
                         compared_at = Instant::now();
@@ -140,8 +141,8 @@ impl Shared {
                 }
                 Err(e) if e.is_retriable() => backoff.wait_after(&e).await,
                 Err(e) if self.pattern.is_some() => return self.send(Message::Failed(e)),
-                // Whoever reads the named topics gets the same error.
-                Err(_) => tokio::time::sleep(self.settings.look_interval(0)).await,
+                // For named topics, the fetches run into the same error and report it.
+                Err(_) => tokio::time::sleep(self.settings.refresh_interval(0)).await,
             }
         }
     }
@@ -150,18 +151,21 @@ impl Shared {
     /// would otherwise look like a partition without new records.
     async fn compare_leaders(&self) -> Option<()> {
         let admin = self.admin.get()?.with_timeout(COMPARISON_TIMEOUT).once();
-        let other = Target::Node(admin.router.other_broker()?);
+        let other_broker = Target::Node(admin.router.other_broker()?);
 
         let names = self.catalog().names();
-        let make = |version| TopicScope::Named(&names).request(version);
-        let response = admin.request("metadata", other, make, |_| Verdict::Done).await.ok()?;
+        let make_request = |version| TopicScope::Named(&names).request(version);
+        let response = admin
+            .request("metadata", other_broker, make_request, |_| Verdict::Done)
+            .await
+            .ok()?;
 
         let catalog = self.catalog();
         for topic in &response.topics {
             let name: Arc<str> = topic.name.as_ref()?.as_str().into();
             for partition in &topic.partitions {
-                let known = catalog.leader(&TopicPartition::new(name.clone(), partition.partition_index));
-                if known.is_some_and(|known| known.epoch < partition.leader_epoch) {
+                let known_leader = catalog.leader(&TopicPartition::new(name.clone(), partition.partition_index));
+                if known_leader.is_some_and(|leader| leader.epoch < partition.leader_epoch) {
                     admin.router.switch_broker();
                     return Some(());
                 }
@@ -170,90 +174,98 @@ impl Shared {
         None
     }
 
-    /// Brings the catalog up to date. Returns how many partitions the answer had.
-    pub(super) async fn look(&self) -> Result<usize, ApiError> {
+    /// Refreshes the metadata of all tracked topics. Returns how many partitions the response had.
+    pub(super) async fn refresh_topics(&self) -> Result<usize, ApiError> {
         let metadata = match &self.pattern {
-            Some(pattern) => self.list(pattern).await?,
+            Some(pattern) => self.refresh_matching(pattern).await?,
             None => {
                 let names = self.catalog().names();
-                self.look_up(&names).await?
+                self.refresh_named(&names).await?
             }
         };
-        let count = |answer: &Answer| match answer {
+        let partition_counts = metadata.topics.values().map(|state| match state {
             Answer::Exists(topic) => topic.leaders.len(),
             _ => 0,
-        };
-        Ok(metadata.topics.values().map(count).sum())
+        });
+        Ok(partition_counts.sum())
     }
 
-    /// Asks about topics, and enters the answers in the catalog.
-    pub(super) async fn look_up(&self, names: &[Arc<str>]) -> Result<Metadata, ApiError> {
+    /// Requests the metadata of these topics, and updates the catalog with it.
+    pub(super) async fn refresh_named(&self, names: &[Arc<str>]) -> Result<Metadata, ApiError> {
         if names.is_empty() {
             return Ok(Metadata::default());
         }
         let metadata = Metadata::fetch(self.admin().await?, TopicScope::Named(names)).await?;
         let mut catalog = self.catalog();
-        for (name, answer) in &metadata.topics {
-            self.enter(&mut catalog, name, answer);
+        for (name, state) in &metadata.topics {
+            self.update_catalog(&mut catalog, name, state);
         }
         Ok(metadata)
     }
 
-    /// Like [`Shared::look_up`], for another thread. If the cluster takes too long, the catalog stays as it is.
+    /// Like [`Shared::refresh_named`], but blocks the calling thread. After `limit`, the catalog is left as it is.
     #[cfg(feature = "librdkafka")]
-    pub fn look_up_blocking(self: &Arc<Self>, names: Vec<Arc<str>>, limit: Duration) {
-        let (shared, (done, is_done)) = (self.clone(), std::sync::mpsc::channel::<()>());
+    pub fn refresh_blocking(self: &Arc<Self>, names: Vec<Arc<str>>, limit: Duration) {
+        let shared = self.clone();
+        let (done, is_done) = std::sync::mpsc::channel::<()>();
         let _task = Task(self.runtime.spawn(async move {
-            let _ = shared.look_up(&names).await;
+            let _ = shared.refresh_named(&names).await;
             drop(done);
         }));
         let _ = is_done.recv_timeout(limit);
     }
 
-    async fn list(&self, pattern: &Pattern) -> Result<Metadata, ApiError> {
-        // A topic that is entered while the answer is under way is not missing from it.
-        let known = self.catalog().names();
+    /// Requests the metadata of all topics, and updates the catalog with those that are tracked or match the pattern.
+    async fn refresh_matching(&self, pattern: &Pattern) -> Result<Metadata, ApiError> {
+        // The names are read before the request. A topic that is added to the catalog while the request is in flight
+        // may be too new for the response, and must not count as missing.
+        let tracked = self.catalog().names();
         let metadata = Metadata::fetch(self.admin().await?, TopicScope::All).await?;
+
         let with_internal = topics::includes_internal(&self.settings.connect.props);
-        let mut answers = Vec::new();
-        for (name, answer) in &metadata.topics {
-            let is_excluded = matches!(answer, Answer::Exists(topic) if topic.is_internal && !with_internal);
-            if known.binary_search(name).is_ok() || (!is_excluded && pattern.matches(name)?) {
-                answers.push((name, answer));
+        let mut updates = Vec::new();
+        for (name, state) in &metadata.topics {
+            let is_excluded = matches!(state, Answer::Exists(topic) if topic.is_internal && !with_internal);
+            if tracked.binary_search(name).is_ok() || (!is_excluded && pattern.matches(name)?) {
+                updates.push((name, state));
             }
         }
-        let missing = known.iter().filter(|name| !metadata.topics.contains_key(*name));
-        answers.extend(missing.map(|name| (name, &Answer::Absent)));
+
+        let missing = tracked.iter().filter(|name| !metadata.topics.contains_key(*name));
+        updates.extend(missing.map(|name| (name, &Answer::Absent)));
 
         let mut catalog = self.catalog();
-        for (name, answer) in answers {
-            self.enter(&mut catalog, name, answer);
+        for (name, state) in updates {
+            self.update_catalog(&mut catalog, name, state);
         }
-        catalog.complete();
+        catalog.mark_complete();
         let names = catalog.names();
         drop(catalog);
+
         self.subscribe(names)?;
         Ok(metadata)
     }
 
     fn subscribe(&self, names: Vec<Arc<str>>) -> Result<(), ApiError> {
         let mut subscribed = self.subscribed.lock();
-        if let Some(subscriber) = self.subscriber.get().filter(|_| *subscribed != names) {
+        if let Some(subscriber) = self.subscriber.get()
+            && *subscribed != names
+        {
             subscriber(&names)?;
             *subscribed = names;
         }
         Ok(())
     }
 
-    /// The catalog stays locked until a change is sent, so that changes arrive in their order.
-    fn enter(&self, catalog: &mut Catalog, name: &Arc<str>, answer: &Answer) {
-        let change = match answer {
+    /// Sends any change to the consumer while the catalog is still locked, so that changes arrive in order.
+    fn update_catalog(&self, catalog: &mut Catalog, name: &Arc<str>, state: &Answer) {
+        let change = match state {
             Answer::Exists(topic) => {
-                let change = catalog.found(&known(name, topic), Instant::now());
+                let change = catalog.note_present(&known_topic(name, topic), Instant::now());
                 catalog.note_leaders(name, topic);
                 change
             }
-            Answer::Absent => catalog.missed(name, Instant::now()),
+            Answer::Absent => catalog.note_missing(name, Instant::now()),
             Answer::Pending | Answer::Refused(_) => None,
         };
         if let Some(change) = change {
@@ -261,15 +273,15 @@ impl Shared {
         }
     }
 
-    /// For a topic without an id whose records have shown that it was created again.
+    /// Starts a new incarnation of a topic without an id, after its records have shown that it was created again.
     pub(super) fn note_recreated(&self, name: &Arc<str>, topic: &Topic) {
         let mut catalog = self.catalog();
-        let change = catalog.recreated(&known(name, topic), Instant::now());
+        let change = catalog.note_recreated(&known_topic(name, topic), Instant::now());
         self.send(Message::Changed(change));
     }
 }
 
-fn known(name: &Arc<str>, topic: &Topic) -> KnownTopic {
+fn known_topic(name: &Arc<str>, topic: &Topic) -> KnownTopic {
     KnownTopic {
         name: name.clone(),
         id: topic.id,

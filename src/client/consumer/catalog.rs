@@ -1,4 +1,9 @@
-//! What a consumer knows about its topics. Each answer of the cluster is compared with it, whoever has asked.
+//! What a consumer knows about its topics. Every Metadata response that refreshes them is compared with the catalog,
+//! and a difference becomes a [`Change`]: the topic has grown, or was created, deleted or created again.
+//!
+//! Brokers learn of changes at different times, so consecutive responses can contradict each other. The catalog
+//! therefore never lowers a partition count, waits before it considers a topic deleted, and ignores the previous id of
+//! a recreated topic for a while.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -7,15 +12,15 @@ use std::time::{Duration, Instant};
 use kt_formats::TopicPartition;
 use uuid::Uuid;
 
-use super::fetch::evidence::Mark;
+use super::fetch::evidence::Fingerprint;
 use crate::net::metadata::{Leader, Topic, is_other_topic};
 
-/// For how long a topic must be missing to count as deleted. One broker may lag behind the others.
+/// How long a topic must be missing to count as deleted, because one broker's metadata may lag behind.
 pub(crate) const DELETION_DELAY: Duration = Duration::from_secs(1);
-/// For how long the former id of a recreated topic is taken for the answer of such a broker.
-const FORMER_ID_LIFE: Duration = Duration::from_secs(10);
+/// For this long after a topic was recreated, a response with its previous id is attributed to a lagging broker.
+const FORMER_ID_IGNORED_FOR: Duration = Duration::from_secs(10);
 
-/// A topic as it was seen.
+/// A topic's id and partition count at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownTopic {
     pub name: Arc<str>,
@@ -24,14 +29,17 @@ pub struct KnownTopic {
     pub partitions: i32,
 }
 
-/// One life of a topic, from its creation to its deletion. Unlike a topic's id, it also exists before Kafka 2.8, and
-/// before the cluster has answered.
+/// Identifies a topic from its creation to its deletion. Later incarnations compare as greater. Unlike a topic id, an
+/// incarnation also exists before Kafka 2.8, and before the first Metadata response.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Incarnation(u64);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ChangeKind {
-    Grown { from: i32 },
+    /// Partitions were added. `from` is the previous count.
+    Grown {
+        from: i32,
+    },
     Created,
     Recreated,
     Deleted,
@@ -46,9 +54,11 @@ pub(super) struct Change {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Presence {
+    /// No response has mentioned the topic yet.
     #[default]
     Unknown,
     Present,
+    /// The topic is missing, but not for long enough to count as deleted.
     MissingSince(Instant),
     Absent,
 }
@@ -58,32 +68,32 @@ struct Entry {
     incarnation: Incarnation,
     presence: Presence,
     id: Uuid,
-    /// 0 if it has never been seen.
+    /// 0 if the topic has never been seen.
     partitions: i32,
-    /// How many of them existed when the consumer began.
-    old_partitions: i32,
-    /// The id before it was recreated, and when that was noticed.
+    /// How many partitions this incarnation had when the consumer started.
+    initial_partitions: i32,
+    /// The topic's id before it was recreated, and when the recreation was noticed.
     former: Option<(Uuid, Instant)>,
-    /// By partition, as in the last metadata.
+    /// The leader of each partition in the last Metadata response.
     leaders: Vec<Option<Leader>>,
-    /// The partitions that a fetch has succeeded in, each with the record by which its log is known again.
-    fetched: HashMap<i32, Option<Mark>>,
+    /// The partitions in which a fetch has succeeded, each with the fingerprint of its log if one was taken.
+    fetched: HashMap<i32, Option<Fingerprint>>,
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct Catalog {
     topics: BTreeMap<Arc<str>, Entry>,
-    /// Whether it has had all topics of a pattern, so that any other is new.
+    /// Whether all topics that match the pattern have been listed once. Any topic that appears afterwards is new.
     is_complete: bool,
     last_incarnation: Incarnation,
 }
 
 impl Catalog {
-    /// Starts with what the caller has seen, so that nothing between its look and the consumer's first is missed.
+    /// Starts from the topics as the caller saw them, so that changes before the consumer's first refresh are reported.
     pub(super) fn new(known: &[KnownTopic], is_complete: bool) -> Self {
         let mut catalog = Self::default();
         for topic in known {
-            catalog.found(topic, Instant::now());
+            catalog.note_present(topic, Instant::now());
         }
         catalog.is_complete = is_complete;
         catalog
@@ -104,62 +114,75 @@ impl Catalog {
         })
     }
 
-    /// The topic's present life. From now on, the topic is looked at.
+    /// The topic's current incarnation. Adds the topic to the catalog if needed, so that its metadata is refreshed.
     pub fn incarnation(&mut self, name: &Arc<str>) -> Incarnation {
         self.entry(name).incarnation
     }
 
-    /// Whether nothing says that this life of a topic is over.
+    /// Whether this incarnation of a topic still exists, as far as the catalog knows.
     pub fn is_alive(&self, name: &str, incarnation: Incarnation) -> bool {
         let entry = self.topics.get(name);
         entry.is_some_and(|entry| entry.incarnation == incarnation && entry.presence != Presence::Absent)
     }
 
-    /// The id of a topic, unless it has another life by now.
+    /// The id of a topic, or `None` if `incarnation` is no longer the current one.
     pub(super) fn id(&self, name: &str, incarnation: Incarnation) -> Option<Uuid> {
         let entry = self.topics.get(name)?;
         (entry.incarnation == incarnation).then_some(entry.id)
     }
 
-    /// Whether a partition has come about since the consumer began.
+    /// Whether a partition was created after the consumer started.
     #[cfg(feature = "librdkafka")]
     pub fn is_new(&self, partition: &TopicPartition) -> bool {
         let entry = self.topics.get(&partition.topic);
-        entry.is_some_and(|entry| entry.presence != Presence::Unknown && partition.partition >= entry.old_partitions)
+        entry
+            .is_some_and(|entry| entry.presence != Presence::Unknown && partition.partition >= entry.initial_partitions)
     }
 
     pub(super) fn names(&self) -> Vec<Arc<str>> {
         self.topics.keys().cloned().collect()
     }
 
-    pub(super) fn complete(&mut self) {
+    pub(super) fn mark_complete(&mut self) {
         self.is_complete = true;
     }
 
-    /// Takes a broker's word that a topic exists.
-    pub(super) fn found(&mut self, topic: &KnownTopic, now: Instant) -> Option<Change> {
+    /// Notes that a Metadata response lists a topic. Returns what has changed, if anything.
+    pub(super) fn note_present(&mut self, topic: &KnownTopic, now: Instant) -> Option<Change> {
         let is_complete = self.is_complete;
         let entry = self.entry(&topic.name);
-        let is_former = |(id, at): (Uuid, Instant)| !id.is_nil() && id == topic.id && now < at + FORMER_ID_LIFE;
-        if entry.former.is_some_and(is_former) {
+
+        if let Some((former_id, recreated_at)) = entry.former
+            && !former_id.is_nil()
+            && former_id == topic.id
+            && now < recreated_at + FORMER_ID_IGNORED_FOR
+        {
             return None;
         }
-        let before = std::mem::replace(&mut entry.presence, Presence::Present);
-        let kind = if before == Presence::Unknown && !is_complete {
-            entry.old_partitions = topic.partitions;
+
+        let previous = std::mem::replace(&mut entry.presence, Presence::Present);
+        // Without topic ids, the only sign of a recreation in the metadata is that the topic was absent in between.
+        let has_returned_without_id = previous == Presence::Absent && topic.id.is_nil();
+
+        let kind = if previous == Presence::Unknown && !is_complete {
+            // The first response about a topic is the baseline for later changes.
+            entry.initial_partitions = topic.partitions;
             None
         } else if entry.partitions == 0 {
             Some(ChangeKind::Created)
-        } else if is_other_topic(entry.id, topic.id) || (before == Presence::Absent && topic.id.is_nil()) {
-            return Some(self.recreated(topic, now));
+        } else if is_other_topic(entry.id, topic.id) || has_returned_without_id {
+            return Some(self.note_recreated(topic, now));
+        } else if topic.partitions > entry.partitions {
+            Some(ChangeKind::Grown { from: entry.partitions })
         } else {
-            let from = entry.partitions;
-            (topic.partitions > from).then_some(ChangeKind::Grown { from })
+            None
         };
+
         entry.partitions = entry.partitions.max(topic.partitions);
         if !topic.id.is_nil() {
             entry.id = topic.id;
         }
+
         kind.map(|kind| Change {
             kind,
             topic: topic.clone(),
@@ -167,8 +190,8 @@ impl Catalog {
         })
     }
 
-    /// Begins the next life of a topic.
-    pub(super) fn recreated(&mut self, topic: &KnownTopic, now: Instant) -> Change {
+    /// Starts the next incarnation of a topic.
+    pub(super) fn note_recreated(&mut self, topic: &KnownTopic, now: Instant) -> Change {
         let incarnation = self.next_incarnation();
         let entry = self.entry(&topic.name);
         *entry = Entry {
@@ -186,8 +209,8 @@ impl Catalog {
         }
     }
 
-    /// Takes a broker's word that a topic does not exist.
-    pub(super) fn missed(&mut self, name: &Arc<str>, now: Instant) -> Option<Change> {
+    /// Notes that a Metadata response lacks a topic. Returns a change once it has been missing for [`DELETION_DELAY`].
+    pub(super) fn note_missing(&mut self, name: &Arc<str>, now: Instant) -> Option<Change> {
         let entry = self.topics.get_mut(name)?;
         let is_deleted = matches!(entry.presence, Presence::MissingSince(since) if now >= since + DELETION_DELAY);
         entry.presence = match entry.presence {
@@ -195,6 +218,7 @@ impl Catalog {
             missing @ Presence::MissingSince(_) if !is_deleted => missing,
             _ => Presence::Absent,
         };
+
         let change = is_deleted.then(|| Change {
             kind: ChangeKind::Deleted,
             topic: KnownTopic {
@@ -204,7 +228,7 @@ impl Catalog {
             },
             incarnation: entry.incarnation,
         });
-        // The topics of a pattern come and go, and must not add up.
+        // With a pattern, any number of topics may come and go, so deleted ones are forgotten.
         if self.is_complete && entry.presence == Presence::Absent {
             self.topics.remove(name);
         }
@@ -224,12 +248,17 @@ impl Catalog {
         *leaders.get(usize::try_from(partition.partition).ok()?)?
     }
 
-    /// Notes that a fetch has succeeded. Without a mark, the last one stays.
-    pub(super) fn note_fetch(&mut self, partition: &TopicPartition, incarnation: Incarnation, mark: Option<Mark>) {
+    /// Notes that a fetch has succeeded. Without a new fingerprint, the previous one is kept.
+    pub(super) fn note_fetch(
+        &mut self,
+        partition: &TopicPartition,
+        incarnation: Incarnation,
+        fingerprint: Option<Fingerprint>,
+    ) {
         let entry = self.topics.get_mut(&partition.topic);
         if let Some(entry) = entry.filter(|entry| entry.incarnation == incarnation) {
             let known = entry.fetched.entry(partition.partition).or_default();
-            *known = mark.or(*known);
+            *known = fingerprint.or(*known);
         }
     }
 
@@ -238,17 +267,17 @@ impl Catalog {
         entry.is_some_and(|entry| entry.fetched.contains_key(&partition.partition))
     }
 
-    pub(super) fn mark(&self, partition: &TopicPartition) -> Option<Mark> {
+    pub(super) fn fingerprint(&self, partition: &TopicPartition) -> Option<Fingerprint> {
         *self.topics.get(&partition.topic)?.fetched.get(&partition.partition)?
     }
 
-    pub(super) fn forget_mark(&mut self, partition: &TopicPartition) {
+    pub(super) fn forget_fingerprint(&mut self, partition: &TopicPartition) {
         if let Some(entry) = self.topics.get_mut(&partition.topic) {
             entry.fetched.entry(partition.partition).insert_entry(None);
         }
     }
 
-    /// For a partition whose position no longer follows from what was fetched.
+    /// Forgets that a partition was fetched, and its fingerprint. Called when the position jumps, as after a seek.
     pub(super) fn forget_fetches(&mut self, partition: &TopicPartition) {
         if let Some(entry) = self.topics.get_mut(&partition.topic) {
             entry.fetched.remove(&partition.partition);
@@ -276,9 +305,9 @@ mod tests {
     fn the_first_answer_is_no_news() {
         let (mut catalog, now) = (Catalog::default(), Instant::now());
         let life = catalog.incarnation(&"t".into());
-        assert_eq!(kind(catalog.found(&topic(1, 2), now)), None);
+        assert_eq!(kind(catalog.note_present(&topic(1, 2), now)), None);
         assert_eq!(
-            kind(catalog.found(&topic(1, 3), now)),
+            kind(catalog.note_present(&topic(1, 3), now)),
             Some(ChangeKind::Grown { from: 2 })
         );
         assert!(catalog.is_alive("t", life));
@@ -288,12 +317,15 @@ mod tests {
     fn a_broker_that_lags_behind_changes_nothing() {
         let (mut catalog, now) = (Catalog::new(&[topic(1, 2)], false), Instant::now());
         let first = catalog.incarnation(&"t".into());
-        assert_eq!(kind(catalog.found(&topic(1, 1), now)), None);
-        assert_eq!(kind(catalog.missed(&"t".into(), now)), None);
-        assert_eq!(kind(catalog.found(&topic(1, 2), now + DELETION_DELAY)), None);
+        assert_eq!(kind(catalog.note_present(&topic(1, 1), now)), None);
+        assert_eq!(kind(catalog.note_missing(&"t".into(), now)), None);
+        assert_eq!(kind(catalog.note_present(&topic(1, 2), now + DELETION_DELAY)), None);
 
-        assert_eq!(kind(catalog.found(&topic(2, 1), now)), Some(ChangeKind::Recreated));
-        assert_eq!(kind(catalog.found(&topic(1, 2), now)), None);
+        assert_eq!(
+            kind(catalog.note_present(&topic(2, 1), now)),
+            Some(ChangeKind::Recreated)
+        );
+        assert_eq!(kind(catalog.note_present(&topic(1, 2), now)), None);
         assert!(!catalog.is_alive("t", first));
     }
 
@@ -301,18 +333,24 @@ mod tests {
     fn without_ids_a_topic_that_was_gone_is_another() {
         let (mut catalog, now) = (Catalog::new(&[topic(0, 1)], false), Instant::now());
         let later = now + DELETION_DELAY;
-        assert_eq!(kind(catalog.missed(&"t".into(), now)), None);
-        assert_eq!(kind(catalog.missed(&"t".into(), later)), Some(ChangeKind::Deleted));
-        assert_eq!(kind(catalog.missed(&"t".into(), later)), None);
-        assert_eq!(kind(catalog.found(&topic(0, 1), later)), Some(ChangeKind::Recreated));
+        assert_eq!(kind(catalog.note_missing(&"t".into(), now)), None);
+        assert_eq!(
+            kind(catalog.note_missing(&"t".into(), later)),
+            Some(ChangeKind::Deleted)
+        );
+        assert_eq!(kind(catalog.note_missing(&"t".into(), later)), None);
+        assert_eq!(
+            kind(catalog.note_present(&topic(0, 1), later)),
+            Some(ChangeKind::Recreated)
+        );
     }
 
     #[test]
     fn the_topics_of_a_pattern_come_and_go() {
         let (mut catalog, now) = (Catalog::new(&[], true), Instant::now());
-        assert_eq!(kind(catalog.found(&topic(1, 1), now)), Some(ChangeKind::Created));
-        catalog.missed(&"t".into(), now);
-        catalog.missed(&"t".into(), now + DELETION_DELAY);
+        assert_eq!(kind(catalog.note_present(&topic(1, 1), now)), Some(ChangeKind::Created));
+        catalog.note_missing(&"t".into(), now);
+        catalog.note_missing(&"t".into(), now + DELETION_DELAY);
         assert!(catalog.names().is_empty());
     }
 }

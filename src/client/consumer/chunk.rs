@@ -1,4 +1,5 @@
-//! The records that one response has for one partition.
+//! A [`Chunk`] holds the records that one Fetch response has for one partition. The caller can narrow it by offset and
+//! by timestamp, and then visits the records in place.
 
 use std::ops::ControlFlow;
 
@@ -29,15 +30,16 @@ impl Times {
     }
 }
 
-/// Consecutive offsets of a partition, perhaps without any record. Occupies the reader's buffer until it is dropped.
+/// Consecutive offsets of a partition, which may have no records. A chunk counts against the consumer's buffer until it
+/// is dropped.
 #[derive(Debug)]
 pub struct Chunk {
     pub(super) fetched: Fetched,
     pub(super) incarnation: Incarnation,
-    /// Exclusive.
+    /// Records from this offset on are skipped.
     pub(super) end: i64,
     pub(super) times: Times,
-    /// Sorted. Empty unless they were revealed.
+    /// The offsets of aborted batches, sorted. Empty until [`Chunk::reveal_aborted`] is called.
     pub(super) aborted: Vec<std::ops::Range<i64>>,
 }
 
@@ -46,7 +48,7 @@ impl Chunk {
         &self.fetched.partition
     }
 
-    /// Whether it only tells where reading goes on.
+    /// Whether the chunk has no batches, and only reports the offset at which reading resumes.
     pub fn is_empty(&self) -> bool {
         self.fetched.size_in_bytes() == 0
     }
@@ -56,7 +58,7 @@ impl Chunk {
         self.fetched.topic_id()
     }
 
-    /// That of the partition when these were fetched. -1 if the chunk [`Chunk::is_empty`].
+    /// The partition's high watermark at the time of the fetch, or -1 if the chunk [`Chunk::is_empty`].
     pub fn high_watermark(&self) -> i64 {
         self.fetched.high_watermark
     }
@@ -71,31 +73,31 @@ impl Chunk {
         self.fetched.size_in_bytes()
     }
 
-    /// Leaves out the records before an offset.
+    /// Skips the records before `offset`.
     #[doc(hidden)]
     pub fn skip_to(&mut self, offset: i64) {
         self.fetched.from = self.fetched.from.max(offset);
     }
 
-    /// Leaves out the records from an offset on.
+    /// Skips the records from `offset` on.
     #[doc(hidden)]
     pub fn end_at(&mut self, offset: i64) {
         self.end = self.end.min(offset);
     }
 
-    /// Leaves out the records of other times.
+    /// Skips the records whose timestamps are outside `times`.
     #[doc(hidden)]
     pub fn keep_times(&mut self, times: Times) {
         self.times = times;
     }
 
-    /// Lets a reader of committed records also visit the aborted ones, which [`Record::is_aborted`] tells apart.
+    /// With `read_committed`, also visits the records of aborted transactions. [`Record::is_aborted`] identifies them.
     #[doc(hidden)]
     pub fn reveal_aborted(&mut self) {
         self.aborted.extend(self.fetched.reveal_aborted());
     }
 
-    /// The batches that hold its records, as they are. They may hold more, also from other times.
+    /// The unchanged batches that hold the chunk's records. They may also hold records that the chunk skips.
     ///
     /// # Errors
     /// A batch is corrupt.
@@ -109,14 +111,17 @@ impl Chunk {
     /// # Errors
     /// A batch is corrupt. The records before it have been visited.
     pub fn visit(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
-        let (partition, mut spare) = (self.partition(), Vec::new());
+        let partition = self.partition();
+
         if self.aborted.is_empty() {
-            return self.walk(|raw| Record::reusing(&mut spare, partition, raw, &mut *each));
+            let mut spare_headers = Vec::new();
+            return self.walk(|raw| Record::reusing(&mut spare_headers, partition, raw, &mut *each));
         }
+
         self.walk(|raw| {
-            let batch = self
-                .aborted
-                .get(self.aborted.partition_point(|offsets| offsets.end <= raw.offset));
+            let index = self.aborted.partition_point(|offsets| offsets.end <= raw.offset);
+            let batch = self.aborted.get(index);
+
             Record::of(partition, raw, |mut record| {
                 record.is_aborted = batch.is_some_and(|offsets| offsets.contains(&raw.offset));
                 each(&record)
@@ -133,20 +138,26 @@ impl Chunk {
         self.walk(each)
     }
 
-    /// The batches of transactions and their markers, for a reader that follows transactions by itself.
+    /// The transactional batches and their markers, for a caller that tracks transactions itself.
     #[doc(hidden)]
     pub fn transaction_parts(&self) -> Vec<fetch::TransactionPart> {
         self.fetched.transaction_parts()
     }
 
     fn walk(&self, mut each: impl FnMut(&record::Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
-        let visited = self.fetched.read(&mut |raw| match raw.offset < self.end {
-            true if self.times.contains(raw.timestamp) => each(raw),
-            true => ControlFlow::Continue(()),
-            false => ControlFlow::Break(()),
+        let visited = self.fetched.read(&mut |raw| {
+            if raw.offset >= self.end {
+                ControlFlow::Break(())
+            } else if self.times.contains(raw.timestamp) {
+                each(raw)
+            } else {
+                ControlFlow::Continue(())
+            }
         });
+
         match visited {
             Ok(next) => Ok(next.min(self.end)),
+            // A corrupt batch after the end of the chunk does not matter.
             Err(damage) if damage.offset >= self.end => Ok(self.end),
             Err(damage) => Err(fetch::corrupt(self.partition(), damage.offset, damage.error)),
         }

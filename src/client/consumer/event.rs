@@ -1,4 +1,4 @@
-//! What a consumer yields.
+//! The events that a consumer returns, and the assignments that tell it what to read.
 
 use std::fmt;
 use std::ops::Range;
@@ -11,20 +11,21 @@ use super::chunk::Chunk;
 use super::fetch::Start;
 use super::gap::Gap;
 
-/// The news about a topic comes before the records that it is about. Callers match every variant by its name, so that
-/// each has decided what a new one means to it.
+/// What a consumer reports. A change of a topic is reported before the records that it affects.
+///
+/// Callers should match every variant by name, so that the compiler makes them handle a new one.
 #[derive(Debug)]
 pub enum Event {
     Records(Chunk),
     NewPartition(TopicChange),
-    /// A topic has come to match the pattern, or one that was missing has been created.
+    /// A topic has started to match the pattern, or a missing topic has been created.
     NewTopic(TopicChange),
     /// A topic was deleted and created again. Its offsets now mean other records.
     Recreated(TopicChange),
-    /// The consumer goes on with the other topics, and waits for this one.
+    /// A topic was deleted. The consumer continues with the other topics, and waits for this one to be created again.
     Deleted(TopicChange),
     Gap(Gap),
-    /// The group has given this member these partitions, in place of all that it had.
+    /// The group has assigned these partitions to this member. They replace the previous assignment.
     Assigned(Vec<Assignment>),
     /// Nothing is left to read. Only a consumer of a range has an end.
     End,
@@ -49,7 +50,7 @@ impl Assignment {
     }
 }
 
-/// What has happened to a topic. `Display` tells that to the user, with what the consumer does about it.
+/// A change of a topic. `Display` describes the change to the user, and what the consumer does about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicChange {
     pub topic: Arc<str>,

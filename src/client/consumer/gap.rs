@@ -1,4 +1,4 @@
-//! What a reader could not read.
+//! A [`Gap`] reports records that a reader was told to read but could not, and why.
 
 use std::fmt;
 use std::ops::Range;
@@ -7,7 +7,7 @@ use kt_formats::TopicPartition;
 
 use crate::wording;
 
-/// Records that a reader was asked for and does not return.
+/// Records that a reader was told to read and does not return.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Gap {
     /// Whole partitions, whose offsets are unknown.
@@ -17,25 +17,25 @@ pub enum Gap {
         offsets: Range<i64>,
         cause: Cause,
     },
-    /// The log does not reach the offset that was to be read next, so reading goes on at an earlier one.
+    /// The log ends before the next offset to read, so reading resumes at an earlier offset.
     Rewound {
         partition: TopicPartition,
         from: i64,
         to: i64,
     },
-    /// The topic was deleted and created again. Reading goes on in the new one.
+    /// The topic was deleted and created again. Reading resumes in the new topic.
     Recreated { partition: TopicPartition, offset: i64 },
 }
 
 /// Why offsets were not read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// The log starts after the first of them.
+    /// The log starts after the first skipped offset.
     Deleted,
-    /// The log ends before the last of them.
+    /// The log ends before the last skipped offset.
     Truncated,
     Recreated,
-    /// The leader refuses or does not answer, or the caller gave up.
+    /// The leader refuses or does not respond, or the caller gave up.
     Unavailable(String),
 }
 
@@ -60,11 +60,14 @@ impl fmt::Display for Gap {
                 offsets,
                 cause,
             } => {
-                let (first, last) = (offsets.start, offsets.end - 1);
-                match first == last {
-                    true => write!(f, "skipping offset {first} of partition {partition}: ")?,
-                    false => write!(f, "skipping offsets {first} to {last} of partition {partition}: ")?,
+                let first = offsets.start;
+                let last = offsets.end - 1;
+                if first == last {
+                    write!(f, "skipping offset {first} of partition {partition}: ")?;
+                } else {
+                    write!(f, "skipping offsets {first} to {last} of partition {partition}: ")?;
                 }
+
                 match cause {
                     Cause::Deleted => write!(f, "offset {first} has been deleted, for example by retention"),
                     Cause::Truncated => f.write_str("its log was truncated"),

@@ -1,4 +1,8 @@
-//! A consumer that is a member of a consumer group.
+//! The methods of a [`Consumer`] that is a member of a consumer group.
+//!
+//! librdkafka joins the group and commits, on a thread of its own, while the consumer fetches the records itself. The
+//! caller processes records while it holds a [`Turn`], and rebalances wait for the turn to end. So a position is only
+//! committed after its records have been processed.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,7 +16,7 @@ use super::chunk::Chunk;
 use super::event::{Assignment, Event};
 use super::ledger::{Coverage, Position};
 use super::polling::Consumer;
-use super::settings::{LOOK_INTERVAL, Policy, Settings};
+use super::settings::{Policy, REFRESH_INTERVAL, Settings};
 use super::topics::Topics;
 use crate::error::ApiError;
 use crate::librdkafka::membership::{self, Member, Rules};
@@ -20,9 +24,9 @@ use crate::props::Properties;
 
 #[derive(Clone, Copy, Debug)]
 pub struct GroupSettings {
-    /// Nobody else reads in the group, so positions outlast rebalances without commits.
+    /// Whether this is the group's only member. It then keeps its positions across rebalances, even without commits.
     pub is_private: bool,
-    /// Whether a partition without a committed offset gets one even if nothing is read, as with Java's consumer.
+    /// Whether to commit the start offset of a partition even if no record is read, as Java's consumer does.
     pub commits_starts: bool,
 }
 
@@ -35,33 +39,34 @@ impl Default for GroupSettings {
     }
 }
 
-/// The records that a caller has passed on, but that have not reached their reader yet.
+/// Records that the caller has passed on, but that have not reached their final reader yet.
 #[doc(hidden)]
 pub trait Unprocessed: std::fmt::Debug + Send + Sync {
+    /// The offset of the first such record in each partition.
     fn first_offsets(&self) -> HashMap<TopicPartition, i64>;
 }
 
-/// Has librdkafka notice new partitions as soon as a consumer does.
-pub(super) fn look_often(props: &mut Properties) {
-    props.set_default("metadata.max.age.ms", LOOK_INTERVAL.as_millis().to_string());
+/// Makes librdkafka refresh metadata as often as the consumer, so that the group notices new partitions as early.
+pub(super) fn refresh_metadata_often(props: &mut Properties) {
+    props.set_default("metadata.max.age.ms", REFRESH_INTERVAL.as_millis().to_string());
 }
 
-/// The caller's turn with a consumer's records. Rebalances wait until it is dropped, so they commit all that it has
-/// processed. Without a group, it does nothing.
+/// A guard that the caller holds while it processes records. Rebalances wait until it is dropped, so their commit
+/// covers all processed records. Without a group, it does nothing.
 #[derive(Debug)]
 pub struct Turn<'a> {
     consumer: &'a Consumer,
-    held: Option<membership::Turn<'a>>,
+    member_turn: Option<membership::Turn<'a>>,
 }
 
 impl Turn<'_> {
-    /// Whether a rebalance is waiting. The caller should then note how far it has come, and drop this.
+    /// Whether a rebalance is waiting. The caller should then call [`Turn::advance`] and drop the turn.
     pub fn is_over(&self) -> bool {
-        self.held.as_ref().is_some_and(membership::Turn::is_over)
+        self.member_turn.as_ref().is_some_and(membership::Turn::is_over)
     }
 
-    /// Notes that the records of a chunk have been processed up to an offset, which is then committed in due time. It is
-    /// never committed for a later topic of the same name.
+    /// Notes that the records of a chunk before offset `next` have been processed. The next commit includes that
+    /// offset, unless the topic has been deleted or created again by then.
     pub fn advance(&self, chunk: &Chunk, next: i64) {
         if let Some(member) = &self.consumer.member {
             let position = membership::Position {
@@ -73,41 +78,46 @@ impl Turn<'_> {
         }
     }
 
-    /// Like [`Turn::advance`], for an offset of the topic as it is now.
+    /// Like [`Turn::advance`], for an offset in the topic's current incarnation.
     pub fn set_position(&self, partition: &TopicPartition, offset: i64) {
         if let Some(member) = &self.consumer.member {
-            let catalog = || self.consumer.background.shared.catalog();
-            let incarnation = catalog().incarnation(&partition.topic);
+            let incarnation = self.consumer.background.shared.catalog().incarnation(&partition.topic);
             member.advance(partition, membership::Position::at(offset, incarnation));
         }
     }
 }
 
 impl Consumer {
-    /// Joins the group `group.id`, and reads what that assigns of some topics.
+    /// Joins the group `group.id`, subscribes to `topics`, and reads the partitions that the group assigns.
     ///
     /// # Errors
     /// Kafka's `ConfigException`, or librdkafka's error for a setting or a topic's name.
     pub fn in_group(settings: Settings, topics: &[Topics], group: GroupSettings) -> Result<Self, ApiError> {
-        let (mut props, mut catalog) = (settings.connect.props.clone(), Catalog::default());
-        let (mut names, mut pattern) = (Vec::new(), None);
-        for topics in topics {
-            match topics {
+        let mut catalog = Catalog::default();
+        let mut names = Vec::new();
+        let mut pattern = None;
+        for selection in topics {
+            match selection {
                 Topics::Named(name) => {
+                    // This adds the topic to the catalog, so that its metadata is refreshed.
                     catalog.incarnation(&name.as_str().into());
                     names.push(name.as_str());
                 }
                 Topics::Matching(matching) => pattern = Some(matching.clone()),
             }
         }
+
+        let mut props = settings.connect.props.clone();
         if pattern.is_some() {
-            // Otherwise a topic that is deleted would come back.
+            // Otherwise librdkafka's Metadata requests would create a deleted topic again.
             props.set("allow.auto.create.topics", "false");
         }
         if settings.policy == Policy::SkipNothing {
-            look_often(&mut props);
+            refresh_metadata_often(&mut props);
         }
-        let (fallback, policy) = (settings.fetch.reset, settings.policy);
+
+        let fallback = settings.fetch.reset;
+        let policy = settings.policy;
         let background = Background::start(settings, catalog, pattern)?;
         let rules = Rules {
             fallback,
@@ -116,51 +126,58 @@ impl Consumer {
             consumer: Some(background.shared.clone()),
         };
         let member = Member::join_with(&props, &names, rules)?;
-        // librdkafka's own patterns have another syntax than Java's.
+
+        // librdkafka's regular expressions have another syntax than Java's. So the background thread matches the
+        // pattern, and subscribes the member to the names that it finds.
         let subscribe = member.subscriber();
-        let subscriber = move |names: &[Arc<str>]| subscribe(&Vec::from_iter(names.iter().map(|name| &**name)));
-        let _ = background.shared.subscriber.set(Box::new(subscriber));
+        let _ = background.shared.subscriber.set(Box::new(move |names: &[Arc<str>]| {
+            let names: Vec<&str> = names.iter().map(|name| &**name).collect();
+            subscribe(&names)
+        }));
 
         let mut consumer = Self::new(background, Coverage::Group);
-        consumer.watch = Some(consumer.background.watch(true));
+        consumer.refresh_task = Some(consumer.background.spawn_refresh_loop(true));
         consumer.member = Some(member);
         Ok(consumer)
     }
 
+    /// Ready when the group has rebalanced. The new assignment replaces all positions.
     pub(super) fn poll_group(&mut self, context: &mut Context<'_>) -> Poll<Result<Event, ApiError>> {
         let Some(member) = &mut self.member else {
             return Poll::Pending;
         };
         let stopped = || Err(ApiError::kafka("The group's thread has stopped."));
-        let assigned = ready!(member.poll_assignment(context)).unwrap_or_else(stopped);
+        let new_assignment = ready!(member.poll_assignment(context)).unwrap_or_else(stopped);
+
         self.reading = None;
         self.ledger.positions.clear();
+
         let mut assignments = Vec::new();
-        for own in assigned? {
+        for assigned in new_assignment? {
             let position = Position {
-                incarnation: own.incarnation,
-                next: own.start,
-                leader_epoch: own.leader_epoch,
+                incarnation: assigned.incarnation,
+                next: assigned.start,
+                leader_epoch: assigned.leader_epoch,
                 end: None,
             };
-            self.ledger.positions.insert(own.partition.clone(), position);
-            assignments.push(Assignment::new(own.partition, own.start));
+            self.ledger.positions.insert(assigned.partition.clone(), position);
+            assignments.push(Assignment::new(assigned.partition, assigned.start));
         }
         Poll::Ready(Ok(Event::Assigned(assignments)))
     }
 
-    /// Whether this is a member of a group that can go on. After an error of the group, it has to be replaced.
+    /// Whether the consumer is a working member of a group. After a fatal group error, it must be replaced.
     pub fn is_member(&self) -> bool {
         self.member.as_ref().is_some_and(Member::is_alive)
     }
 
-    /// Whether positions are committed without being asked (`enable.auto.commit`).
+    /// Whether positions are committed automatically (`enable.auto.commit`).
     pub fn commits(&self) -> bool {
         self.member.as_ref().is_some_and(Member::commits)
     }
 
-    /// Keeps the periodic commits before these records. A rebalance still commits them, or the next owner would repeat
-    /// them.
+    /// Keeps periodic commits from passing the unprocessed records. A rebalance still commits past them, because the
+    /// partition's next owner would otherwise deliver them a second time.
     #[doc(hidden)]
     pub fn hold_back(&self, unprocessed: Arc<dyn Unprocessed>) {
         if let Some(member) = &self.member {
@@ -171,24 +188,27 @@ impl Consumer {
     /// Begins the caller's turn. Returns `None` if the last assignment is outdated, so that its records may belong to
     /// another member by now.
     pub fn turn(&self) -> Option<Turn<'_>> {
-        let held = match &self.member {
+        let member_turn = match &self.member {
             Some(member) => Some(member.turn()?),
             None => None,
         };
-        Some(Turn { consumer: self, held })
+        Some(Turn {
+            consumer: self,
+            member_turn,
+        })
     }
 
     /// Commits these offsets for the group, and blocks until the coordinator has them.
     ///
     /// # Errors
-    /// The coordinator refuses them, or does not answer in time.
+    /// The coordinator refuses them, or does not respond in time.
     pub fn commit(&self, offsets: &[(TopicPartition, i64)]) -> Result<(), ApiError> {
         self.member
             .as_ref()
             .map_or(Ok(()), |member| member.commit_sync(offsets))
     }
 
-    /// Like [`Consumer::commit`].
+    /// Like [`Consumer::commit`], with a metadata string for each offset.
     #[doc(hidden)]
     pub fn commit_with_metadata(
         &self,
@@ -199,7 +219,8 @@ impl Consumer {
             .map_or(Ok(()), |member| member.commit_with_metadata(offsets))
     }
 
-    /// Commits the positions if it [`Consumer::commits`], and leaves the group. Blocks while the coordinator is away.
+    /// Commits the positions if [`Consumer::commits`], and leaves the group. Blocks while the coordinator is
+    /// unreachable.
     ///
     /// # Errors
     /// The commit failed. The member has left regardless.
@@ -216,7 +237,8 @@ impl Consumer {
     }
 
     fn leave(mut self, close: fn(Member) -> Result<(), ApiError>) -> Result<(), ApiError> {
-        (self.reading, self.watch) = (None, None);
+        self.reading = None;
+        self.refresh_task = None;
         self.member.take().map_or(Ok(()), close)
     }
 }

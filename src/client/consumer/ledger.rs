@@ -1,4 +1,7 @@
-//! Accounts for every offset that a consumer was asked for. It knows no sockets and no clock.
+//! Accounts for every offset that a consumer was told to read: each one is either received or reported as a [`Gap`].
+//!
+//! The ledger compares the offsets that arrive with the offsets that it expected, and applies topic changes to the
+//! positions. It does no I/O and reads no clock.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -14,10 +17,10 @@ use super::settings::Policy;
 use crate::error::ApiError;
 use crate::wording;
 
-/// Where reading goes on in a partition.
+/// Where reading resumes in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Position {
-    /// The life of the topic that the offsets belong to.
+    /// The incarnation of the topic that the offsets belong to.
     pub incarnation: Incarnation,
     pub next: Start,
     /// The leader epoch of the record before `next`, if it is known.
@@ -29,19 +32,20 @@ pub(super) struct Position {
 /// Which partitions a consumer reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Coverage {
-    /// Each up to its end.
+    /// The assigned partitions, each up to a fixed end offset.
     Range,
+    /// The assigned partitions, for ever.
     Assigned,
-    /// Those that it was assigned, and all that are new.
+    /// The assigned partitions, and all partitions that are added later.
     Topics,
-    /// The same, but it gives up a topic that is deleted.
+    /// Like `Topics`, but a deleted topic is dropped instead of waited for.
     Pattern,
-    /// Those that the group assigns.
+    /// The partitions that the consumer group assigns.
     #[cfg(feature = "librdkafka")]
     Group,
 }
 
-/// The offsets that are still to come, and the events that the caller has not got yet.
+/// The offsets that are still to be read, and the events that the caller has not received yet.
 #[derive(Debug)]
 pub(super) struct Ledger {
     pub coverage: Coverage,
@@ -64,17 +68,23 @@ impl Ledger {
         self.coverage == Coverage::Range && self.positions.is_empty()
     }
 
-    /// Notes that these offsets have arrived. Returns the position before them, or `None` if they are not wanted.
-    pub fn enter(&mut self, partition: &TopicPartition, offsets: Range<i64>) -> Option<Position> {
+    /// Advances a partition past offsets that have arrived, and reports a gap if they do not start where expected.
+    ///
+    /// Returns the previous position, or `None` if the records must not be delivered.
+    pub fn note_received(&mut self, partition: &TopicPartition, offsets: Range<i64>) -> Option<Position> {
         let position = self.positions.get_mut(partition)?;
-        let before = *position;
-        let expected = before.next.offset().unwrap_or(offsets.start);
-        if before.end.is_some() && offsets.start < expected {
-            self.cut(partition, expected, Cause::Truncated);
+        let previous = *position;
+        let expected = previous.next.offset().unwrap_or(offsets.start);
+
+        // The log was truncated. A range never returns an offset twice, so the partition ends here.
+        if previous.end.is_some() && offsets.start < expected {
+            self.skip_from(partition, expected, Cause::Truncated);
             return None;
         }
+
         position.next = Start::Offset(offsets.end);
-        let end = before.end.unwrap_or(i64::MAX);
+
+        let end = previous.end.unwrap_or(i64::MAX);
         if offsets.start > expected {
             self.events.push_back(Event::Gap(Gap::Offsets {
                 partition: partition.clone(),
@@ -88,117 +98,158 @@ impl Ledger {
                 to: offsets.start,
             }));
         }
+
         if offsets.end >= end {
             self.positions.remove(partition);
         }
-        Some(before)
+        Some(previous)
     }
 
-    /// Compares what is still to come of a range with the end offset that a partition has now.
-    pub fn check(&mut self, partition: &TopicPartition, end: Result<i64, ApiError>) {
+    /// Skips the part of a range that cannot arrive any more, given the result of looking up a partition's end offset.
+    pub fn check_end(&mut self, partition: &TopicPartition, end: Result<i64, ApiError>) {
         match end {
-            Ok(end) => self.cut(partition, end, Cause::Truncated),
-            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => self.cut(partition, i64::MIN, deleted()),
-            Err(e) => self.cut(partition, i64::MIN, Cause::Unavailable(wording::obstacle(&e))),
+            Ok(end) => self.skip_from(partition, end, Cause::Truncated),
+            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => self.skip_rest(partition, topic_deleted()),
+            Err(e) => self.skip_rest(partition, Cause::Unavailable(wording::obstacle(&e))),
         }
     }
 
-    /// Leaves out the unread offsets of a range from `offset` on.
-    pub fn cut(&mut self, partition: &TopicPartition, offset: i64, cause: Cause) {
+    /// Reports all unread offsets of a partition's range as a gap.
+    pub fn skip_rest(&mut self, partition: &TopicPartition, cause: Cause) {
+        self.skip_from(partition, i64::MIN, cause);
+    }
+
+    /// Ends a partition's range at `offset`, and reports the unread offsets from there on as a gap. Does nothing if the
+    /// partition has no end.
+    fn skip_from(&mut self, partition: &TopicPartition, offset: i64, cause: Cause) {
         let Some(position) = self.positions.get_mut(partition) else {
             return;
         };
+
         let next = position.next.offset().unwrap_or(0);
-        let offsets = offset.max(next)..position.end.unwrap_or(i64::MIN);
-        if offsets.is_empty() {
+        let skipped = offset.max(next)..position.end.unwrap_or(i64::MIN);
+        if skipped.is_empty() {
             return;
         }
-        position.end = Some(offsets.start);
-        if offsets.start == next {
+
+        position.end = Some(skipped.start);
+        if skipped.start == next {
             self.positions.remove(partition);
         }
+
         self.events.push_back(Event::Gap(Gap::Offsets {
             partition: partition.clone(),
-            offsets,
+            offsets: skipped,
             cause,
         }));
     }
 
+    /// The partitions of the changed topic that have a position.
     fn partitions_of(&self, change: &Change) -> Vec<TopicPartition> {
-        let at = |partition| TopicPartition::new(change.topic.name.clone(), partition);
-        let own = self.positions.range(at(i32::MIN)..=at(i32::MAX));
-        own.map(|(partition, _)| partition.clone()).collect()
+        let first = TopicPartition::new(change.topic.name.clone(), i32::MIN);
+        let last = TopicPartition::new(change.topic.name.clone(), i32::MAX);
+
+        self.positions
+            .range(first..=last)
+            .map(|(partition, _)| partition.clone())
+            .collect()
     }
 
-    /// Takes news about a topic. Returns whether positions have changed, so that reading has to start again.
+    /// Applies a change of a topic, and queues its event. Returns whether the fetches must restart at new positions.
     pub fn apply(&mut self, change: &Change) -> bool {
         if self.coverage == Coverage::Range {
-            self.cut_range(change);
+            self.apply_to_range(change);
             return false;
         }
-        let (topic, before) = (&change.topic, self.positions.clone());
-        let first = match change.kind {
-            ChangeKind::Grown { from } => from,
-            ChangeKind::Created | ChangeKind::Recreated | ChangeKind::Deleted => 0,
+
+        let topic = &change.topic;
+        let previous_positions = self.positions.clone();
+        let partitions = match change.kind {
+            ChangeKind::Grown { from } => from..topic.partitions,
+            ChangeKind::Created | ChangeKind::Recreated | ChangeKind::Deleted => 0..topic.partitions,
         };
-        let partitions = first..topic.partitions;
+
         match change.kind {
             ChangeKind::Deleted if self.coverage == Coverage::Pattern => {
                 self.positions.retain(|partition, _| partition.topic != topic.name);
             }
             ChangeKind::Deleted => {}
-            ChangeKind::Grown { .. } | ChangeKind::Created | ChangeKind::Recreated => self.take_up(change, &partitions),
+            ChangeKind::Grown { .. } | ChangeKind::Created | ChangeKind::Recreated => {
+                self.update_positions(change, &partitions);
+                self.add_positions(change, &partitions);
+            }
         }
-        let news = TopicChange {
+
+        let topic_change = TopicChange {
             topic: topic.name.clone(),
             topic_id: topic.id,
-            note: self.note(change, &partitions),
+            note: self.describe(change, &partitions),
             partitions,
         };
         self.events.push_back(match change.kind {
-            ChangeKind::Grown { .. } => Event::NewPartition(news),
-            ChangeKind::Created => Event::NewTopic(news),
-            ChangeKind::Recreated => Event::Recreated(news),
-            ChangeKind::Deleted => Event::Deleted(news),
+            ChangeKind::Grown { .. } => Event::NewPartition(topic_change),
+            ChangeKind::Created => Event::NewTopic(topic_change),
+            ChangeKind::Recreated => Event::Recreated(topic_change),
+            ChangeKind::Deleted => Event::Deleted(topic_change),
         });
-        self.positions != before
+
+        self.positions != previous_positions
     }
 
-    /// A range is one of the topic that existed when it was chosen.
-    fn cut_range(&mut self, change: &Change) {
+    /// A range refers to the topic as it was when the range was chosen. So new partitions are ignored, and the rest of
+    /// the range is lost if the topic is deleted.
+    fn apply_to_range(&mut self, change: &Change) {
         let cause = match change.kind {
             ChangeKind::Grown { .. } | ChangeKind::Created => return,
             ChangeKind::Recreated => Cause::Recreated,
-            ChangeKind::Deleted => deleted(),
+            ChangeKind::Deleted => topic_deleted(),
         };
+
         for partition in self.partitions_of(change) {
-            self.cut(&partition, i64::MIN, cause.clone());
+            self.skip_rest(&partition, cause.clone());
         }
     }
 
-    /// Sets the positions in partitions that are new.
-    fn take_up(&mut self, change: &Change, new: &Range<i32>) {
-        let reads_all = matches!(self.coverage, Coverage::Topics | Coverage::Pattern);
+    fn reads_new_partitions(&self) -> bool {
+        matches!(self.coverage, Coverage::Topics | Coverage::Pattern)
+    }
+
+    /// Moves the existing positions in a topic to its current incarnation.
+    fn update_positions(&mut self, change: &Change, new_partitions: &Range<i32>) {
         for partition in self.partitions_of(change) {
             let Some(position) = self.positions.get_mut(&partition) else {
                 continue;
             };
-            // A group may have assigned a partition of the new topic before the news has arrived here.
+
+            // Not every position is outdated: a group may have assigned a partition of the new incarnation already.
             let is_outdated = position.incarnation < change.incarnation;
-            let has_waited = position.next == Start::Latest && new.contains(&partition.partition);
-            if self.policy == Policy::SkipNothing && (is_outdated || has_waited) {
+            // If the consumer was waiting for the partition to be created, all its records are new to the consumer.
+            let was_awaited = position.next == Start::Latest && new_partitions.contains(&partition.partition);
+
+            if self.policy == Policy::SkipNothing && (is_outdated || was_awaited) {
                 position.next = Start::Earliest;
             }
             if is_outdated {
                 position.leader_epoch = None;
             }
             position.incarnation = position.incarnation.max(change.incarnation);
-            if is_outdated && reads_all && partition.partition >= new.end {
+
+            // A recreated topic may have fewer partitions than before.
+            let is_gone = is_outdated && partition.partition >= new_partitions.end;
+            if is_gone && self.reads_new_partitions() {
                 self.positions.remove(&partition);
             }
         }
-        for number in new.clone().filter(|_| reads_all) {
-            let partition = TopicPartition::new(change.topic.name.clone(), number);
+    }
+
+    /// Starts reading new partitions from their earliest offsets, if the coverage includes them.
+    fn add_positions(&mut self, change: &Change, new_partitions: &Range<i32>) {
+        if !self.reads_new_partitions() {
+            return;
+        }
+
+        for index in new_partitions.clone() {
+            let partition = TopicPartition::new(change.topic.name.clone(), index);
             self.positions.entry(partition).or_insert(Position {
                 incarnation: change.incarnation,
                 next: Start::Earliest,
@@ -208,9 +259,14 @@ impl Ledger {
         }
     }
 
-    fn note(&self, change: &Change, new: &Range<i32>) -> String {
+    /// The message for the user: what has happened to the topic, and how the consumer reacts.
+    fn describe(&self, change: &Change, new_partitions: &Range<i32>) -> String {
         let name = &change.topic.name;
-        let partitions = Vec::from_iter(new.clone().map(|n| TopicPartition::new(name.clone(), n)));
+        let partitions: Vec<_> = new_partitions
+            .clone()
+            .map(|index| TopicPartition::new(name.clone(), index))
+            .collect();
+
         let what = match change.kind {
             ChangeKind::Grown { .. } => format!("topic {name} has the new {}", wording::list("partition", &partitions)),
             ChangeKind::Created => format!("topic {name} is new"),
@@ -218,8 +274,11 @@ impl Ledger {
             ChangeKind::Deleted if self.coverage == Coverage::Pattern => return format!("topic {name} was deleted"),
             ChangeKind::Deleted => return format!("topic {name} was deleted; waiting for it to be created again"),
         };
-        let is_assigned = partitions.iter().any(|new| self.positions.contains_key(new));
-        let then = match (self.policy, change.kind) {
+
+        let is_assigned = partitions
+            .iter()
+            .any(|partition| self.positions.contains_key(partition));
+        let reaction = match (self.policy, change.kind) {
             (_, ChangeKind::Grown { .. }) if self.coverage == Coverage::Assigned && !is_assigned => {
                 "reading only the partitions that were chosen"
             }
@@ -229,11 +288,12 @@ impl Ledger {
             }
             (Policy::AsKafka, _) => "starting where auto.offset.reset says, so the first records may be skipped",
         };
-        format!("{what}; {then}")
+
+        format!("{what}; {reaction}")
     }
 }
 
-fn deleted() -> Cause {
+fn topic_deleted() -> Cause {
     Cause::Unavailable("the topic was deleted".to_owned())
 }
 

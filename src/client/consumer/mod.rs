@@ -1,5 +1,7 @@
-//! kt's one consumer. A [`Consumer`] reads the partitions that it is assigned, or those that its group gives it, and
-//! tells what happens to their topics meanwhile.
+//! The consumer that all of kt reads with. A [`Consumer`] reads the partitions that the caller or a consumer group
+//! assigns to it, and reports when their topics grow, are deleted or are created again.
+//!
+//! The consumer never skips an offset silently: each offset is part of a [`Chunk`], of a [`Gap`], or of an error.
 //!
 //! ```no_run
 //! # async fn demo(props: kt_client::props::Properties) -> Result<(), kt_client::ApiError> {
@@ -23,12 +25,17 @@
 //! # }
 //! ```
 //!
-//! Nothing is skipped in silence: each offset is part of a [`Chunk`], of a [`Gap`], or of an error.
+//! A position belongs to one *incarnation* of a topic, not to the topic's name. An incarnation lasts from the creation
+//! of a topic to its deletion, so offsets of a deleted topic are not mistaken for those of its successor.
 //!
-//! - `background` is the consumer's thread. It runs [`fetch`], and looks at the topics from time to time.
-//! - `catalog` compares what either sees with what was known, and tells the lives of a topic apart.
-//! - `ledger` has the positions, each of which belongs to one such life, and turns all news into events.
-//! - `group` adds librdkafka's group membership.
+//! Read the files in this order:
+//!
+//! - `event`, `chunk`, `record` and `gap` define what the caller receives. `settings` and `topics` define its options.
+//! - `polling` has the [`Consumer`] itself, which runs on the caller's thread.
+//! - `ledger` holds the positions, and turns fetched offsets and topic changes into events.
+//! - `background` is the consumer's own thread. It runs [`fetch`], and refreshes the topics' metadata periodically.
+//! - `catalog` compares each Metadata response with the last one, and numbers the incarnations.
+//! - `group` adds group membership through librdkafka. `workers` uses a group only to distribute work.
 
 pub(crate) mod background;
 pub(crate) mod catalog;

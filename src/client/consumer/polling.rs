@@ -1,4 +1,8 @@
-//! The caller's side of a consumer: it takes the news of the thread and of the group, and returns events.
+//! The part of a [`Consumer`] that runs on the caller's thread.
+//!
+//! The background thread sends fetched records and topic changes as messages. Each poll passes those messages to the
+//! ledger, which advances the positions and queues the events that the caller receives. Whenever positions change for
+//! another reason than a fetch, the consumer drops its running fetches and starts new ones.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -22,44 +26,49 @@ use crate::admin::{Admin, Items, OffsetSpec};
 use crate::error::ApiError;
 use crate::net::thread::Task;
 
-/// How long a range waits for records before it asks whether they can still come.
-const SILENCE: Duration = Duration::from_secs(1);
+/// How long the consumer of a range waits for records before it checks whether they still exist.
+const IDLE_TIME: Duration = Duration::from_secs(1);
 
-/// Reads partitions side by side, each in the order of its offsets.
+/// Reads several partitions concurrently, each in the order of its offsets.
 #[derive(Debug)]
 pub struct Consumer {
-    /// It asks the thread until it has left its group, so it is dropped first.
+    /// The member uses the background thread until it has left its group, so this field must be dropped first.
     #[cfg(feature = "librdkafka")]
     pub(super) member: Option<crate::librdkafka::membership::Member>,
     pub(super) ledger: Ledger,
-    /// `None` once positions have changed, or after an error. It starts again with the next wait.
+    /// The running fetches. `None` after positions have changed or an error has occurred, until the next poll.
     pub(super) reading: Option<Reading>,
-    /// How many there have been.
-    readings: u64,
-    pub(super) watch: Option<Task<()>>,
+    /// Counts the readings, so that late messages from a replaced reading can be ignored.
+    reading_id: u64,
+    /// Refreshes the topics' metadata periodically. The consumer of a range has no such task.
+    pub(super) refresh_task: Option<Task<()>>,
+    /// Only the consumer of a range has this.
     end_check: Option<EndCheck>,
     pub(super) background: Background,
 }
 
-/// Asks for the ends of a range's partitions while nothing arrives.
+/// Requests the end offsets of a range's partitions while no records arrive. Without this check, the consumer would
+/// wait for ever for records that were truncated, or whose leader is down.
 #[derive(Debug)]
 struct EndCheck {
-    /// For a leader that does not answer.
-    patience: Duration,
-    state: Waiting,
-    silence: Pin<Box<Sleep>>,
+    /// How long a leader may take to respond before its partitions are skipped.
+    leader_timeout: Duration,
+    state: EndCheckState,
+    idle_timer: Pin<Box<Sleep>>,
 }
 
 #[derive(Debug)]
-enum Waiting {
-    No,
-    InSilence,
-    ForEnds(Task<Items<TopicPartition, i64>>),
+enum EndCheckState {
+    NotStarted,
+    WaitingForRecords,
+    RequestInFlight(Task<Items<TopicPartition, i64>>),
 }
 
 impl Consumer {
-    /// Reads partitions for ever, and waits for those that are unknown or offline. `known` are their topics as they were when
-    /// the offsets were chosen, and with a pattern all that matched. Without them, the first answer of the cluster counts.
+    /// Reads partitions for ever, and waits for partitions that are unknown or offline.
+    ///
+    /// `known` describes the topics as they were when the caller chose the offsets. With a pattern, it must list all
+    /// topics that matched. Changes are reported relative to `known`, or else to the first Metadata response.
     ///
     /// # Errors
     /// No thread can be started.
@@ -76,8 +85,8 @@ impl Consumer {
         };
         let catalog = Catalog::new(known, pattern.is_some());
         let mut consumer = Self::new(Background::start(settings, catalog, pattern)?, coverage);
-        consumer.watch = Some(consumer.background.watch(false));
-        consumer.begin(assignments);
+        consumer.refresh_task = Some(consumer.background.spawn_refresh_loop(false));
+        consumer.start_reading(assignments);
         Ok(consumer)
     }
 
@@ -95,12 +104,14 @@ impl Consumer {
         let mut consumer = Self::assigned(settings, Vec::new(), Scope::Assigned, known)?;
 
         consumer.background.shared.use_admin(admin);
-        consumer.begin(assignments);
+        consumer.start_reading(assignments);
         Ok(consumer)
     }
 
-    /// Reads partitions up to their ends, which each must have. What cannot come any more is a [`Gap`], and so is what a
-    /// leader has that is silent for longer than `patience`.
+    /// Reads partitions up to a fixed offset, so each assignment must have an end.
+    ///
+    /// Offsets that can no longer be read are reported as a [`Gap`]. That includes the remaining offsets of a leader
+    /// that does not respond within `leader_timeout`.
     ///
     /// # Errors
     /// No thread can be started.
@@ -108,20 +119,20 @@ impl Consumer {
         settings: Settings,
         assignments: Vec<Assignment>,
         known: &[KnownTopic],
-        patience: Duration,
+        leader_timeout: Duration,
     ) -> Result<Self, ApiError> {
         let background = Background::start(settings, Catalog::new(known, false), None)?;
-        let silence = {
-            let _timers = background.shared.runtime.enter();
-            Box::pin(tokio::time::sleep(SILENCE))
+        let idle_timer = {
+            let _runtime_guard = background.shared.runtime.enter();
+            Box::pin(tokio::time::sleep(IDLE_TIME))
         };
         let mut consumer = Self::new(background, Coverage::Range);
         consumer.end_check = Some(EndCheck {
-            patience,
-            state: Waiting::No,
-            silence,
+            leader_timeout,
+            state: EndCheckState::NotStarted,
+            idle_timer,
         });
-        consumer.begin(assignments);
+        consumer.start_reading(assignments);
         Ok(consumer)
     }
 
@@ -131,45 +142,48 @@ impl Consumer {
             member: None,
             ledger: Ledger::new(coverage, background.shared.settings.policy),
             reading: None,
-            readings: 0,
-            watch: None,
+            reading_id: 0,
+            refresh_task: None,
             end_check: None,
             background,
         }
     }
 
-    fn begin(&mut self, assignments: Vec<Assignment>) {
+    fn start_reading(&mut self, assignments: Vec<Assignment>) {
         for assignment in assignments {
-            self.place(assignment);
+            self.set_position(assignment);
         }
-        self.read();
+        self.ensure_reading();
     }
 
-    fn place(&mut self, Assignment { partition, start, end }: Assignment) {
+    fn set_position(&mut self, Assignment { partition, start, end }: Assignment) {
         let is_empty = start.offset().zip(end).is_some_and(|(start, end)| start >= end);
-        if !is_empty {
-            let position = Position {
-                incarnation: self.background.shared.catalog().incarnation(&partition.topic),
-                next: start,
-                leader_epoch: None,
-                end,
-            };
-            self.ledger.positions.insert(partition, position);
+        if is_empty {
+            return;
         }
+
+        let position = Position {
+            incarnation: self.background.shared.catalog().incarnation(&partition.topic),
+            next: start,
+            leader_epoch: None,
+            end,
+        };
+        self.ledger.positions.insert(partition, position);
     }
 
-    fn read(&mut self) {
+    /// Starts fetching from the current positions, unless fetches are already running.
+    fn ensure_reading(&mut self) {
         if self.reading.is_none() && !self.ledger.positions.is_empty() {
-            self.readings += 1;
+            self.reading_id += 1;
             let shared = self.background.shared.clone();
-            self.reading = Some(Reading::start(shared, self.readings, &self.ledger.positions));
+            self.reading = Some(Reading::start(shared, self.reading_id, &self.ledger.positions));
         }
     }
 
-    /// Waits for what comes next. Cancel safe. After an error, another call reads on from the same positions.
+    /// Waits for the next event. Cancel safe. After an error, another call resumes at the same positions.
     ///
     /// # Errors
-    /// Those that are fatal to Java's consumer, such as missing authorization.
+    /// The errors that are fatal to Java's consumer, such as missing authorization.
     pub async fn next(&mut self) -> Result<Event, ApiError> {
         poll_fn(|context| self.poll_next(context)).await
     }
@@ -187,11 +201,12 @@ impl Consumer {
             if let Poll::Ready(event) = self.poll_event(context) {
                 return Poll::Ready(event);
             }
-            self.read();
-            ready!(self.poll_ends(context));
+            self.ensure_reading();
+            ready!(self.poll_end_check(context));
         }
     }
 
+    /// Returns the next queued event, and handles messages of the background thread until there is one.
     fn poll_event(&mut self, context: &mut Context<'_>) -> Poll<Result<Event, ApiError>> {
         loop {
             if let Some(event) = self.ledger.events.pop_front() {
@@ -206,41 +221,46 @@ impl Consumer {
             }
             // The thread's sender lives as long as the consumer.
             if let Some(message) = ready!(self.background.messages.poll_recv(context)) {
-                self.take(message)?;
+                self.handle_message(message)?;
             }
         }
     }
 
-    fn take(&mut self, message: Message) -> Result<(), ApiError> {
+    fn handle_message(&mut self, message: Message) -> Result<(), ApiError> {
         match message {
-            Message::Read(number, _) if self.reading.is_none() || number != self.readings => {}
-            Message::Read(_, Ok(fetched)) => self.enter(fetched),
+            // A reading that has been dropped fetched from outdated positions.
+            Message::Read(reading_id, _) if self.reading.is_none() || reading_id != self.reading_id => {}
+            Message::Read(_, Ok(fetched)) => self.handle_fetched(fetched),
             Message::Read(_, Err(e)) => {
                 self.reading = None;
                 return Err(e);
             }
             Message::Changed(change) => {
-                if self.ledger.apply(&change) {
+                let positions_changed = self.ledger.apply(&change);
+                if positions_changed {
                     self.reading = None;
                 }
             }
             Message::Failed(e) => {
-                // Another call looks again.
-                self.watch = Some(self.background.watch(false));
+                // The refresh loop has ended with this error. The caller may poll again, so start a new loop.
+                self.refresh_task = Some(self.background.spawn_refresh_loop(false));
                 return Err(e);
             }
         }
         Ok(())
     }
 
-    fn enter(&mut self, fetched: Fetched) {
+    fn handle_fetched(&mut self, fetched: Fetched) {
         if let Some(check) = &mut self.end_check {
-            check.state = Waiting::No;
+            check.state = EndCheckState::NotStarted;
         }
+
         if let Some(position) = self.ledger.positions.get_mut(&fetched.partition) {
             position.leader_epoch = fetched.leader_epoch_at(fetched.next_offset - 1);
         }
-        if let Some(position) = self.ledger.enter(&fetched.partition, fetched.from..fetched.next_offset) {
+
+        let offsets = fetched.from..fetched.next_offset;
+        if let Some(position) = self.ledger.note_received(&fetched.partition, offsets) {
             self.ledger.events.push_back(Event::Records(Chunk {
                 fetched,
                 incarnation: position.incarnation,
@@ -251,27 +271,31 @@ impl Consumer {
         }
     }
 
-    /// Ready once the ends of a silent range have been compared with what is left of it.
-    fn poll_ends(&mut self, context: &mut Context<'_>) -> Poll<()> {
+    /// Drives the [`EndCheck`]. Ready once the ledger has compared the partitions' end offsets with the unread offsets.
+    fn poll_end_check(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let Some(check) = &mut self.end_check else {
             return Poll::Pending;
         };
         loop {
             match &mut check.state {
-                Waiting::No => {
-                    check.silence.as_mut().reset(Instant::now() + SILENCE);
-                    check.state = Waiting::InSilence;
+                EndCheckState::NotStarted => {
+                    check.idle_timer.as_mut().reset(Instant::now() + IDLE_TIME);
+                    check.state = EndCheckState::WaitingForRecords;
                 }
-                Waiting::InSilence => {
-                    ready!(check.silence.as_mut().poll(context));
+                EndCheckState::WaitingForRecords => {
+                    ready!(check.idle_timer.as_mut().poll(context));
                     let partitions = self.ledger.positions.keys().cloned().collect();
-                    check.state = Waiting::ForEnds(ask_for_ends(&self.background, partitions, check.patience));
+                    check.state = EndCheckState::RequestInFlight(spawn_end_lookup(
+                        &self.background,
+                        partitions,
+                        check.leader_timeout,
+                    ));
                 }
-                Waiting::ForEnds(task) => {
+                EndCheckState::RequestInFlight(task) => {
                     let ends = ready!(Pin::new(&mut task.0).poll(context));
-                    check.state = Waiting::No;
+                    check.state = EndCheckState::NotStarted;
                     for (partition, end) in ends.unwrap_or_default() {
-                        self.ledger.check(&partition, end);
+                        self.ledger.check_end(&partition, end);
                     }
                     return Poll::Ready(());
                 }
@@ -279,31 +303,36 @@ impl Consumer {
         }
     }
 
-    /// Looks at the topics now. What has changed is among the next events.
+    /// Refreshes the topics' metadata now. Any changes are among the next events.
     ///
     /// # Errors
-    /// The cluster does not answer, or the pattern cannot decide.
+    /// The cluster does not respond, or the pattern fails on a topic's name.
     #[boxed]
     pub async fn refresh(&self) -> Result<(), ApiError> {
         let shared = self.background.shared.clone();
-        let mut task = Task(self.background.shared.runtime.spawn(async move { shared.look().await }));
+        let mut task = Task(
+            self.background
+                .shared
+                .runtime
+                .spawn(async move { shared.refresh_topics().await }),
+        );
         match (&mut task.0).await {
-            Ok(looked) => looked.map(drop),
+            Ok(refreshed) => refreshed.map(drop),
             Err(e) => Err(ApiError::kafka(format!("The fetch thread has stopped: {e}"))),
         }
     }
 
-    /// Stops fetching, and drops what was fetched ahead. The next wait reads on from the same positions.
+    /// Stops fetching, and drops the records that were fetched ahead. The next poll resumes at the same positions.
     #[doc(hidden)]
     pub fn pause(&mut self) {
         self.reading = None;
     }
 
-    /// Goes on at an offset of a partition, which need not have been read so far.
+    /// Resumes at an offset of a partition. The partition is added if the consumer has not been reading it.
     pub fn seek(&mut self, partition: &TopicPartition, offset: i64) {
         self.reading = None;
         self.background.shared.catalog().forget_fetches(partition);
-        self.place(Assignment::new(partition.clone(), Start::Offset(offset)));
+        self.set_position(Assignment::new(partition.clone(), Start::Offset(offset)));
         let is_outdated = |event: &Event| matches!(event, Event::Records(chunk) if chunk.partition() == partition);
         self.ledger.events.retain(|event| !is_outdated(event));
     }
@@ -314,7 +343,7 @@ impl Consumer {
         catalog.is_alive(&chunk.partition().topic, chunk.incarnation)
     }
 
-    /// The topics that are followed, sorted.
+    /// The names of the topics that the consumer tracks, sorted.
     pub fn topics(&self) -> Vec<Arc<str>> {
         self.background.shared.catalog().names()
     }
@@ -323,43 +352,53 @@ impl Consumer {
         *self.background.shared.statistics.lock()
     }
 
-    /// Ends reading, and returns the gaps that have not been reported. What is left of a range is among them.
+    /// Ends reading, and returns the gaps that have not been reported yet, including the unread rest of a range.
     pub fn give_up(&mut self, why: &str) -> Vec<Gap> {
-        for partition in Vec::from_iter(self.ledger.positions.keys().cloned()) {
-            let cause = Cause::Unavailable(why.to_owned());
-            self.ledger.cut(&partition, i64::MIN, cause);
+        let partitions: Vec<_> = self.ledger.positions.keys().cloned().collect();
+        for partition in partitions {
+            self.ledger.skip_rest(&partition, Cause::Unavailable(why.to_owned()));
         }
-        let gap = |event| if let Event::Gap(gap) = event { Some(gap) } else { None };
-        self.ledger.events.drain(..).filter_map(gap).collect()
+
+        let mut gaps = Vec::new();
+        for event in self.ledger.events.drain(..) {
+            if let Event::Gap(gap) = event {
+                gaps.push(gap);
+            }
+        }
+        gaps
     }
 }
 
-fn ask_for_ends(
+fn spawn_end_lookup(
     background: &Background,
     partitions: Vec<TopicPartition>,
-    patience: Duration,
+    leader_timeout: Duration,
 ) -> Task<Items<TopicPartition, i64>> {
     let shared = background.shared.clone();
     Task(background.shared.runtime.spawn(async move {
-        // Reading fails for the same reason, and tells it.
+        // If the client cannot be created, the fetches fail for the same reason and report the error.
         let Ok(admin) = shared.admin().await else {
             return Vec::new();
         };
-        let specs = Vec::from_iter(partitions.into_iter().map(|partition| (partition, OffsetSpec::Latest)));
-        let list = async |limit| {
+        let specs: Vec<_> = partitions
+            .into_iter()
+            .map(|partition| (partition, OffsetSpec::Latest))
+            .collect();
+        let list_ends = async |limit| {
             admin
                 .with_timeout(limit)
                 .list_offsets(&specs, shared.settings.fetch.isolation)
                 .await
         };
 
-        // A timeout closes the connection. If that was half-open, as after a VPN has reconnected, the next attempt succeeds.
-        let mut ends = list(patience / 2).await;
+        // The time is split between two attempts, because a timeout closes the connection. If the connection was
+        // half-open, for example after a VPN has reconnected, the second attempt succeeds on a new one.
+        let mut ends = list_ends(leader_timeout / 2).await;
         if ends
             .iter()
             .any(|(_, end)| end.as_ref().is_err_and(ApiError::is_retriable))
         {
-            ends = list(patience / 2).await;
+            ends = list_ends(leader_timeout / 2).await;
         }
 
         let offsets = ends

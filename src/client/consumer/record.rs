@@ -1,4 +1,8 @@
-//! A record as readers, filters and printers see it.
+//! A consumed record, as readers, filters and printers see it.
+//!
+//! [`Received`] has the fields, borrowed from the fetched bytes. [`Record`] adds the original bytes of header names
+//! that are not UTF-8. Such names need temporary strings, which is why constructors pass the record to a callback
+//! instead of returning it. [`OwnedRecord`] is a copy that can be kept.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -15,7 +19,7 @@ pub struct Received<'a> {
     pub timestamp: Timestamp,
     pub key: Option<&'a [u8]>,
     pub value: Option<&'a [u8]>,
-    /// In names, U+FFFD stands for bytes that are not UTF-8. [`Record::header_name`] has them.
+    /// In names, U+FFFD replaces bytes that are not UTF-8. [`Record::header_name`] returns the original bytes.
     pub headers: Vec<(&'a str, Option<&'a [u8]>)>,
     /// Number of deliveries to a share group; `None` for other consumers.
     pub delivery_count: Option<i16>,
@@ -61,7 +65,7 @@ impl Timestamp {
 #[derive(Clone, Debug, Default)]
 pub struct Record<'a> {
     pub received: Received<'a>,
-    /// Empty if all names are UTF-8.
+    /// The original bytes of the header names. Empty if all names are UTF-8.
     header_names: Vec<&'a [u8]>,
     pub(super) is_aborted: bool,
 }
@@ -86,7 +90,8 @@ impl<'a> Record<'a> {
         Record::with_headers(received, raw.headers.map(|h| (h.key, h.value)), then)
     }
 
-    /// Like [`Record::of`], but keeps the list of headers in `spare`, so that only the first records allocate.
+    /// Like [`Record::of`], but reuses the allocation in `spare` for the headers, so that only the first records
+    /// allocate.
     pub(super) fn reusing<T>(
         spare: &mut HeaderList<'static>,
         partition: &TopicPartition,
@@ -104,10 +109,11 @@ impl<'a> Record<'a> {
             };
             record.received.headers.push((name, header.value));
         }
-        let end = then(&record);
-        // Collecting in place keeps the allocation.
+        let result = then(&record);
+
+        // This empties the list and changes its lifetime to `'static`. Collecting in place keeps the allocation.
         *spare = record.received.headers.into_iter().map_while(|_| None).collect();
-        end
+        result
     }
 
     fn without_headers<'r>(partition: &'r TopicPartition, raw: &record::Record<'r>) -> Received<'r> {
@@ -116,7 +122,7 @@ impl<'a> Record<'a> {
             partition: partition.partition,
             offset: raw.offset,
             timestamp: match raw.timestamp_type {
-                // Message format 0 has none. Records of the old formats come without a size.
+                // Message format 0 has no timestamps. A size of 0 identifies a record of the old formats.
                 TimestampType::CreateTime if raw.timestamp == -1 && raw.size_in_bytes == 0 => Timestamp::None,
                 TimestampType::CreateTime => Timestamp::Create(raw.timestamp),
                 TimestampType::LogAppendTime => Timestamp::LogAppend(raw.timestamp),
@@ -133,14 +139,19 @@ impl<'a> Record<'a> {
         headers: impl Iterator<Item = Header<'a>> + Clone,
         then: impl FnOnce(Record<'_>) -> T,
     ) -> T {
-        let text = |(name, value): Header<'a>| Some((std::str::from_utf8(name).ok()?, value));
-        if let Some(headers) = headers.clone().map(text).collect() {
+        let with_utf8_name = |(name, value): Header<'a>| Some((std::str::from_utf8(name).ok()?, value));
+        if let Some(headers) = headers.clone().map(with_utf8_name).collect() {
             received.headers = headers;
             return then(received.into());
         }
+
+        // At least one name is not UTF-8, so the record needs both the original and a printable form of the names.
         let header_names: Vec<&[u8]> = headers.clone().map(|(name, _)| name).collect();
-        let texts: Vec<Cow<'_, str>> = header_names.iter().map(|name| String::from_utf8_lossy(name)).collect();
-        let headers = texts.iter().zip(headers).map(|(name, (_, value))| (&**name, value));
+        let lossy_names: Vec<Cow<'_, str>> = header_names.iter().map(|name| String::from_utf8_lossy(name)).collect();
+        let headers = lossy_names
+            .iter()
+            .zip(headers)
+            .map(|(name, (_, value))| (&**name, value));
         let received = Received {
             headers: headers.collect(),
             ..received
@@ -152,7 +163,7 @@ impl<'a> Record<'a> {
         })
     }
 
-    /// Only known in a chunk that has revealed such records.
+    /// Whether the record belongs to an aborted transaction. Always false without [`super::Chunk::reveal_aborted`].
     #[doc(hidden)]
     pub fn is_aborted(&self) -> bool {
         self.is_aborted
@@ -179,16 +190,18 @@ pub struct OwnedRecord {
 
 impl OwnedRecord {
     pub fn new(record: &Record<'_>) -> Self {
-        let r = &record.received;
-        let values = r.headers.iter().map(|(_, value)| value.map(<[u8]>::to_vec));
+        let received = &record.received;
+        let names = (0..).map(|index| record.header_name(index).to_vec());
+        let values = received.headers.iter().map(|(_, value)| value.map(<[u8]>::to_vec));
+
         Self {
-            topic: r.topic.to_owned(),
-            partition: r.partition,
-            offset: r.offset,
-            timestamp: r.timestamp,
-            key: r.key.map(<[u8]>::to_vec),
-            value: r.value.map(<[u8]>::to_vec),
-            headers: (0..).map(|i| record.header_name(i).to_vec()).zip(values).collect(),
+            topic: received.topic.to_owned(),
+            partition: received.partition,
+            offset: received.offset,
+            timestamp: received.timestamp,
+            key: received.key.map(<[u8]>::to_vec),
+            value: received.value.map(<[u8]>::to_vec),
+            headers: names.zip(values).collect(),
         }
     }
 

@@ -1,4 +1,4 @@
-//! How a consumer reads.
+//! The settings of a consumer: which partitions it reads, how much it fetches, and how often it refreshes metadata.
 
 use std::time::Duration;
 
@@ -7,46 +7,47 @@ use super::topics::Pattern;
 use crate::config::{self, ConnectConfig};
 use crate::props::Properties;
 
-/// The size of a response without `fetch.max.bytes`. Java's is 50 MiB, but a consumer holds about three.
+/// kt's default for `fetch.max.bytes`. Java's is 50 MiB, but a consumer holds about three responses in memory.
 const RESPONSE_BYTES: i32 = 8 << 20;
-/// How often topics are looked at without `metadata.max.age.ms`.
-pub(super) const LOOK_INTERVAL: Duration = Duration::from_secs(2);
-/// Each partition in the answer makes that interval longer, so that a large cluster is not kept busy.
+/// How often metadata is refreshed unless `metadata.max.age.ms` is set.
+pub(super) const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
+/// The interval grows with the partitions in the Metadata response, so that a large cluster is not kept busy.
 const INTERVAL_PER_PARTITION: Duration = Duration::from_micros(200);
 /// The default of `metadata.max.age.ms`.
-const KAFKAS_INTERVAL: Duration = Duration::from_secs(300);
+const KAFKA_DEFAULT_INTERVAL: Duration = Duration::from_secs(300);
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What a consumer does about the things that it has not been told a start for.
+/// Where a consumer reads when the caller has not chosen an offset: in new partitions, and after records were deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Policy {
-    /// A new partition, a new topic and a recreated one are read from their starts. If retention overtakes the
-    /// consumer, it takes what is left. `auto.offset.reset` only decides where it begins.
+    /// New partitions, new topics and recreated topics are read from the start. If retention overtakes the consumer, it
+    /// resumes at the earliest offset. `auto.offset.reset` only applies when the consumer starts.
     SkipNothing,
-    /// Like Java's consumer: `auto.offset.reset` decides always, and a recreated topic is read from the old offsets on.
+    /// Like Java's consumer: `auto.offset.reset` always applies, and a recreated topic is read from the old offsets.
     AsKafka,
 }
 
 /// What an assigned consumer reads besides the partitions that it starts with.
 #[derive(Clone, Debug)]
 pub enum Scope {
+    /// Nothing else.
     Assigned,
-    /// The partitions that their topics get.
+    /// Partitions that are added to the same topics.
     Topics,
-    /// Those, and the topics that come to match.
+    /// Added partitions, and also topics that start to match the pattern.
     Matching(Pattern),
 }
 
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// With a consumer's properties.
+    /// Its properties are consumer properties.
     pub connect: ConnectConfig,
     pub fetch: FetchSettings,
     pub policy: Policy,
 }
 
 impl Settings {
-    /// From a consumer's properties, with `bootstrap.servers`.
+    /// Reads consumer properties, which must include `bootstrap.servers`.
     pub fn new(props: &Properties) -> Self {
         Self::of(&ConnectConfig {
             props: props.clone(),
@@ -72,16 +73,16 @@ impl Settings {
         Self { policy, ..self }
     }
 
-    /// The time until the next look at the topics, after one that has brought so many partitions.
-    pub(super) fn look_interval(&self, partitions: usize) -> Duration {
+    /// The time until the next metadata refresh, given how many partitions the last response had.
+    pub(super) fn refresh_interval(&self, partitions: usize) -> Duration {
         let props = &self.connect.props;
         if props.contains_key("metadata.max.age.ms") {
             return config::millis(props, "metadata.max.age.ms", 0).max(SHORTEST_INTERVAL);
         }
-        let for_size = INTERVAL_PER_PARTITION.saturating_mul(u32::try_from(partitions).unwrap_or(u32::MAX));
+        let scaled = INTERVAL_PER_PARTITION.saturating_mul(u32::try_from(partitions).unwrap_or(u32::MAX));
         match self.policy {
-            Policy::SkipNothing => for_size.clamp(LOOK_INTERVAL, KAFKAS_INTERVAL),
-            Policy::AsKafka => KAFKAS_INTERVAL,
+            Policy::SkipNothing => scaled.clamp(REFRESH_INTERVAL, KAFKA_DEFAULT_INTERVAL),
+            Policy::AsKafka => KAFKA_DEFAULT_INTERVAL,
         }
     }
 }

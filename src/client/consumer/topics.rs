@@ -1,4 +1,4 @@
-//! Which topics to read.
+//! Selects the topics that a consumer reads, by name or by pattern.
 
 use std::fmt;
 use std::sync::Arc;
@@ -13,11 +13,11 @@ pub enum Topics {
     Matching(Pattern),
 }
 
-type Test = dyn Fn(&str) -> Result<bool, String> + Send + Sync;
+type Predicate = dyn Fn(&str) -> Result<bool, String> + Send + Sync;
 
 /// Selects topics by name. Kafka's internal topics count only with `exclude.internal.topics=false`.
 #[derive(Clone)]
-pub struct Pattern(Arc<Test>);
+pub struct Pattern(Arc<Predicate>);
 
 impl fmt::Debug for Pattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -26,7 +26,7 @@ impl fmt::Debug for Pattern {
 }
 
 impl Pattern {
-    /// `matches` fails if it cannot decide.
+    /// `matches` returns an error message if it cannot evaluate a name.
     pub fn new(matches: impl Fn(&str) -> Result<bool, String> + Send + Sync + 'static) -> Self {
         Self(Arc::new(matches))
     }
@@ -35,10 +35,10 @@ impl Pattern {
         self.0(name).map_err(ApiError::kafka)
     }
 
-    /// Returns the names that match now, sorted. `props` are a consumer's.
+    /// Returns the names that match now, sorted. `props` are consumer properties.
     ///
     /// # Errors
-    /// The cluster does not answer, or the pattern cannot decide.
+    /// The cluster does not respond, or the pattern fails on a name.
     pub async fn find(&self, admin: &Admin, props: &Properties) -> Result<Vec<String>, ApiError> {
         let mut names = Vec::new();
         for topic in admin.list_topics(includes_internal(props)).await? {

@@ -1,76 +1,94 @@
-//! Fetches the marks of [`super::evidence`] again, for the cursors of a source that are in doubt.
+//! Checks whether a topic was created again, on clusters that fetch by topic name.
+//!
+//! For each cursor whose log is unverified, the fetcher requests the offset of the partition's [`Fingerprint`] again
+//! and compares the record. [`super::evidence`] explains why that is needed.
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::FetchRequest;
 use kt_formats::wire::messages::fetch_request::FetchPartition;
 use kt_formats::wire::messages::fetch_response::PartitionData;
 
-use super::cursor::{Cursor, Trust};
+use super::cursor::{Cursor, LogIdentity};
 use super::data::{NO_EPOCH, end_of};
-use super::evidence::{Mark, Verdict};
+use super::evidence::{Fingerprint, Verdict};
 use super::request::{FIRST_WITH_FETCHED_EPOCH, FetchTopics};
-use super::source::{Source, without_replicas};
+use super::source::{BrokerFetcher, clear_preferred_replicas};
 use crate::admin::{IsolationLevel, OffsetSpec};
 use crate::error::ApiError;
 
-/// What is fetched of each partition, unless its mark is in a larger batch. The first batch of a response may be larger.
+/// How much to fetch from each partition, unless the fingerprint's batch is larger. The broker exceeds this limit only
+/// for the first batch of a response.
 const CHECK_BYTES: usize = 64 << 10;
 
-enum Finding {
+/// What the response says about one partition.
+enum CheckResult {
     Verdict(Verdict),
-    /// The response had no room for it.
-    Again,
+    /// The response had no room for this partition, so the next request includes it again.
+    NoRoom,
     /// The leader has to be looked up again.
-    Lost,
+    NeedsLookup,
 }
 
-impl Source {
-    fn mark(&self, cursor: &Cursor) -> Option<Mark> {
-        self.context.shared.catalog().mark(&cursor.partition)
+impl BrokerFetcher {
+    fn fingerprint(&self, cursor: &Cursor) -> Option<Fingerprint> {
+        self.context.shared.catalog().fingerprint(&cursor.partition)
     }
 
-    /// Leaves no cursor in doubt. Those whose logs were replaced are given up.
+    /// Checks all unverified cursors. Those whose logs were replaced are handed back for a new lookup.
     pub async fn check_logs(&mut self) -> Result<(), ApiError> {
-        let mut before = usize::MAX;
+        let mut previously_requested = usize::MAX;
         loop {
             let request = self.check_request();
-            let doubts: usize = request.topics.iter().map(|topic| topic.partitions.len()).sum();
-            // A broker that keeps returning nothing has nothing to tell.
-            if doubts == 0 || doubts == before {
-                let doubted = self.cursors.iter_mut().filter(|cursor| cursor.trust == Trust::Doubted);
-                doubted.for_each(|cursor| cursor.trust = Trust::Checked);
+            let requested: usize = request.topics.iter().map(|topic| topic.partitions.len()).sum();
+            // Stop when all cursors are checked, or when the last response made no progress.
+            if requested == 0 || requested == previously_requested {
+                for cursor in &mut self.cursors {
+                    if cursor.log_identity == LogIdentity::Unverified {
+                        cursor.log_identity = LogIdentity::Verified;
+                    }
+                }
                 return Ok(());
             }
-            before = doubts;
-            let Some(mut answers) = self.call(request).await? else {
+            previously_requested = requested;
+
+            let Some(mut responses) = self.call(request).await? else {
                 return Ok(());
             };
-            let mut lost = Vec::new();
+
+            let mut needs_lookup = Vec::new();
             for mut cursor in std::mem::take(&mut self.cursors) {
-                let finding = match answers.take(&cursor) {
+                let result = match responses.take(&cursor) {
                     Some(data) => self.examine(&cursor, data).await,
-                    None => Finding::Again,
+                    None => CheckResult::NoRoom,
                 };
-                match finding {
-                    Finding::Verdict(Verdict::Same | Verdict::Unknown) => cursor.trust = Trust::Checked,
-                    Finding::Verdict(Verdict::Other) => cursor.trust = self.trust_in_other_log(&cursor),
-                    Finding::Again | Finding::Lost => {}
+                match result {
+                    CheckResult::Verdict(Verdict::Same | Verdict::Unknown) => {
+                        cursor.log_identity = LogIdentity::Verified;
+                    }
+                    CheckResult::Verdict(Verdict::Other) => cursor.log_identity = self.identity_after_mismatch(&cursor),
+                    CheckResult::NoRoom | CheckResult::NeedsLookup => {}
                 }
-                match matches!(finding, Finding::Lost) || matches!(cursor.trust, Trust::Replaced { .. }) {
-                    true => lost.push(cursor),
-                    false => self.cursors.push(cursor),
+
+                let is_replaced = matches!(cursor.log_identity, LogIdentity::Replaced { .. });
+                if is_replaced || matches!(result, CheckResult::NeedsLookup) {
+                    needs_lookup.push(cursor);
+                } else {
+                    self.cursors.push(cursor);
                 }
             }
-            self.context.give_up(without_replicas(lost), None);
+            self.context.retry_later(clear_preferred_replicas(needs_lookup), None);
         }
     }
 
     fn check_request(&self) -> FetchRequest {
         let mut topics = FetchTopics::new(self.version);
-        for cursor in self.cursors.iter().filter(|cursor| cursor.trust == Trust::Doubted) {
-            let (offset, bytes) = match self.mark(cursor) {
-                Some(mark) => (mark.offset, mark.batch_bytes.max(CHECK_BYTES)),
-                // A consumer may wait for long before it reads its first record, so it takes an earlier one as its mark.
+        for cursor in &self.cursors {
+            if cursor.log_identity != LogIdentity::Unverified {
+                continue;
+            }
+            let (offset, bytes) = match self.fingerprint(cursor) {
+                Some(fingerprint) => (fingerprint.offset, fingerprint.batch_bytes.max(CHECK_BYTES)),
+                // A consumer may wait a long time for its first record, so it fingerprints the record before its start.
                 None if cursor.end.is_none() && cursor.offset > 0 => (cursor.offset - 1, CHECK_BYTES),
                 None => continue,
             };
@@ -82,48 +100,57 @@ impl Source {
         FetchRequest::default().with_topics(topics.topics)
     }
 
-    async fn examine(&self, cursor: &Cursor, data: PartitionData) -> Finding {
-        let (mark, records) = (self.mark(cursor), data.records.unwrap_or_default());
+    /// Compares a partition's response with its fingerprint, or takes the first fingerprint if there is none yet.
+    async fn examine(&self, cursor: &Cursor, data: PartitionData) -> CheckResult {
+        let fingerprint = self.fingerprint(cursor);
+        let records = data.records.unwrap_or_default();
         let has_batch = matches!(end_of(&records), Ok(Some(_)));
-        match (ErrorCode::from(data.error_code), mark) {
-            (ErrorCode::NONE, Some(mark)) if has_batch => Finding::Verdict(mark.compare(&records)),
+
+        match (ErrorCode::from(data.error_code), fingerprint) {
+            (ErrorCode::NONE, Some(fingerprint)) if has_batch => CheckResult::Verdict(fingerprint.compare(&records)),
             (ErrorCode::NONE, None) if has_batch => {
-                let first = Mark::of(&records, cursor.offset, cursor.leader_epoch);
+                let first = Fingerprint::of(&records, cursor.offset, cursor.leader_epoch);
                 let mut catalog = self.context.shared.catalog();
                 catalog.note_fetch(&cursor.partition, cursor.incarnation, first);
-                Finding::Verdict(Verdict::Unknown)
+                CheckResult::Verdict(Verdict::Unknown)
             }
-            (ErrorCode::NONE, Some(mark)) if data.high_watermark <= mark.offset => self.ask_leader(cursor, mark).await,
-            (ErrorCode::NONE, _) => Finding::Again,
-            (ErrorCode::OFFSET_OUT_OF_RANGE, Some(mark)) => self.ask_leader(cursor, mark).await,
-            (code, _) if code.is_retriable() && code != ErrorCode::CORRUPT_MESSAGE => Finding::Lost,
+            // No batch has arrived. Either the offset is not readable, or other partitions have filled the response.
+            (ErrorCode::NONE, Some(fingerprint)) if data.high_watermark <= fingerprint.offset => {
+                self.compare_with_log_end(cursor, fingerprint).await
+            }
+            (ErrorCode::NONE, _) => CheckResult::NoRoom,
+            (ErrorCode::OFFSET_OUT_OF_RANGE, Some(fingerprint)) => self.compare_with_log_end(cursor, fingerprint).await,
+            (code, _) if code.is_retriable() && code != ErrorCode::CORRUPT_MESSAGE => CheckResult::NeedsLookup,
             // The next fetch gets the same error if it matters.
-            _ => Finding::Verdict(Verdict::Unknown),
+            _ => CheckResult::Verdict(Verdict::Unknown),
         }
     }
 
-    /// A mark that cannot be fetched has been deleted by retention, or lies beyond the end of another log.
-    async fn ask_leader(&self, cursor: &Cursor, mark: Mark) -> Finding {
-        let (admin, asked) = (
-            self.context.admin.once(),
-            [(cursor.partition.clone(), OffsetSpec::Latest)],
-        );
-        match admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await.pop() {
-            Some((_, Ok(end))) if end.offset <= mark.offset => Finding::Verdict(Verdict::Other),
-            Some((_, Err(e))) if e.is_retriable() => Finding::Lost,
-            _ => Finding::Verdict(Verdict::Unknown),
+    /// Finds out why the fingerprint's offset cannot be fetched. Either retention has deleted the record, or the log
+    /// now ends before it and is therefore another log.
+    async fn compare_with_log_end(&self, cursor: &Cursor, fingerprint: Fingerprint) -> CheckResult {
+        let admin = self.context.admin.once();
+        let specs = [(cursor.partition.clone(), OffsetSpec::Latest)];
+
+        match admin.list_offsets(&specs, IsolationLevel::ReadUncommitted).await.pop() {
+            Some((_, Ok(end))) if end.offset <= fingerprint.offset => CheckResult::Verdict(Verdict::Other),
+            Some((_, Err(e))) if e.is_retriable() => CheckResult::NeedsLookup,
+            _ => CheckResult::Verdict(Verdict::Unknown),
         }
     }
 
-    fn trust_in_other_log(&self, cursor: &Cursor) -> Trust {
+    /// Decides how to continue when the log no longer has the fingerprinted record.
+    fn identity_after_mismatch(&self, cursor: &Cursor) -> LogIdentity {
         let has_later_leader = self
-            .mark(cursor)
-            .is_some_and(|mark| cursor.leader_epoch > mark.leader_epoch);
-        // Then the leader tells exactly where its log diverges.
+            .fingerprint(cursor)
+            .is_some_and(|fingerprint| cursor.leader_epoch > fingerprint.leader_epoch);
+
+        // A later leader may have truncated the log. If the next fetch carries the last fetched epoch, that leader
+        // reports exactly where its log diverges, so the cursor can stay.
         if has_later_leader && self.version >= FIRST_WITH_FETCHED_EPOCH && cursor.fetched_epoch != NO_EPOCH {
-            self.context.shared.catalog().forget_mark(&cursor.partition);
-            return Trust::Checked;
+            self.context.shared.catalog().forget_fingerprint(&cursor.partition);
+            return LogIdentity::Verified;
         }
-        Trust::Replaced { has_later_leader }
+        LogIdentity::Replaced { has_later_leader }
     }
 }

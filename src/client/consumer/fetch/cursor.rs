@@ -1,5 +1,5 @@
-//! The position in a partition while it is being fetched. It passes between the task that looks up leaders and those that
-//! fetch.
+//! A [`Cursor`] is the fetch state of one partition. One task owns it at a time: either the task that looks up leaders
+//! ([`super::reading`]), or the task that fetches from its broker ([`super::source`]).
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -24,18 +24,17 @@ pub(super) enum Reset {
     },
 }
 
-/// Whether the log is the one that the offset belongs to. See [`super::evidence`].
+/// Whether the partition's log is still the one that the cursor's offset belongs to. See [`super::evidence`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Trust {
-    /// Nothing has interrupted the fetches.
-    Trusted,
-    Doubted,
-    /// It has just been checked.
-    Checked,
-    /// It is not. A later leader may have truncated it, or else the topic was created again.
-    Replaced {
-        has_later_leader: bool,
-    },
+pub(super) enum LogIdentity {
+    /// The fetches have not been interrupted, so the log is assumed to be the same.
+    Assumed,
+    /// The log must be checked before the next fetch.
+    Unverified,
+    /// The log has just been checked.
+    Verified,
+    /// The log has other records now. Either a later leader has truncated it, or the topic was created again.
+    Replaced { has_later_leader: bool },
 }
 
 /// A replica that the leader has named to read from (KIP-392).
@@ -49,8 +48,9 @@ pub(super) struct PreferredReplica {
 pub(super) struct Cursor {
     pub partition: TopicPartition,
     pub incarnation: Incarnation,
+    /// The next offset to fetch.
     pub offset: i64,
-    /// While there is one, `offset` means nothing.
+    /// A pending lookup of the offset. While this is set, `offset` is meaningless.
     pub reset: Option<Reset>,
     pub end: Option<i64>,
     /// The leader epoch of the record before `offset`; -1 if unknown. Lets the leader detect a diverging log.
@@ -58,13 +58,14 @@ pub(super) struct Cursor {
     /// The leader epoch of the record before the start offset, until records arrive. See [`super::validation`].
     pub start_epoch: Option<i32>,
     pub topic_id: Uuid,
+    /// The partition's current leader epoch, from the metadata.
     pub leader_epoch: i32,
     pub replica: Option<PreferredReplica>,
-    pub trust: Trust,
+    pub log_identity: LogIdentity,
     /// Whether the catalog knows that a fetch has succeeded.
-    pub is_noted: bool,
+    pub is_noted_in_catalog: bool,
     pub backoff: Backoff,
-    /// Tells the user why its fetches keep failing. Partitions that fail together share one.
+    /// Warns the user if fetches keep failing. Partitions that fail together share one warning.
     pub wait: Option<Arc<Wait>>,
 }
 
@@ -82,8 +83,8 @@ impl Cursor {
             topic_id: Uuid::nil(),
             leader_epoch: NO_EPOCH,
             replica: None,
-            trust: Trust::Doubted,
-            is_noted: false,
+            log_identity: LogIdentity::Unverified,
+            is_noted_in_catalog: false,
             backoff,
             wait: None,
         }

@@ -1,4 +1,7 @@
 //! The records fetched from one partition, read in place without copying (Kafka: `CompletedFetch`).
+//!
+//! A [`Fetched`] keeps the bytes of the response, and parses its batches only when they are visited. "Legacy" batches
+//! are those of message formats 0 and 1, from before Kafka 0.11.
 
 use std::collections::HashSet;
 use std::ops::ControlFlow;
@@ -63,7 +66,7 @@ type RecordVisitor<'a> = dyn FnMut(&Record<'_>) -> ControlFlow<()> + 'a;
 pub struct TransactionPart {
     pub offsets: std::ops::Range<i64>,
     pub producer_id: i64,
-    /// Of a marker, whether it commits.
+    /// For a marker, whether the transaction was committed. `None` for a batch of records.
     pub commits: Option<bool>,
 }
 
@@ -126,6 +129,17 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Batch<'_>, RecordError> {
     Batch::parse(bytes)?.ok_or_else(|| RecordError::Corrupt("a batch is shorter than its header".to_owned()))
 }
 
+/// The commit or abort marker in a batch, if it is a control batch with a readable marker.
+fn transaction_marker(batch: &Batch<'_>) -> Option<EndTxnMarker> {
+    if !batch.header.is_control() {
+        return None;
+    }
+
+    let mut records = batch.records().ok()?;
+    let record = records.next()?.ok()?;
+    EndTxnMarker::parse(&record).ok()?
+}
+
 impl Fetched {
     /// Wraps records that did not come from a Fetch. Records of aborted transactions are not skipped.
     pub(crate) fn from_records(partition: TopicPartition, records: Bytes, check_crcs: bool) -> Self {
@@ -143,7 +157,7 @@ impl Fetched {
         }
     }
 
-    /// No records, to tell that reading goes on at `offset`.
+    /// Returns an empty value that only tells the consumer that reading resumes at `offset`.
     pub(super) fn position(partition: TopicPartition, topic_id: Uuid, offset: i64) -> Self {
         Self {
             from: offset,
@@ -161,9 +175,14 @@ impl Fetched {
     /// The leader epoch of the batch that holds an offset, which a commit should carry.
     pub fn leader_epoch_at(&self, offset: i64) -> Option<i32> {
         let mut rest = &self.records[..];
-        let ends = std::iter::from_fn(|| end_of_batch(next_batch(&mut rest).ok()??).ok());
-        let mut epochs = ends.filter(|end| end.offset > offset).map(|end| end.leader_epoch);
-        epochs.next().filter(|epoch| *epoch != NO_EPOCH)
+
+        while let Ok(Some(bytes)) = next_batch(&mut rest) {
+            let end = end_of_batch(bytes).ok()?;
+            if end.offset > offset {
+                return (end.leader_epoch != NO_EPOCH).then_some(end.leader_epoch);
+            }
+        }
+        None
     }
 
     /// The size as received, before decompression.
@@ -171,16 +190,18 @@ impl Fetched {
         self.records.len()
     }
 
-    /// Decompresses the first batches, so that the thread that reads them does not have to. Returns their size. What
-    /// exceeds `limit` or is damaged is left to that thread, which reads it as a stream and reports the damage.
+    /// Decompresses the first batches on the fetch thread, so that the caller's thread does not have to. Returns their
+    /// decompressed size. Batches that exceed `limit` or are damaged are left to the caller's thread, which
+    /// decompresses them as a stream and reports the damage.
     pub(super) fn inflate(&mut self, limit: usize) -> usize {
-        let (mut rest, mut size) = (&self.records[..], 0);
+        let mut rest = &self.records[..];
+        let mut size = 0;
         while let Ok(Some(bytes)) = next_batch(&mut rest)
             && !is_legacy(bytes)
             && let Ok(batch) = parse(bytes)
             && let Ok(codec) = batch.header.compression()
         {
-            // A batch that turns out too large would be decompressed twice.
+            // Stop at half of the limit, because a batch that turns out not to fit would be decompressed twice.
             if codec == Compression::None || size > limit / 2 {
                 break;
             }
@@ -202,21 +223,23 @@ impl Fetched {
         self.read(&mut each).map_err(|damage| damage.error)
     }
 
-    /// Like [`Fetched::visit`], but tells where a batch is corrupt.
+    /// Like [`Fetched::visit`], but the error includes the offset of the corrupt batch.
     ///
     /// # Errors
     /// A batch is corrupt. The records before it have been visited.
     pub fn read(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, Damage> {
-        let mut filter = Filter::new(self.aborted.as_deref());
+        let mut filter = TransactionFilter::new(self.aborted.as_deref());
         let mut rest = &self.records[..];
-        let (mut offset, mut inflated) = (self.from, self.inflated.iter());
+        let mut inflated = self.inflated.iter();
+        // The offset to report if the next batch is corrupt.
+        let mut offset = self.from;
         while let Some(bytes) = next_batch(&mut rest).map_err(|error| Damage { offset, error })? {
             let flow = if is_legacy(bytes) {
-                self.legacy(bytes, each)
+                self.visit_legacy_batch(bytes, each)
             } else {
                 parse(bytes).and_then(|batch| {
                     offset = offset.max(batch.header.base_offset);
-                    self.batch(&batch, inflated.next(), &mut filter, each)
+                    self.visit_batch(&batch, inflated.next(), &mut filter, each)
                 })
             };
             if let ControlFlow::Break(next) = flow.map_err(|error| Damage { offset, error })? {
@@ -227,9 +250,10 @@ impl Fetched {
         Ok(self.next_offset)
     }
 
-    /// Records that were fetched without a fetcher. `aborted` is `None` for `read_uncommitted`.
+    /// Wraps the records of a Fetch request that the caller sent itself. `aborted` is `None` for `read_uncommitted`.
     pub(crate) fn of(partition: TopicPartition, from: i64, records: Bytes, aborted: Option<Vec<Aborted>>) -> Self {
-        let (mut rest, mut next_offset) = (&records[..], from);
+        let mut rest = &records[..];
+        let mut next_offset = from;
         while let Ok(Some(bytes)) = next_batch(&mut rest) {
             next_offset = end_of_batch(bytes).map_or(next_offset, |end| end.offset.max(next_offset));
         }
@@ -249,73 +273,78 @@ impl Fetched {
 
     /// From now on, the records of aborted transactions are visited, too. Returns their offsets.
     pub(crate) fn reveal_aborted(&mut self) -> Vec<std::ops::Range<i64>> {
-        let (mut filter, mut rest, mut all) = (
-            Filter::new(self.aborted.take().as_deref()),
-            &self.records[..],
-            Vec::new(),
-        );
+        let mut filter = TransactionFilter::new(self.aborted.take().as_deref());
+        let mut rest = &self.records[..];
+        let mut aborted_offsets = Vec::new();
+
         while let Ok(Some(bytes)) = next_batch(&mut rest) {
             if !is_legacy(bytes)
                 && let Ok(batch) = parse(bytes)
                 && filter.accepts(&batch) == Ok(false)
                 && !batch.header.is_control()
             {
-                all.push(batch.header.base_offset..batch.header.next_offset());
+                aborted_offsets.push(batch.header.base_offset..batch.header.next_offset());
             }
         }
-        all
+        aborted_offsets
     }
 
     /// The batches that belong to transactions, up to the first that is damaged.
     pub(crate) fn transaction_parts(&self) -> Vec<TransactionPart> {
-        let (mut rest, mut parts) = (&self.records[..], Vec::new());
+        let mut rest = &self.records[..];
+        let mut parts = Vec::new();
+
         while let Ok(Some(bytes)) = next_batch(&mut rest) {
-            let batch = (!is_legacy(bytes)).then(|| parse(bytes).ok()).flatten();
-            let Some(batch) = batch.filter(|batch| batch.header.is_transactional()) else {
-                continue;
-            };
-            let marker = || EndTxnMarker::parse(&batch.records().ok()?.next()?.ok()?).ok()?;
-            parts.push(TransactionPart {
-                offsets: batch.header.base_offset..batch.header.next_offset(),
-                producer_id: batch.header.producer_id,
-                commits: batch
-                    .header
-                    .is_control()
-                    .then(marker)
-                    .flatten()
-                    .map(|marker| marker.committed),
-            });
+            if !is_legacy(bytes)
+                && let Ok(batch) = parse(bytes)
+                && batch.header.is_transactional()
+            {
+                parts.push(TransactionPart {
+                    offsets: batch.header.base_offset..batch.header.next_offset(),
+                    producer_id: batch.header.producer_id,
+                    commits: transaction_marker(&batch).map(|marker| marker.committed),
+                });
+            }
         }
         parts
     }
 
-    /// The batches that have records to visit, as they are. The first may begin before [`Fetched::from`]. Those of the
-    /// formats before Kafka 0.11 are converted.
+    /// The unchanged batches that have records to visit. The first may begin before [`Fetched::from`]. Batches in the
+    /// formats before Kafka 0.11 are converted to the current format.
     ///
     /// # Errors
     /// A batch is corrupt.
     pub fn batches(&self) -> Result<Vec<Bytes>, Damage> {
-        let (mut filter, mut rest) = (Filter::new(self.aborted.as_deref()), &self.records[..]);
-        let (mut offset, mut batches) = (self.from, Vec::new());
+        let mut filter = TransactionFilter::new(self.aborted.as_deref());
+        let mut rest = &self.records[..];
+        let mut batches = Vec::new();
+        // The offset to report if the next batch is corrupt.
+        let mut offset = self.from;
+
         while let Some(bytes) = next_batch(&mut rest).map_err(|error| Damage { offset, error })? {
-            let visible = match is_legacy(bytes) {
-                true => self.converted(bytes),
-                false => parse(bytes).and_then(|batch| {
+            let visible = if is_legacy(bytes) {
+                self.convert_legacy_batch(bytes)
+            } else {
+                parse(bytes).and_then(|batch| {
                     batch.ensure_valid()?;
                     let is_visible = filter.accepts(&batch)? && batch.header.record_count > 0;
                     Ok(is_visible.then(|| self.records.slice_ref(bytes)))
-                }),
+                })
             };
+
             batches.extend(visible.map_err(|error| Damage { offset, error })?);
             offset = end_of_batch(bytes).map_or(offset, |end| end.offset.max(offset));
         }
         Ok(batches)
     }
 
-    fn converted(&self, bytes: &[u8]) -> Result<Option<Bytes>, RecordError> {
+    /// Rebuilds a legacy batch in the current format. Returns `None` if all its records are before [`Fetched::from`].
+    fn convert_legacy_batch(&self, bytes: &[u8]) -> Result<Option<Bytes>, RecordError> {
         let compression = LegacyBatch::new(bytes).compression()?;
-        let (mut built, mut allowed): (Option<RecordBatchBuilder>, _) = (None, i64::MIN..i64::MAX);
-        let flow = self.legacy(bytes, &mut |record| {
+        let mut builder: Option<RecordBatchBuilder> = None;
+        // Offsets must increase, and the current format stores them as 32-bit deltas from the first offset.
+        let mut allowed = i64::MIN..i64::MAX;
+        let flow = self.visit_legacy_batch(bytes, &mut |record| {
             if !allowed.contains(&record.offset) {
                 return ControlFlow::Break(());
             }
@@ -325,7 +354,7 @@ impl Fetched {
                 compression,
                 ..BatchOptions::default()
             };
-            built
+            builder
                 .get_or_insert_with(|| RecordBatchBuilder::new(options()))
                 .append_record_with_offset(record);
             ControlFlow::Continue(())
@@ -334,15 +363,15 @@ impl Fetched {
             ControlFlow::Break(_) => Err(RecordError::Corrupt(
                 "the offsets in a batch are not increasing".to_owned(),
             )),
-            ControlFlow::Continue(()) => Ok(built.map(RecordBatchBuilder::build)),
+            ControlFlow::Continue(()) => Ok(builder.map(RecordBatchBuilder::build)),
         }
     }
 
-    fn batch(
+    fn visit_batch(
         &self,
         batch: &Batch<'_>,
         inflated: Option<&Vec<u8>>,
-        filter: &mut Filter,
+        filter: &mut TransactionFilter,
         each: &mut RecordVisitor<'_>,
     ) -> Result<ControlFlow<i64>, RecordError> {
         if self.check_crcs {
@@ -358,7 +387,7 @@ impl Fetched {
         records?.visit(self.from, each)
     }
 
-    fn legacy(&self, bytes: &[u8], each: &mut RecordVisitor<'_>) -> Result<ControlFlow<i64>, RecordError> {
+    fn visit_legacy_batch(&self, bytes: &[u8], each: &mut RecordVisitor<'_>) -> Result<ControlFlow<i64>, RecordError> {
         let mut flow = ControlFlow::Continue(());
         let batch = LegacyBatch::new(bytes);
         if self.check_crcs && !batch.is_valid() {
@@ -388,26 +417,27 @@ impl Fetched {
 }
 
 /// Skips control batches and aborted transactions.
-struct Filter {
+struct TransactionFilter {
     /// Aborted transactions not reached yet, the next one last. `None` keeps aborted transactions.
     upcoming: Option<Vec<Aborted>>,
     /// Producers whose current transaction was aborted.
     aborting: HashSet<i64>,
 }
 
-impl Filter {
+impl TransactionFilter {
     fn new(aborted: Option<&[Aborted]>) -> Self {
         let upcoming = aborted.map(|aborted| {
             let mut list = aborted.to_vec();
             list.sort_by_key(|txn| std::cmp::Reverse(txn.first_offset));
             list
         });
-        Filter {
+        TransactionFilter {
             upcoming,
             aborting: HashSet::new(),
         }
     }
 
+    /// Whether the records of a batch are visible. Must be called for each batch in the order of the log.
     fn accepts(&mut self, batch: &Batch<'_>) -> Result<bool, RecordError> {
         let header = &batch.header;
         let Some(upcoming) = &mut self.upcoming else {
@@ -416,6 +446,7 @@ impl Filter {
         if !header.has_producer_id() {
             return Ok(!header.is_control());
         }
+        // An aborted transaction hides its producer's batches from its first offset up to its abort marker.
         while let Some(txn) = upcoming.pop_if(|txn| txn.first_offset <= header.last_offset()) {
             self.aborting.insert(txn.producer_id);
         }

@@ -1,28 +1,29 @@
-//! Tells whether a log is still the one that was read, on clusters that fetch by name (before Kafka 3.1). There, a
-//! fetch from a topic that was created again succeeds, and returns other records.
+//! Detects that a topic was deleted and created again, on clusters that fetch by topic name (before Kafka 3.1). There,
+//! a fetch from the new topic succeeds, and returns other records at the same offsets.
 //!
-//! So a recent record of each partition is remembered, and fetched again after each interruption.
+//! The consumer therefore keeps a [`Fingerprint`] of a recent record in each partition. After each interruption,
+//! [`super::check`] fetches that offset again and compares the record.
 
 use kt_formats::record::{Batch, Record};
 
 use super::data::{is_legacy, next_batch, parse};
 
-/// A record by which a log is known again. It is no batch, because compaction and some brokers rebuild those.
+/// Identifies a log by one of its records. A batch would not do, because compaction and some brokers rebuild batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Mark {
+pub(crate) struct Fingerprint {
     pub(super) offset: i64,
     timestamp: i64,
     checksum: u32,
-    /// The size of its batch.
+    /// The size of the record's batch.
     pub(super) batch_bytes: usize,
-    /// That of the partition when it was read.
+    /// The partition's leader epoch when the record was read.
     pub(super) leader_epoch: i32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     Same,
-    /// Another record has its offset.
+    /// A different record is at the fingerprint's offset.
     Other,
     /// The record is gone, for example by compaction.
     Unknown,
@@ -41,11 +42,12 @@ fn batches(mut rest: &[u8]) -> impl Iterator<Item = Batch<'_>> {
     })
 }
 
-impl Mark {
-    /// Takes the first record of the last batch that begins before `end`, which needs little decompression.
+impl Fingerprint {
+    /// Fingerprints the last batch that begins before `end`. It uses the first record, which needs the least
+    /// decompression.
     pub(super) fn of(records: &[u8], end: i64, leader_epoch: i32) -> Option<Self> {
-        let is_fit = |batch: &Batch<'_>| batch.header.record_count > 0 && batch.header.base_offset < end;
-        let batch = batches(records).filter(is_fit).last()?;
+        let is_candidate = |batch: &Batch<'_>| batch.header.record_count > 0 && batch.header.base_offset < end;
+        let batch = batches(records).filter(is_candidate).last()?;
         let mut records = batch.records().ok()?;
         let record = records.next()?.ok()?;
         Some(Self {
@@ -57,7 +59,7 @@ impl Mark {
         })
     }
 
-    /// `records` were fetched from the mark's offset on.
+    /// Compares the fingerprint with `records`, which were fetched from its offset.
     pub(super) fn compare(&self, records: &[u8]) -> Verdict {
         let Some(batch) = batches(records).next() else {
             return Verdict::Unknown;
@@ -100,7 +102,7 @@ mod tests {
             batch(1, Compression::Gzip, &["b", "c"]),
         ]
         .concat();
-        let mark = Mark::of(&read, 3, 0).unwrap();
+        let mark = Fingerprint::of(&read, 3, 0).unwrap();
 
         assert_eq!(mark.offset, 1);
         assert_eq!(mark.compare(&batch(0, Compression::Lz4, &["a", "b"])), Verdict::Same);

@@ -1,9 +1,9 @@
-//! Reads partitions without librdkafka: sends Fetch requests through [`kt_formats::wire`], and reads batches in place with
-//! [`kt_formats::record`]. Kafka: `Fetcher`, `FetchCollector`.
+//! Fetches records without librdkafka: sends Fetch requests through [`kt_formats::wire`], and reads batches in place
+//! with [`kt_formats::record`]. Kafka: `Fetcher`, `FetchCollector`.
 //!
 //! librdkafka allocates a message for each record, which costs more than the record itself. Here, records are borrowed
-//! from the bytes that the broker sent. A separate thread fetches, on one connection per leader, so that the
-//! next fetch is in flight while the caller processes the last one.
+//! from the bytes that the broker sent. A separate thread fetches, on one connection per leader, so that the next fetch
+//! is in flight while the caller processes the last one.
 //!
 //! ```no_run
 //! # async fn demo(connect: kt_client::ConnectConfig) -> Result<(), kt_client::ApiError> {
@@ -17,12 +17,21 @@
 //! # Ok(()) }
 //! ```
 //!
-//! - if a leader moves or an epoch is fenced, only the affected partitions are looked up again
-//! - with `client.rack`, a partition is read from the follower that its leader names (KIP-392)
-//! - compaction gaps, control batches and aborted transactions are skipped
-//! - memory: at most [`FetchSettings::buffer_bytes`] of unprocessed data, plus one response per leader
+//! - If a leader moves or an epoch is fenced, only the affected partitions are looked up again.
+//! - With `client.rack`, a partition is read from the follower that its leader names (KIP-392).
+//! - Compaction gaps, control batches and aborted transactions are skipped.
+//! - Memory is limited to [`FetchSettings::buffer_bytes`] of unprocessed data, plus one response per leader.
 //!
 //! Group membership is left to librdkafka: see `membership` (feature `librdkafka`).
+//!
+//! Read the files in this order:
+//!
+//! - `cursor` is the state of one partition. `reading` finds the broker for each cursor, and `source` fetches from it.
+//! - `position` looks up start offsets, and `validation` checks them for truncation before the first fetch.
+//! - `request` builds requests and indexes responses. `size` adapts their size to a distant broker.
+//! - `data` reads the records of a response.
+//! - `evidence` and `check` detect recreated topics on clusters that fetch by topic name.
+//! - [`replica`] is separate: it fetches from any replica, to compare them.
 
 mod check;
 mod cursor;
@@ -74,7 +83,7 @@ pub struct FetchSettings {
     pub isolation: IsolationLevel,
     /// `check.crcs`.
     pub check_crcs: bool,
-    /// `auto.offset.reset`: where to continue if an offset is out of range. `None` makes that an error.
+    /// `auto.offset.reset`: where to resume if an offset is out of range. `None` makes that an error.
     pub reset: Option<Start>,
     /// Limit on fetched bytes that the caller has not dropped yet. Fetching pauses above it. One response always fits.
     pub buffer_bytes: usize,
@@ -102,18 +111,19 @@ impl FetchSettings {
         let props = &crate::config_def::effective(props).unwrap_or_else(|_| props.clone());
         let default = FetchSettings::default();
         let number = |key, default| props.get(key).and_then(|v| v.trim().parse().ok()).unwrap_or(default);
-        let is = |key, word: &str| props.get(key).is_some_and(|v| v.trim().eq_ignore_ascii_case(word));
+        let has_value = |key, word: &str| props.get(key).is_some_and(|v| v.trim().eq_ignore_ascii_case(word));
+
         FetchSettings {
             partition_bytes: number("max.partition.fetch.bytes", default.partition_bytes),
             response_bytes: number("fetch.max.bytes", default.response_bytes),
             min_bytes: number("fetch.min.bytes", default.min_bytes),
             max_wait_ms: number("fetch.max.wait.ms", default.max_wait_ms),
-            isolation: if is("isolation.level", "read_committed") {
+            isolation: if has_value("isolation.level", "read_committed") {
                 IsolationLevel::ReadCommitted
             } else {
                 IsolationLevel::ReadUncommitted
             },
-            check_crcs: !is("check.crcs", "false"),
+            check_crcs: !has_value("check.crcs", "false"),
             reset: match OffsetReset::of(props) {
                 OffsetReset::Earliest | OffsetReset::ByDuration { .. } => Some(Start::Earliest),
                 OffsetReset::Latest => Some(Start::Latest),
@@ -143,7 +153,7 @@ impl FetchStatistics {
     }
 }
 
-/// Reads partitions until it is dropped. It behaves as Java's consumer does, and says nothing about what happens to topics.
+/// Reads partitions until it is dropped. Like Java's consumer, it does not report changes of topics.
 #[derive(Debug)]
 pub struct Fetcher {
     consumer: Consumer,
@@ -210,8 +220,8 @@ impl Fetcher {
         }
     }
 
-    /// Like [`Fetcher::next`], but also returns a [`Fetched`] without records whenever a position was looked up or had to
-    /// move: at the start, after a reset, and after a truncation. So a caller sees every offset that is skipped.
+    /// Like [`Fetcher::next`], but also returns a [`Fetched`] without records whenever a position was looked up or had
+    /// to move: at the start, after a reset, and after a truncation. So a caller sees every offset that is skipped.
     pub async fn next_step(&mut self) -> Option<Result<Fetched, ApiError>> {
         while !self.has_failed {
             match self.consumer.next().await {
@@ -234,7 +244,7 @@ pub fn corrupt(partition: &TopicPartition, offset: i64, why: impl std::fmt::Disp
     ))
 }
 
-/// Java's consumer has no error code for this, only the message.
+/// Java's consumer has no error code for a corrupt batch, so the error is recognized by the start of its message.
 const INVALID_BATCH: &str = "Record batch for partition";
 
 /// Whether a fetch has failed because of a damaged batch.

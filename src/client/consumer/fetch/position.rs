@@ -1,4 +1,4 @@
-//! Start positions, and how they are looked up.
+//! Turns symbolic start positions (earliest, latest, by duration) into offsets, with ListOffsets requests.
 
 use std::collections::HashMap;
 
@@ -19,7 +19,7 @@ pub enum Start {
 }
 
 impl Start {
-    /// `None` if it has to be looked up.
+    /// The offset, or `None` if it has to be looked up.
     #[doc(hidden)]
     pub fn offset(self) -> Option<i64> {
         match self {
@@ -29,43 +29,60 @@ impl Start {
     }
 }
 
-/// Looks up the offsets of cursors that need one, and returns those that have something to read. Cursors whose leader
-/// does not answer are given up.
+/// Looks up the offsets of cursors that need one, and returns the cursors that have something to read. Cursors whose
+/// leader does not respond are retried later.
 pub(super) async fn resolve(context: &Context, cursors: Vec<Cursor>) -> Result<Vec<Cursor>, ApiError> {
-    let (admin, isolation) = (context.admin.once(), context.shared.settings.fetch.isolation);
-    let (mut starts, mut timed, mut age_ms) = (Vec::new(), Vec::new(), 0);
-    for cursor in &cursors {
-        match cursor.reset {
-            Some(Reset::To(start)) => starts.push((cursor.partition.clone(), start)),
-            Some(Reset::ByDuration { ms }) => {
-                timed.push(cursor.partition.clone());
-                age_ms = ms;
-            }
-            None => {}
-        }
-    }
-    let mut offsets = look_up(&admin, isolation, starts).await?;
-    if !timed.is_empty() {
-        offsets.extend(by_duration(&admin, isolation, timed, age_ms).await?);
-    }
-    let (mut ready, mut waiting) = (Vec::new(), Vec::new());
+    let offsets = reset_offsets(context, &cursors).await?;
+
+    let mut ready = Vec::new();
+    let mut waiting = Vec::new();
     for mut cursor in cursors {
         if let Some(offset) = offsets.get(&cursor.partition) {
-            (cursor.offset, cursor.reset) = (*offset, None);
-            context.tell_position(&cursor);
+            cursor.offset = *offset;
+            cursor.reset = None;
+            context.report_position(&cursor);
         }
+
         if cursor.reset.is_some() {
             waiting.push(cursor);
         } else if !cursor.is_finished() {
             ready.push(cursor);
         }
     }
-    context.give_up(waiting, None);
+
+    context.retry_later(waiting, None);
     Ok(ready)
 }
 
+/// Returns the new offsets of the cursors that are to be reset. Omits partitions whose lookup failed retriably.
+async fn reset_offsets(context: &Context, cursors: &[Cursor]) -> Result<HashMap<TopicPartition, i64>, ApiError> {
+    let admin = context.admin.once();
+    let isolation = context.shared.settings.fetch.isolation;
+
+    let mut starts = Vec::new();
+    let mut by_age = Vec::new();
+    // The duration comes from `auto.offset.reset`, so it is the same for all cursors.
+    let mut age_ms = 0;
+    for cursor in cursors {
+        match cursor.reset {
+            Some(Reset::To(start)) => starts.push((cursor.partition.clone(), start)),
+            Some(Reset::ByDuration { ms }) => {
+                by_age.push(cursor.partition.clone());
+                age_ms = ms;
+            }
+            None => {}
+        }
+    }
+
+    let mut offsets = look_up(&admin, isolation, starts).await?;
+    if !by_age.is_empty() {
+        offsets.extend(by_duration(&admin, isolation, by_age, age_ms).await?);
+    }
+    Ok(offsets)
+}
+
 /// Returns where `auto.offset.reset=by_duration` starts: at the first record that is at most `ms` old, or at the end if
-/// there is none. Leaves out the partitions whose lookup may succeed later.
+/// there is none. Omits partitions whose lookup failed retriably.
 ///
 /// # Errors
 /// An offset cannot be looked up.
@@ -75,14 +92,16 @@ async fn by_duration(
     partitions: Vec<TopicPartition>,
     ms: i64,
 ) -> Result<HashMap<TopicPartition, i64>, ApiError> {
-    // The ends come first, so that a record that arrives in between is not skipped.
+    // The end offsets are requested first, so that a record that arrives between the two requests is not skipped.
     let ends = partitions.into_iter().map(|partition| (partition, Start::Latest));
     let mut starts = look_up(admin, isolation, ends.collect()).await?;
+
     let since = now_ms().saturating_sub(ms);
     let recent = |partition: &TopicPartition| (partition.clone(), OffsetSpec::Timestamp(since.max(0)));
     let requested: Vec<_> = starts.keys().map(recent).collect();
     for (partition, found) in admin.list_offsets(&requested, isolation).await {
         match found {
+            // No record is recent enough, so the partition starts at its end.
             Ok(found) if found.offset < 0 => {}
             Err(e) if e.is_retriable() => drop(starts.remove(&partition)),
             found => drop(starts.insert(partition, found?.offset)),
@@ -91,7 +110,7 @@ async fn by_duration(
     Ok(starts)
 }
 
-/// Resolves start positions to offsets. Leaves out the partitions whose lookup may succeed later.
+/// Resolves start positions to offsets. Omits partitions whose lookup failed retriably.
 ///
 /// # Errors
 /// An offset cannot be looked up.

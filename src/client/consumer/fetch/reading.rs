@@ -1,5 +1,8 @@
-//! Looks up the leaders of partitions, and starts a [`Source`] for each broker. Partitions that a source gives up come
-//! back here after a pause.
+//! Routes partitions to the brokers that serve them.
+//!
+//! One task looks up the leader of each partition's [`Cursor`], and sends the cursor to that broker's
+//! [`BrokerFetcher`]. When a fetcher cannot continue with a partition, for example after a leader change, it hands the
+//! cursor back through [`Context::retry_later`]. The cursor is routed again after a back-off.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -10,10 +13,10 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::cursor::{Cursor, Reset, Trust};
+use super::cursor::{Cursor, LogIdentity, Reset};
 use super::data::Fetched;
 use super::position::Start;
-use super::source::Source;
+use super::source::BrokerFetcher;
 use crate::admin::Admin;
 use crate::consumer::background::{Message, Shared};
 use crate::consumer::ledger::Position;
@@ -25,14 +28,14 @@ use crate::net::metadata::{Answer, Metadata, is_other_topic};
 use crate::net::thread::Task;
 use crate::offset_reset::OffsetReset;
 
-/// Fetches from some positions on, until it is dropped or fails.
+/// The fetches from one set of start positions. They run until this is dropped, or until one fails fatally.
 #[derive(Debug)]
 pub(in crate::consumer) struct Reading {
     _task: Task<()>,
 }
 
-/// Cursors that wait for a lookup.
-struct Lost {
+/// Cursors whose leaders are to be looked up once `due` has passed.
+struct PendingLookup {
     due: Instant,
     cursors: Vec<Cursor>,
 }
@@ -41,26 +44,28 @@ struct Lost {
 pub(super) struct Context {
     pub shared: Arc<Shared>,
     pub admin: Admin,
-    /// How many brokers have a source.
+    /// How many brokers have a fetcher.
     pub brokers: AtomicUsize,
-    number: u64,
-    lost: mpsc::UnboundedSender<Lost>,
+    reading_id: u64,
+    /// Returns cursors to the routing task.
+    retry_sender: mpsc::UnboundedSender<PendingLookup>,
     /// Free buffer space, one permit per KiB.
     buffer: Arc<Semaphore>,
     buffer_kib: u32,
 }
 
-/// What a lookup has found for a cursor.
+/// Where a cursor goes after a metadata lookup.
 enum Route {
     Broker(i32),
+    /// The partition is unknown or has no leader.
     Waiting,
-    /// Its topic has another life by now, and the consumer has been told.
+    /// The topic was deleted or created again. The cursor is dropped, and the consumer has been notified.
     Outdated,
 }
 
 impl Reading {
-    /// Its messages have the number.
-    pub fn start(shared: Arc<Shared>, number: u64, positions: &BTreeMap<TopicPartition, Position>) -> Self {
+    /// Starts fetching. Every message to the consumer carries `reading_id`.
+    pub fn start(shared: Arc<Shared>, reading_id: u64, positions: &BTreeMap<TopicPartition, Position>) -> Self {
         let runtime = shared.runtime.clone();
         let positions = positions.clone();
 
@@ -70,15 +75,18 @@ impl Reading {
                 Ok(())
             };
 
-            if let Err(e) = tokio::try_join!(needs, read(&shared, number, positions.clone())) {
-                shared.send(Message::Read(number, Err(e)));
+            if let Err(e) = tokio::try_join!(needs, read(&shared, reading_id, positions.clone())) {
+                shared.send(Message::Read(reading_id, Err(e)));
             }
         });
         Self { _task: Task(task) }
     }
 }
 
-/// A need is checked on new connections until the command ends. A short range is read before that would help.
+/// Registers the partitions with the diagnostics, which warn the user about partitions that are unavailable.
+///
+/// The diagnostics open new connections and keep checking until the command ends. A short range is read before that
+/// would help, so a range registers its partitions only after a delay.
 async fn note_needs(shared: &Shared, positions: &BTreeMap<TopicPartition, Position>) {
     let observer = shared.settings.connect.props.observer();
     if positions.values().all(|position| position.end.is_some()) {
@@ -89,103 +97,108 @@ async fn note_needs(shared: &Shared, positions: &BTreeMap<TopicPartition, Positi
     observer.need(needs);
 }
 
-/// Only ends with an error.
+/// The routing task. It only ends with an error.
 async fn read(
     shared: &Arc<Shared>,
-    number: u64,
+    reading_id: u64,
     positions: BTreeMap<TopicPartition, Position>,
 ) -> Result<(), ApiError> {
     let admin = shared.admin().await?.clone();
-    let cursor = |(partition, position)| Cursor::new(partition, position, admin.backoff());
-    let mut waiting = vec![Lost {
+    let new_cursor = |(partition, position)| Cursor::new(partition, position, admin.backoff());
+    let mut pending = vec![PendingLookup {
         due: Instant::now(),
-        cursors: positions.into_iter().map(cursor).collect(),
+        cursors: positions.into_iter().map(new_cursor).collect(),
     }];
-    let (lost, mut given_up) = mpsc::unbounded_channel();
+
+    let (retry_sender, mut retries) = mpsc::unbounded_channel();
     let buffer_kib = u32::try_from(shared.settings.fetch.buffer_bytes / 1024).unwrap_or(u32::MAX >> 4);
     let buffer_kib = buffer_kib.max(1);
     let context = Arc::new(Context {
         shared: shared.clone(),
         admin,
         brokers: AtomicUsize::new(1),
-        number,
-        lost,
+        reading_id,
+        retry_sender,
         buffer: Arc::new(Semaphore::new(buffer_kib as usize)),
         buffer_kib,
     });
-    let mut sources = JoinSet::new();
+
+    let mut fetchers = JoinSet::new();
     let mut inboxes = HashMap::new();
+    // Only the first lookup may use cached metadata. Later lookups are retries, which need fresh leaders.
     let mut may_use_cache = true;
+
     loop {
         let now = Instant::now();
-        let due = Vec::from_iter(
-            waiting
-                .extract_if(.., |lost| lost.due <= now)
-                .flat_map(|lost| lost.cursors),
-        );
+        let due_lookups = pending.extract_if(.., |lookup| lookup.due <= now);
+        let due_cursors: Vec<_> = due_lookups.flat_map(|lookup| lookup.cursors).collect();
 
-        for (broker, cursors) in context.locate(due, std::mem::take(&mut may_use_cache)).await? {
+        let by_broker = context.locate(due_cursors, may_use_cache).await?;
+        may_use_cache = false;
+
+        for (broker, cursors) in by_broker {
             let inbox = inboxes.entry(broker).or_insert_with(|| {
                 let (inbox, assigned) = mpsc::unbounded_channel();
-                sources.spawn(Source::run(context.clone(), broker, assigned));
+                fetchers.spawn(BrokerFetcher::run(context.clone(), broker, assigned));
                 inbox
             });
-            // This fails only if the source has failed, which ends the reading.
+            // This fails only if the fetcher has failed, which ends the reading.
             let _ = inbox.send(cursors);
         }
         context.brokers.store(inboxes.len(), Ordering::Relaxed);
 
-        let next = waiting.iter().map(|lost| lost.due).min();
+        let next_due = pending.iter().map(|lookup| lookup.due).min();
         tokio::select! {
-            Some(lost) = given_up.recv() => waiting.push(lost),
-            () = tokio::time::sleep_until(next.unwrap_or(now)), if next.is_some() => {}
-            Some(end) = sources.join_next() => {
-                end.map_err(|e| ApiError::kafka(format!("A fetch task ended unexpectedly: {e}")))??;
+            Some(lookup) = retries.recv() => pending.push(lookup),
+            () = tokio::time::sleep_until(next_due.unwrap_or(now)), if next_due.is_some() => {}
+            Some(ended) = fetchers.join_next() => {
+                ended.map_err(|e| ApiError::kafka(format!("A fetch task ended unexpectedly: {e}")))??;
             }
         }
     }
 }
 
 impl Context {
-    /// Sorts cursors by the broker to read from. Those that have none wait for another lookup.
+    /// Groups cursors by the broker to fetch from. Cursors without such a broker are queued for another lookup.
     async fn locate(&self, cursors: Vec<Cursor>, may_use_cache: bool) -> Result<HashMap<i32, Vec<Cursor>>, ApiError> {
         let names: BTreeSet<_> = cursors.iter().map(|cursor| cursor.partition.topic.clone()).collect();
         let names: Vec<_> = names.into_iter().collect();
 
-        if cursors
-            .iter()
-            .any(|cursor| cursor.is_noted && cursor.backoff.is_persistent())
-        {
+        // If a partition that was readable keeps failing, the broker that serves the metadata may be out of date.
+        let keeps_failing = |cursor: &Cursor| cursor.is_noted_in_catalog && cursor.backoff.is_persistent();
+        if cursors.iter().any(keeps_failing) {
             self.admin.router.switch_broker();
         }
 
-        let cached = may_use_cache.then(|| self.cached_metadata(&names, &cursors));
-        let metadata = match cached.flatten() {
-            Some(cached) => cached,
-            None => match self.shared.look_up(&names).await {
-                // Like Java's consumer, waits for the cluster however long it is away.
+        let metadata = if may_use_cache && let Some(cached) = self.cached_metadata(&names, &cursors) {
+            cached
+        } else {
+            match self.shared.refresh_named(&names).await {
+                // Like Java's consumer, wait for an unreachable cluster without a deadline.
                 Err(e) if e.is_retriable() => Metadata::default(),
-                found => found?,
-            },
+                result => result?,
+            }
         };
 
-        let (mut brokers, mut waiting) = (HashMap::<i32, Vec<Cursor>>::new(), Vec::new());
+        let mut brokers: HashMap<i32, Vec<Cursor>> = HashMap::new();
+        let mut waiting = Vec::new();
         for mut cursor in cursors {
             match self.route(&mut cursor, &metadata)? {
                 Route::Broker(broker) => brokers.entry(broker).or_default().push(cursor),
                 Route::Waiting => {
-                    // The last fetch is no longer the obstacle, and `needs` reports a missing leader.
+                    // Stop warning about the last failed fetch. The diagnostics report the missing leader instead.
                     cursor.wait = None;
                     waiting.push(cursor);
                 }
                 Route::Outdated => {}
             }
         }
-        self.give_up(waiting, None);
+        self.retry_later(waiting, None);
         Ok(brokers)
     }
 
-    /// The cache only serves topics that the caller has described. For others, it could predate their recreation.
+    /// Returns the cached metadata if its topic ids match the catalog's. Otherwise it could predate a topic's
+    /// recreation.
     fn cached_metadata(&self, names: &[Arc<str>], cursors: &[Cursor]) -> Option<Metadata> {
         let metadata = Metadata::cached(&self.admin, names)?;
         let catalog = self.shared.catalog();
@@ -199,6 +212,7 @@ impl Context {
         cursors.iter().all(is_described).then_some(metadata)
     }
 
+    /// Chooses the broker for a cursor, and updates the cursor's topic id and leader epoch from the metadata.
     fn route(&self, cursor: &mut Cursor, metadata: &Metadata) -> Result<Route, ApiError> {
         let name = &cursor.partition.topic.clone();
         let Some(topic_id) = self.shared.catalog().id(name, cursor.incarnation) else {
@@ -209,30 +223,37 @@ impl Context {
             Some(Answer::Refused(e)) => return Err(e.clone()),
             _ => return Ok(Route::Waiting),
         };
-        if let Trust::Replaced { has_later_leader } = cursor.trust {
+
+        if let LogIdentity::Replaced { has_later_leader } = cursor.log_identity {
+            // Without a new leader, the log cannot have been truncated. So the topic was created again, which the
+            // metadata does not show if there are no topic ids.
             if topic_id.is_nil() && !has_later_leader {
                 self.shared.note_recreated(name, topic);
                 return Ok(Route::Outdated);
             }
-            let reset = self.reset_of(cursor)?;
+
+            let reset = self.out_of_range_reset(cursor)?;
             cursor.reset_to(reset);
             self.shared.catalog().forget_fetches(&cursor.partition);
-            cursor.is_noted = false;
+            cursor.is_noted_in_catalog = false;
         }
-        cursor.trust = Trust::Doubted;
+        cursor.log_identity = LogIdentity::Unverified;
+
         let Some(leader) = topic.leader(cursor.partition.partition) else {
             return Ok(Route::Waiting);
         };
-        (cursor.topic_id, cursor.leader_epoch) = (topic_id, leader.epoch);
-        let is_up = |broker: i32| broker != leader.broker && metadata.brokers.contains(&broker);
-        cursor.replica = cursor.replica.filter(|replica| is_up(replica.broker));
-        Ok(Route::Broker(
-            cursor.replica.map_or(leader.broker, |replica| replica.broker),
-        ))
+        cursor.topic_id = topic_id;
+        cursor.leader_epoch = leader.epoch;
+
+        let is_live_follower = |broker: i32| broker != leader.broker && metadata.brokers.contains(&broker);
+        cursor.replica = cursor.replica.filter(|replica| is_live_follower(replica.broker));
+
+        let broker = cursor.replica.map_or(leader.broker, |replica| replica.broker);
+        Ok(Route::Broker(broker))
     }
 
-    /// Where a cursor goes on whose offset is out of range.
-    pub fn reset_of(&self, cursor: &Cursor) -> Result<Reset, ApiError> {
+    /// Decides where a cursor resumes when its offset is out of range.
+    pub fn out_of_range_reset(&self, cursor: &Cursor) -> Result<Reset, ApiError> {
         let settings = &self.shared.settings;
         let Some(start) = settings.fetch.reset else {
             let text = format!(
@@ -252,17 +273,18 @@ impl Context {
         }
     }
 
-    /// Has the leaders of partitions looked up again, after a pause. They stay together, so that they need one request.
-    pub fn give_up(&self, mut cursors: Vec<Cursor>, cause: Option<&ApiError>) {
+    /// Hands cursors back to the routing task, which looks up their leaders after a back-off. The cursors share the
+    /// shortest of their back-offs, so that one Metadata request serves them all.
+    pub fn retry_later(&self, mut cursors: Vec<Cursor>, cause: Option<&ApiError>) {
         let pauses = cursors.iter_mut().map(|cursor| cursor.backoff.next_pause(cause));
         if let Some(pause) = pauses.min() {
             let due = Instant::now() + pause;
             // Fails only if the reading is being dropped.
-            let _ = self.lost.send(Lost { due, cursors });
+            let _ = self.retry_sender.send(PendingLookup { due, cursors });
         }
     }
 
-    /// Notes why a fetch has failed, so that the user is told if it goes on failing.
+    /// Notes why a fetch has failed, so that the user is warned if it keeps failing.
     pub fn note_failure(&self, cursors: &mut [Cursor], cause: &ApiError) {
         let earlier = cursors.iter().find_map(|cursor| cursor.wait.clone());
         let partitions = cursors.iter().map(|cursor| &cursor.partition).collect();
@@ -273,23 +295,27 @@ impl Context {
         }
     }
 
-    /// Tells the consumer where a cursor goes on, so that it sees every offset that is skipped.
-    pub fn tell_position(&self, cursor: &Cursor) {
+    /// Tells the consumer that a cursor's offset has moved without records, so that it can report skipped offsets.
+    pub fn report_position(&self, cursor: &Cursor) {
         let position = Fetched::position(cursor.partition.clone(), cursor.topic_id, cursor.offset);
-        self.shared.send(Message::Read(self.number, Ok(position)));
+        self.shared.send(Message::Read(self.reading_id, Ok(position)));
     }
 
-    /// Waits until the buffer has room.
+    /// Sends records to the consumer, once the buffer has room for them.
     pub async fn deliver(&self, mut fetched: Fetched) {
-        // Both threads decompress: this one while the other is busy, and within half of the buffer.
-        let is_waited_for = self.buffer.available_permits() == self.buffer_kib as usize;
-        let inflated = match is_waited_for {
-            true => 0,
-            false => fetched.inflate(self.shared.settings.fetch.buffer_bytes / 2),
+        // An empty buffer means that the caller is waiting, so it gets the records at once and decompresses them
+        // itself. While the caller is busy, this thread decompresses ahead, using at most half of the buffer.
+        let is_caller_waiting = self.buffer.available_permits() == self.buffer_kib as usize;
+        let inflated_bytes = if is_caller_waiting {
+            0
+        } else {
+            fetched.inflate(self.shared.settings.fetch.buffer_bytes / 2)
         };
-        let kib = u32::try_from((fetched.records.len() + inflated) / 1024 + 1).unwrap_or(u32::MAX);
+
+        let kib = u32::try_from((fetched.records.len() + inflated_bytes) / 1024 + 1).unwrap_or(u32::MAX);
         let permit = self.buffer.clone().acquire_many_owned(kib.min(self.buffer_kib)).await;
         fetched._buffer_permit = permit.ok().map(Arc::new);
-        self.shared.send(Message::Read(self.number, Ok(fetched)));
+
+        self.shared.send(Message::Read(self.reading_id, Ok(fetched)));
     }
 }

@@ -16,7 +16,7 @@ use kt_formats::TopicPartition;
 use kt_formats::record::RecordError;
 use kt_formats::record::legacy::LegacyBatch;
 
-/// Kafka's `FetchRequest.DEBUGGING_CONSUMER_ID`. Followers answer it, too.
+/// Kafka's `FetchRequest.DEBUGGING_CONSUMER_ID`. Followers also serve fetches with this replica id.
 const DEBUGGING_CONSUMER: BrokerId = BrokerId(-2);
 /// The first Fetch version whose replica id is in `replica_state` (KIP-903).
 const FIRST_WITH_STATE: i16 = 15;
@@ -63,30 +63,33 @@ pub async fn fetch_from_replica(
     positions: &[ReplicaPosition],
     limits: ReplicaFetchLimits,
 ) -> Result<Items<TopicPartition, ReplicaBatches>, ApiError> {
-    let make = |version| request(version, positions, limits);
+    let make_request = |version| request(version, positions, limits);
     let judge = |_: &FetchResponse| Verdict::Done;
-    let answer = admin
-        .request("replicaFetch(api=FETCH)", Target::Node(broker), make, judge)
+    let response = admin
+        .request("replicaFetch(api=FETCH)", Target::Node(broker), make_request, judge)
         .await?;
-    ApiError::check(answer.error_code, None)?;
+    ApiError::check(response.error_code, None)?;
+
     let mut items = Vec::with_capacity(positions.len());
-    for topic in &answer.responses {
-        for p in &topic.partitions {
-            let is_asked = |at: &&ReplicaPosition| {
-                let same_topic =
-                    *at.partition.topic == **topic.topic || (at.topic_id == topic.topic_id && !at.topic_id.is_nil());
-                same_topic && at.partition.partition == p.partition_index
+    for topic in &response.responses {
+        for data in &topic.partitions {
+            let is_requested = |position: &&ReplicaPosition| {
+                // The response has either the topic's name or its id, depending on the version.
+                let same_name = *position.partition.topic == **topic.topic;
+                let same_id = position.topic_id == topic.topic_id && !position.topic_id.is_nil();
+                (same_name || same_id) && position.partition.partition == data.partition_index
             };
-            let Some(asked) = positions.iter().find(is_asked) else {
+            let Some(requested) = positions.iter().find(is_requested) else {
                 continue;
             };
-            let found = ApiError::check(p.error_code, None).and_then(|()| {
+
+            let found = ApiError::check(data.error_code, None).and_then(|()| {
                 Ok(ReplicaBatches {
-                    high_watermark: p.high_watermark,
-                    batches: summaries(p.records.as_ref().unwrap_or(&Bytes::new()))?,
+                    high_watermark: data.high_watermark,
+                    batches: summaries(data.records.as_ref().unwrap_or(&Bytes::new()))?,
                 })
             });
-            items.push((asked.partition.clone(), found));
+            items.push((requested.partition.clone(), found));
         }
     }
     Ok(items)
@@ -95,10 +98,10 @@ pub async fn fetch_from_replica(
 fn request(version: i16, positions: &[ReplicaPosition], limits: ReplicaFetchLimits) -> FetchRequest {
     let mut topics: Vec<FetchTopic> = Vec::new();
     for group in positions.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
-        let partitions = group.iter().map(|at| {
+        let partitions = group.iter().map(|position| {
             FetchPartition::default()
-                .with_partition(at.partition.partition)
-                .with_fetch_offset(at.offset)
+                .with_partition(position.partition.partition)
+                .with_fetch_offset(position.offset)
                 .with_partition_max_bytes(limits.partition_bytes)
         });
         let topic = FetchTopic::default().with_partitions(partitions.collect());
@@ -108,6 +111,7 @@ fn request(version: i16, positions: &[ReplicaPosition], limits: ReplicaFetchLimi
             topic.with_topic(TopicName(StrBytes::from_string(group[0].partition.topic.to_string())))
         });
     }
+
     let request = FetchRequest::default()
         .with_max_wait_ms(limits.max_wait_ms)
         .with_min_bytes(1)
@@ -125,9 +129,9 @@ fn request(version: i16, positions: &[ReplicaPosition], limits: ReplicaFetchLimi
 
 fn summaries(records: &[u8]) -> Result<Vec<BatchSummary>, RecordError> {
     let mut rest = records;
-    let mut all = Vec::new();
+    let mut summaries = Vec::new();
     while let Some(bytes) = next_batch(&mut rest)? {
-        all.push(if is_legacy(bytes) {
+        summaries.push(if is_legacy(bytes) {
             let batch = LegacyBatch::new(bytes);
             BatchSummary {
                 last_offset: batch.last_offset(),
@@ -141,5 +145,5 @@ fn summaries(records: &[u8]) -> Result<Vec<BatchSummary>, RecordError> {
             }
         });
     }
-    Ok(all)
+    Ok(summaries)
 }

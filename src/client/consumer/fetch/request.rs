@@ -1,4 +1,5 @@
-//! Fetch requests, and the answers for their partitions.
+//! Groups partitions by topic for a Fetch request, and finds each partition in the response. Both identify a topic by
+//! its id or by its name, depending on the version.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -38,10 +39,12 @@ impl FetchTopics {
         let name = &cursor.partition.topic;
         let index = *self.indexes.entry(name.clone()).or_insert(self.topics.len());
         if index == self.topics.len() {
-            self.topics.push(match self.version >= FIRST_WITH_IDS {
-                true => FetchTopic::default().with_topic_id(cursor.topic_id),
-                false => FetchTopic::default().with_topic(TopicName(StrBytes::from_string(name.to_string()))),
-            });
+            let topic = if self.version >= FIRST_WITH_IDS {
+                FetchTopic::default().with_topic_id(cursor.topic_id)
+            } else {
+                FetchTopic::default().with_topic(TopicName(StrBytes::from_string(name.to_string())))
+            };
+            self.topics.push(topic);
         }
         let partition = partition
             .with_partition(cursor.partition.partition)
@@ -56,19 +59,20 @@ enum TopicKey {
     Name(Arc<str>),
 }
 
-/// A response, by partition.
-pub(super) struct Answers {
+/// A Fetch response, indexed by topic and partition.
+pub(super) struct PartitionResponses {
     version: i16,
     partitions: HashMap<TopicKey, HashMap<i32, PartitionData>>,
 }
 
-impl Answers {
+impl PartitionResponses {
     pub fn new(response: FetchResponse, version: i16) -> Self {
         let mut partitions = HashMap::<_, HashMap<_, _>>::new();
         for topic in response.responses {
-            let key = match version >= FIRST_WITH_IDS {
-                true => TopicKey::Id(topic.topic_id),
-                false => TopicKey::Name(topic.topic.as_str().into()),
+            let key = if version >= FIRST_WITH_IDS {
+                TopicKey::Id(topic.topic_id)
+            } else {
+                TopicKey::Name(topic.topic.as_str().into())
             };
             let numbered = topic.partitions.into_iter().map(|data| (data.partition_index, data));
             partitions.entry(key).or_default().extend(numbered);
@@ -77,9 +81,10 @@ impl Answers {
     }
 
     pub fn take(&mut self, cursor: &Cursor) -> Option<PartitionData> {
-        let key = match self.version >= FIRST_WITH_IDS {
-            true => TopicKey::Id(cursor.topic_id),
-            false => TopicKey::Name(cursor.partition.topic.clone()),
+        let key = if self.version >= FIRST_WITH_IDS {
+            TopicKey::Id(cursor.topic_id)
+        } else {
+            TopicKey::Name(cursor.partition.topic.clone())
         };
         self.partitions.get_mut(&key)?.remove(&cursor.partition.partition)
     }

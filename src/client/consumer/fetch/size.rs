@@ -1,4 +1,4 @@
-//! How much to fetch at a time from a distant broker.
+//! Decides how much to fetch at a time from a distant broker.
 //!
 //! A partition can have only one fetch in flight, because the response determines the next offset. Kafka's default of
 //! 1 MiB therefore limits it to 10 MiB/s at 100 ms. Fetches start at that size, so that reading a few records stays
@@ -9,16 +9,16 @@ use std::time::Duration;
 use super::{FetchSettings, Fetched};
 use crate::consumer::{Policy, Settings};
 
-/// A response should take no longer, so that records keep flowing on a slow link.
+/// Responses are sized to arrive within this time, so that records keep flowing on a slow link.
 const TARGET_TIME: Duration = Duration::from_secs(1);
-/// How many times as large as the last response the next one may be.
+/// The largest factor by which a response may exceed the previous one.
 const MAX_GROWTH: f64 = 4.0;
 
 #[derive(Debug)]
 pub(super) struct FetchSize {
     configured_partition_bytes: i32,
     configured_response_bytes: i32,
-    /// Up to this size, the responses of all brokers together may grow.
+    /// The limit on the responses of all brokers together. 0 keeps the configured sizes.
     budget_bytes: i32,
     adapted_partition_bytes: i32,
     adapted_response_bytes: i32,
@@ -57,19 +57,21 @@ impl FetchSize {
         self.configured_response_bytes.max(self.adapted_response_bytes)
     }
 
+    /// Sizes the next fetch by the throughput of the last one. `brokers` is how many brokers share the budget.
     pub fn adapt(&mut self, received: &[Fetched], took: Duration, brokers: usize) {
         let bytes: usize = received.iter().map(Fetched::size_in_bytes).sum();
         let growth = TARGET_TIME.div_duration_f64(took).min(MAX_GROWTH);
-        let share = f64::from(self.budget_bytes) / brokers as f64;
-        let response_bytes = (bytes as f64 * growth).min(share);
+        let budget_per_broker = f64::from(self.budget_bytes) / brokers as f64;
+        let response_bytes = (bytes as f64 * growth).min(budget_per_broker);
 
-        let behind = received
+        let with_more_records = received
             .iter()
             .filter(|fetched| fetched.next_offset < fetched.high_watermark);
-        let partitions = behind.count().max(1);
+        let partitions = with_more_records.count().max(1);
 
         self.adapted_response_bytes = response_bytes as i32;
-        // A batch that is cut off at the limit is fetched again, so fewer and larger pieces waste less.
+        // A batch that is cut off at a partition's limit is fetched again. So the response is divided among only half
+        // of the partitions: fewer and larger pieces waste less.
         self.adapted_partition_bytes = (response_bytes / partitions.div_ceil(2) as f64) as i32;
     }
 }

@@ -1,4 +1,8 @@
-//! Fetches from one broker, on a connection that it holds while it has partitions.
+//! The task that fetches from one broker. It holds a connection of its own for as long as it has partitions, because a
+//! long poll would delay any other request on that connection.
+//!
+//! Each response moves the partitions' cursors. A cursor that cannot continue at this broker goes back to
+//! [`super::reading`], which looks up its leader again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,17 +12,17 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::fetch_request::FetchPartition;
-use kt_formats::wire::messages::fetch_response::{AbortedTransaction, PartitionData};
+use kt_formats::wire::messages::fetch_response::PartitionData;
 use kt_formats::wire::messages::{FetchRequest, FetchResponse};
 use kt_formats::wire::protocol::{StrBytes, VersionRange};
 use tokio::sync::mpsc;
 
-use super::cursor::{Cursor, PreferredReplica, Reset, Trust};
+use super::cursor::{Cursor, LogIdentity, PreferredReplica, Reset};
 use super::data::{Aborted, End, Fetched, NO_EPOCH, end_of};
-use super::evidence::Mark;
+use super::evidence::Fingerprint;
 use super::position;
 use super::reading::Context;
-use super::request::{Answers, FIRST_WITH_FETCHED_EPOCH, FIRST_WITH_IDS, FIRST_WITH_RACK, FetchTopics};
+use super::request::{FIRST_WITH_FETCHED_EPOCH, FIRST_WITH_IDS, FIRST_WITH_RACK, FetchTopics, PartitionResponses};
 use super::size::FetchSize;
 use super::{FetchSettings, corrupt, validation};
 use crate::admin::IsolationLevel;
@@ -30,18 +34,19 @@ use crate::net::router::Reuse;
 
 /// How long to read from a preferred replica before the leader chooses again (`metadata.max.age.ms` by default).
 const REPLICA_LEASE: Duration = Duration::from_secs(300);
-/// With no request at the broker for so long, a topic may have been deleted and created again unseen.
+/// If no request is at the broker for this long, a topic may have been deleted and created again without an error.
 const INTERRUPTION: Duration = Duration::from_millis(200);
 
-pub(super) struct Source {
+pub(super) struct BrokerFetcher {
     pub context: Arc<Context>,
     conn: Option<Arc<Conn>>,
     size: FetchSize,
+    /// The version of Fetch in use.
     pub version: i16,
     pub cursors: Vec<Cursor>,
-    /// The shortest time that an answer has taken, apart from those that the broker held back.
+    /// The shortest response time so far, among the requests that did not allow the broker to wait.
     round_trip: Option<Duration>,
-    /// Reports a quota for as long as it keeps the responses empty.
+    /// Warns the user about a quota for as long as the broker throttles the fetches.
     throttled: Option<Arc<Wait>>,
 }
 
@@ -50,28 +55,40 @@ enum Outcome {
     /// Records, and the leader epoch of the last one.
     Data(Fetched, i32),
     Nothing,
-    /// The answer may be about another log.
-    Doubtful,
+    /// The response reports a truncation or an invalid offset, but the topic may have been created again instead.
+    NeedsLogCheck,
     /// Records already read were truncated. The log diverges from this offset on.
     Truncated(End),
     /// The leader has to be looked up again.
-    Lost,
+    NeedsLookup,
     /// A retriable error. The leader is looked up again, and the user is told if the error lasts.
     Failed(ErrorCode),
     /// The offset is out of range.
     Reset(Reset),
-    /// The leader has a replica in our rack.
+    /// The leader has named a preferred read replica (KIP-392).
     Redirected(i32),
 }
 
-impl Source {
-    /// Fetches the partitions that arrive in `assigned`. Only ends with an error, or together with its reading.
+/// The cursors of one fetch, grouped by what happens to them next.
+#[derive(Default)]
+struct SortedCursors {
+    /// These received no records, and stay with this broker.
+    idle: Vec<Cursor>,
+    /// These received records, and stay with this broker.
+    served: Vec<Cursor>,
+    needs_lookup: Vec<Cursor>,
+    /// These received a retriable error, by its code.
+    failed: BTreeMap<i16, Vec<Cursor>>,
+}
+
+impl BrokerFetcher {
+    /// Fetches the partitions that arrive in `assigned`, until a fatal error occurs or the reading is dropped.
     pub async fn run(
         context: Arc<Context>,
         broker: i32,
         mut assigned: mpsc::UnboundedReceiver<Vec<Cursor>>,
     ) -> Result<(), ApiError> {
-        let mut source = Self {
+        let mut fetcher = Self {
             size: FetchSize::new(&context.shared.settings),
             context,
             conn: None,
@@ -82,17 +99,17 @@ impl Source {
         };
 
         while let Some(cursors) = assigned.recv().await {
-            source.add(broker, cursors).await?;
+            fetcher.add(broker, cursors).await?;
 
-            while !source.cursors.is_empty() {
-                if source.is_by_name() {
-                    source.check_logs().await?;
+            while !fetcher.cursors.is_empty() {
+                if fetcher.fetches_by_name() {
+                    fetcher.check_logs().await?;
                 }
-                source.fetch().await?;
-                source.release_if_idle();
+                fetcher.fetch().await?;
+                fetcher.release_if_idle();
 
                 while let Ok(cursors) = assigned.try_recv() {
-                    source.add(broker, cursors).await?;
+                    fetcher.add(broker, cursors).await?;
                 }
             }
         }
@@ -100,6 +117,7 @@ impl Source {
         Ok(())
     }
 
+    /// Takes over cursors: validates or looks up their offsets, connects if needed, and chooses the version of Fetch.
     async fn add(&mut self, broker: i32, cursors: Vec<Cursor>) -> Result<(), ApiError> {
         let cursors = validation::validate(&self.context, cursors).await?;
         let mut cursors = position::resolve(&self.context, cursors).await?;
@@ -114,14 +132,15 @@ impl Source {
         let conn = match connected {
             Ok(conn) => self.conn.insert(conn),
             Err(e) => {
-                // `needs` reports a broker that cannot be reached.
+                // Stop warning about the last failed fetch. The diagnostics report the unreachable broker instead.
                 cursors.iter_mut().for_each(|cursor| cursor.wait = None);
-                return lose(&self.context, cursors, e);
+                return retry_or_fail(&self.context, cursors, e);
             }
         };
 
         self.cursors.append(&mut cursors);
 
+        // Newer versions identify topics only by id, so they can be used only if every topic has one.
         let has_ids = self.cursors.iter().all(|cursor| !cursor.topic_id.is_nil());
         let max = if has_ids { i16::MAX } else { FIRST_WITH_IDS - 1 };
         self.version = conn.newest_version(ApiRange::of::<FetchRequest>().within(VersionRange { min: 0, max }))?;
@@ -140,16 +159,16 @@ impl Source {
         &self.context.shared.settings.fetch
     }
 
-    fn is_by_name(&self) -> bool {
+    fn fetches_by_name(&self) -> bool {
         self.version < FIRST_WITH_IDS
     }
 
-    /// Returns `None` if all partitions had to be given up.
-    pub async fn call(&mut self, request: FetchRequest) -> Result<Option<Answers>, ApiError> {
+    /// Sends a Fetch request. After a retriable failure, hands all cursors back for a new lookup and returns `None`.
+    pub async fn call(&mut self, request: FetchRequest) -> Result<Option<PartitionResponses>, ApiError> {
         let admin = &self.context.admin;
         let Some(conn) = self.conn.as_ref().filter(|conn| admin.is_usable(conn)) else {
-            self.context
-                .give_up(without_replicas(std::mem::take(&mut self.cursors)), None);
+            let cursors = std::mem::take(&mut self.cursors);
+            self.context.retry_later(clear_preferred_replicas(cursors), None);
             return Ok(None);
         };
 
@@ -160,16 +179,18 @@ impl Source {
         if wait.is_zero() {
             self.round_trip = Some(sent_at.elapsed().min(self.round_trip.unwrap_or(Duration::MAX)));
         }
+
         let checked = response.and_then(|response| {
-            self.count(&response, sent_at.elapsed());
+            self.update_statistics(&response, sent_at.elapsed());
             self.note_throttling(&response);
             ApiError::check(response.error_code, None).map(|()| response)
         });
         match checked {
-            Ok(response) => Ok(Some(Answers::new(response, self.version))),
+            Ok(response) => Ok(Some(PartitionResponses::new(response, self.version))),
             Err(e) => {
                 self.context.note_failure(&mut self.cursors, &e);
-                lose(&self.context, std::mem::take(&mut self.cursors), e).map(|()| None)
+                retry_or_fail(&self.context, std::mem::take(&mut self.cursors), e)?;
+                Ok(None)
             }
         }
     }
@@ -190,12 +211,15 @@ impl Source {
         }
     }
 
-    fn count(&self, response: &FetchResponse, took: Duration) {
+    fn update_statistics(&self, response: &FetchResponse, took: Duration) {
         let mut statistics = self.context.shared.statistics.lock();
         statistics.latency_ms.add(took.as_secs_f64() * 1000.0);
         statistics.throttle_ms.add(f64::from(response.throttle_time_ms));
         let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
-        let bytes: usize = partitions.filter_map(|p| p.records.as_ref()).map(Bytes::len).sum();
+        let bytes: usize = partitions
+            .filter_map(|data| data.records.as_ref())
+            .map(Bytes::len)
+            .sum();
         if bytes > 0 {
             #[allow(clippy::cast_precision_loss)] // a response is smaller than 2^31
             statistics.response_bytes.add(bytes as f64);
@@ -206,16 +230,19 @@ impl Source {
         let settings = self.settings();
         let mut topics = FetchTopics::new(self.version);
         for cursor in &self.cursors {
-            // A replica that is merely behind would report that the logs diverge.
-            let is_compared = self.version >= FIRST_WITH_FETCHED_EPOCH && cursor.replica.is_none();
+            // The last fetched epoch goes only to the leader. A follower that merely lags would report a diverging log.
+            let sends_epoch = self.version >= FIRST_WITH_FETCHED_EPOCH && cursor.replica.is_none();
             let partition = FetchPartition::default()
                 .with_fetch_offset(cursor.offset)
-                .with_last_fetched_epoch(if is_compared { cursor.fetched_epoch } else { NO_EPOCH })
+                .with_last_fetched_epoch(if sends_epoch { cursor.fetched_epoch } else { NO_EPOCH })
                 .with_partition_max_bytes(self.size.partition_bytes());
             topics.add(cursor, partition);
         }
-        let rack = self.context.admin.property("client.rack");
-        let rack = rack.filter(|_| self.version >= FIRST_WITH_RACK).unwrap_or_default();
+
+        let rack = match self.context.admin.property("client.rack") {
+            Some(rack) if self.version >= FIRST_WITH_RACK => rack,
+            _ => "",
+        };
         FetchRequest::default()
             .with_max_wait_ms(settings.max_wait_ms)
             .with_min_bytes(settings.min_bytes)
@@ -224,87 +251,38 @@ impl Source {
             .with_topics(topics.topics)
     }
 
-    /// Fetches once, passes the records on, and moves the cursors.
+    /// Fetches once, moves the cursors, and delivers the records.
     async fn fetch(&mut self) -> Result<(), ApiError> {
         if self.cursors.is_empty() {
             return Ok(());
         }
+
         let sent_at = Instant::now();
-        let Some(mut answers) = self.call(self.request()).await? else {
+        let Some(mut responses) = self.call(self.request()).await? else {
             return Ok(());
         };
-        let longest_wait = Duration::from_millis(u64::try_from(self.settings().max_wait_ms).unwrap_or(0));
-        // Later than that, the answer has waited for this process.
-        let answered_at = Instant::now().min(sent_at + longest_wait + self.round_trip.unwrap_or_default());
 
-        let (mut idle, mut served, mut lost) = (Vec::new(), Vec::new(), Vec::new());
-        let mut failed = BTreeMap::<i16, Vec<Cursor>>::new();
+        // The broker responds within `fetch.max.wait.ms`. Any longer delay is attributed to this process, so it counts
+        // as time without a request at the broker.
+        let longest_wait = Duration::from_millis(u64::try_from(self.settings().max_wait_ms).unwrap_or(0));
+        let responded_at = Instant::now().min(sent_at + longest_wait + self.round_trip.unwrap_or_default());
+
+        let mut sorted = SortedCursors::default();
         let mut received = Vec::new();
-        for mut cursor in std::mem::take(&mut self.cursors) {
-            let outcome = match answers.take(&cursor) {
+        for cursor in std::mem::take(&mut self.cursors) {
+            let outcome = match responses.take(&cursor) {
                 Some(data) => self.classify(data, &cursor),
                 None => Ok(Outcome::Nothing),
             };
-            let outcome = match outcome {
-                Ok(outcome) => outcome,
+            match outcome {
+                Ok(outcome) => self.apply(outcome, cursor, &mut sorted, &mut received),
                 Err(e) => {
                     self.deliver(received).await;
                     return Err(e);
                 }
-            };
-
-            cursor.trust = Trust::Trusted;
-            match outcome {
-                Outcome::Data(fetched, epoch) => {
-                    (cursor.offset, cursor.fetched_epoch) = (fetched.next_offset, epoch);
-                    cursor.start_epoch = None;
-                    self.note_success(&mut cursor, &fetched.records);
-                    received.push(fetched);
-                    served.extend((!cursor.is_finished()).then_some(cursor));
-                }
-                Outcome::Nothing if self.is_deposed(&cursor) => {
-                    cursor.replica = None;
-                    lost.push(cursor);
-                }
-                Outcome::Nothing => {
-                    self.note_success(&mut cursor, &[]);
-                    idle.push(cursor);
-                }
-                Outcome::Doubtful => {
-                    cursor.trust = Trust::Doubted;
-                    idle.push(cursor);
-                }
-                Outcome::Truncated(end) => {
-                    (cursor.offset, cursor.fetched_epoch) = (end.offset, end.leader_epoch);
-                    self.context.tell_position(&cursor);
-                    idle.push(cursor);
-                }
-                Outcome::Lost => {
-                    cursor.replica = None;
-                    lost.push(cursor);
-                }
-                Outcome::Failed(code) => failed.entry(code.code()).or_default().push(cursor),
-                Outcome::Reset(reset) => {
-                    cursor.reset_to(reset);
-                    lost.push(cursor);
-                }
-                Outcome::Redirected(broker) => {
-                    let since = Instant::now();
-                    cursor.replica = Some(PreferredReplica { broker, since });
-                    lost.push(cursor);
-                }
             }
         }
-
-        for (code, mut cursors) in failed {
-            self.context.note_failure(&mut cursors, &ErrorCode::from(code).into());
-            lost.extend(without_replicas(cursors));
-        }
-        self.context.give_up(lost, None);
-
-        // Partitions with data move to the end, so that the others come first next time.
-        idle.append(&mut served);
-        self.cursors = idle;
+        self.requeue(sorted);
 
         if self.conn.as_ref().is_some_and(|conn| conn.is_far()) {
             let brokers = self.context.brokers.load(Ordering::Relaxed);
@@ -315,10 +293,77 @@ impl Source {
         self.release_if_idle();
         self.deliver(received).await;
 
-        if answered_at.elapsed() > INTERRUPTION {
-            self.cursors.iter_mut().for_each(|cursor| cursor.trust = Trust::Doubted);
+        if responded_at.elapsed() > INTERRUPTION {
+            for cursor in &mut self.cursors {
+                cursor.log_identity = LogIdentity::Unverified;
+            }
         }
         Ok(())
+    }
+
+    /// Moves a cursor according to its outcome, and adds it to `sorted`. Any records are added to `received`.
+    fn apply(&self, outcome: Outcome, mut cursor: Cursor, sorted: &mut SortedCursors, received: &mut Vec<Fetched>) {
+        cursor.log_identity = LogIdentity::Assumed;
+
+        match outcome {
+            Outcome::Data(fetched, epoch) => {
+                cursor.offset = fetched.next_offset;
+                cursor.fetched_epoch = epoch;
+                cursor.start_epoch = None;
+                self.note_success(&mut cursor, &fetched.records);
+
+                received.push(fetched);
+                if !cursor.is_finished() {
+                    sorted.served.push(cursor);
+                }
+            }
+            Outcome::Nothing if self.is_deposed(&cursor) => {
+                cursor.replica = None;
+                sorted.needs_lookup.push(cursor);
+            }
+            Outcome::Nothing => {
+                self.note_success(&mut cursor, &[]);
+                sorted.idle.push(cursor);
+            }
+            Outcome::NeedsLogCheck => {
+                cursor.log_identity = LogIdentity::Unverified;
+                sorted.idle.push(cursor);
+            }
+            Outcome::Truncated(end) => {
+                cursor.offset = end.offset;
+                cursor.fetched_epoch = end.leader_epoch;
+                self.context.report_position(&cursor);
+                sorted.idle.push(cursor);
+            }
+            Outcome::NeedsLookup => {
+                cursor.replica = None;
+                sorted.needs_lookup.push(cursor);
+            }
+            Outcome::Failed(code) => sorted.failed.entry(code.code()).or_default().push(cursor),
+            Outcome::Reset(reset) => {
+                cursor.reset_to(reset);
+                sorted.needs_lookup.push(cursor);
+            }
+            Outcome::Redirected(broker) => {
+                let since = Instant::now();
+                cursor.replica = Some(PreferredReplica { broker, since });
+                sorted.needs_lookup.push(cursor);
+            }
+        }
+    }
+
+    /// Keeps the cursors that stay with this broker for the next fetch, and hands the others back for a new lookup.
+    fn requeue(&mut self, mut sorted: SortedCursors) {
+        for (code, mut cursors) in sorted.failed {
+            self.context.note_failure(&mut cursors, &ErrorCode::from(code).into());
+            sorted.needs_lookup.extend(clear_preferred_replicas(cursors));
+        }
+        self.context.retry_later(sorted.needs_lookup, None);
+
+        // The broker fills a response in the order of the request. Partitions that were served move to the end, so
+        // that they cannot starve the others.
+        self.cursors = sorted.idle;
+        self.cursors.append(&mut sorted.served);
     }
 
     async fn deliver(&self, received: Vec<Fetched>) {
@@ -327,8 +372,9 @@ impl Source {
         }
     }
 
-    /// A leader that is cut off from the controller does not know that it has been replaced. Its responses have neither
-    /// records nor errors, so only the metadata of other brokers shows it.
+    /// Whether the catalog knows a newer leader. A leader that is cut off from the controller does not know that it has
+    /// been replaced. Its responses have neither records nor errors, so only the metadata of other brokers shows the
+    /// change.
     fn is_deposed(&self, cursor: &Cursor) -> bool {
         let leader = self.context.shared.catalog().leader(&cursor.partition);
         leader.is_some_and(|leader| leader.epoch > cursor.leader_epoch)
@@ -337,13 +383,18 @@ impl Source {
     fn note_success(&self, cursor: &mut Cursor, records: &[u8]) {
         cursor.backoff.reset();
         cursor.wait = None;
-        let mark = match self.is_by_name() {
-            true => Mark::of(records, cursor.offset, cursor.leader_epoch),
-            false => None,
+
+        let fingerprint = if self.fetches_by_name() {
+            Fingerprint::of(records, cursor.offset, cursor.leader_epoch)
+        } else {
+            None
         };
-        if !std::mem::replace(&mut cursor.is_noted, true) || mark.is_some() {
+
+        let is_first_success = !cursor.is_noted_in_catalog;
+        cursor.is_noted_in_catalog = true;
+        if is_first_success || fingerprint.is_some() {
             let mut catalog = self.context.shared.catalog();
-            catalog.note_fetch(&cursor.partition, cursor.incarnation, mark);
+            catalog.note_fetch(&cursor.partition, cursor.incarnation, fingerprint);
         }
     }
 
@@ -352,29 +403,31 @@ impl Source {
             .replica
             .is_some_and(|replica| replica.since.elapsed() > REPLICA_LEASE)
         {
-            return Ok(Outcome::Lost);
+            return Ok(Outcome::NeedsLookup);
         }
-        let is_unchecked = self.is_by_name() && cursor.trust != Trust::Checked;
+
+        let is_unverified = self.fetches_by_name() && cursor.log_identity != LogIdentity::Verified;
         let diverges = data.diverging_epoch.end_offset >= 0;
         match ErrorCode::from(data.error_code) {
             ErrorCode::NONE if data.preferred_read_replica.0 >= 0 => {
                 Ok(Outcome::Redirected(data.preferred_read_replica.0))
             }
-            ErrorCode::NONE if diverges && is_unchecked => Ok(Outcome::Doubtful),
-            ErrorCode::NONE if diverges => self.truncated(&data, cursor),
-            ErrorCode::NONE => self.records(data, cursor),
+            ErrorCode::NONE if diverges && is_unverified => Ok(Outcome::NeedsLogCheck),
+            ErrorCode::NONE if diverges => self.divergence_outcome(&data, cursor),
+            ErrorCode::NONE => self.records_outcome(data, cursor),
             // Only the leader knows whether the offset is really out of range.
-            ErrorCode::OFFSET_OUT_OF_RANGE if cursor.replica.is_some() => Ok(Outcome::Lost),
-            ErrorCode::OFFSET_OUT_OF_RANGE if is_unchecked => Ok(Outcome::Doubtful),
-            ErrorCode::OFFSET_OUT_OF_RANGE => self.context.reset_of(cursor).map(Outcome::Reset),
+            ErrorCode::OFFSET_OUT_OF_RANGE if cursor.replica.is_some() => Ok(Outcome::NeedsLookup),
+            ErrorCode::OFFSET_OUT_OF_RANGE if is_unverified => Ok(Outcome::NeedsLogCheck),
+            ErrorCode::OFFSET_OUT_OF_RANGE => self.context.out_of_range_reset(cursor).map(Outcome::Reset),
             ErrorCode::CORRUPT_MESSAGE => Err(corrupt(
                 &cursor.partition,
                 cursor.offset,
                 "the broker reports it as corrupt",
             )),
-            // Java's consumer asks again and again. A range has to reach its end or fail.
+            // Java's consumer retries this error for ever, but a range must either reach its end or fail.
             code @ ErrorCode::UNKNOWN_SERVER_ERROR if cursor.end.is_some() && cursor.backoff.is_persistent() => {
-                let (offset, partition) = (cursor.offset, &cursor.partition);
+                let offset = cursor.offset;
+                let partition = &cursor.partition;
                 let text = format!("The broker cannot read {partition} at offset {offset}. See its log.");
                 Err(ApiError::with_text(code, text))
             }
@@ -385,7 +438,7 @@ impl Source {
     }
 
     /// Like `FetchCollector`, continues where the logs diverge, or fails if `auto.offset.reset` is `none`.
-    fn truncated(&self, data: &PartitionData, cursor: &Cursor) -> Result<Outcome, ApiError> {
+    fn divergence_outcome(&self, data: &PartitionData, cursor: &Cursor) -> Result<Outcome, ApiError> {
         let end = End {
             offset: data.diverging_epoch.end_offset.min(cursor.offset),
             leader_epoch: data.diverging_epoch.epoch,
@@ -396,24 +449,30 @@ impl Source {
         Err(validation::log_truncation(&cursor.partition, &end))
     }
 
-    fn records(&self, data: PartitionData, cursor: &Cursor) -> Result<Outcome, ApiError> {
+    fn records_outcome(&self, data: PartitionData, cursor: &Cursor) -> Result<Outcome, ApiError> {
         let records: Bytes = data.records.unwrap_or_default();
         if records.is_empty() {
             return Ok(Outcome::Nothing);
         }
+
         let damaged = |why: String| corrupt(&cursor.partition, cursor.offset, why);
         let found = end_of(&records).map_err(|e| damaged(e.to_string()))?;
         let (end, size) = found.ok_or_else(|| damaged(format!("no complete batch in {} bytes", records.len())))?;
-        // A fetch starts with the batch that contains the offset. The same request would get the same answer for ever.
+        // A response must start with the batch that contains the offset. Otherwise the cursor would not advance, and
+        // the same request would repeat for ever.
         if end.offset <= cursor.offset {
             return Err(damaged(format!("its batches end before offset {}", end.offset)));
         }
-        let aborted = |transaction: AbortedTransaction| Aborted {
-            producer_id: transaction.producer_id.0,
-            first_offset: transaction.first_offset,
-        };
-        let aborted = data.aborted_transactions.into_iter().flatten().map(aborted);
-        let is_committed = self.settings().isolation == IsolationLevel::ReadCommitted;
+
+        let aborted = data
+            .aborted_transactions
+            .into_iter()
+            .flatten()
+            .map(|transaction| Aborted {
+                producer_id: transaction.producer_id.0,
+                first_offset: transaction.first_offset,
+            });
+        let reads_committed = self.settings().isolation == IsolationLevel::ReadCommitted;
         let fetched = Fetched {
             partition: cursor.partition.clone(),
             from: cursor.offset,
@@ -421,7 +480,7 @@ impl Source {
             high_watermark: data.high_watermark,
             topic_id: cursor.topic_id,
             records: records.slice(..size),
-            aborted: is_committed.then(|| aborted.collect()),
+            aborted: reads_committed.then(|| aborted.collect()),
             check_crcs: self.settings().check_crcs,
             inflated: Vec::new(),
             _buffer_permit: None,
@@ -430,18 +489,18 @@ impl Source {
     }
 }
 
-/// Gives up partitions because of an error, or returns the error if another attempt cannot help.
-fn lose(context: &Context, cursors: Vec<Cursor>, error: ApiError) -> Result<(), ApiError> {
+/// Hands cursors back for a new lookup if the error is retriable. Otherwise returns the error.
+fn retry_or_fail(context: &Context, cursors: Vec<Cursor>, error: ApiError) -> Result<(), ApiError> {
     if !error.is_retriable() {
         return Err(error);
     }
     context.admin.invalidate_metadata();
-    context.give_up(without_replicas(cursors), Some(&error));
+    context.retry_later(clear_preferred_replicas(cursors), Some(&error));
     Ok(())
 }
 
-/// Sends cursors back to their leaders.
-pub(super) fn without_replicas(mut cursors: Vec<Cursor>) -> Vec<Cursor> {
+/// Makes the next fetch of these cursors go to their leaders.
+pub(super) fn clear_preferred_replicas(mut cursors: Vec<Cursor>) -> Vec<Cursor> {
     cursors.iter_mut().for_each(|cursor| cursor.replica = None);
     cursors
 }

@@ -1,7 +1,8 @@
 //! Validates the offsets at which cursors start against the leader's log (KIP-320).
 //!
-//! An unclean election can truncate a log below a committed offset, and new records then reuse the lost offsets. A fetch
-//! at the committed offset succeeds, and skips them. Once a cursor has read records, its fetches notice a truncation.
+//! An unclean election can truncate a log below a committed offset, and new records then reuse the lost offsets. A
+//! fetch at the committed offset would succeed and skip those records, so the start offset is checked with
+//! OffsetForLeaderEpoch first. Once a cursor has read records, its Fetch requests detect a truncation themselves.
 
 use std::collections::HashMap;
 
@@ -13,7 +14,8 @@ use super::data::End;
 use super::reading::Context;
 use crate::error::ApiError;
 
-/// Moves cursors back to where their logs diverge. Those whose leader does not respond are given up.
+/// Moves cursors back to where their logs diverge, and returns those that are ready to fetch. Cursors whose leader does
+/// not respond are retried later.
 pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<Vec<Cursor>, ApiError> {
     let epochs: Vec<_> = cursors.iter().filter_map(epoch_to_validate).collect();
     if epochs.is_empty() {
@@ -25,7 +27,7 @@ pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<
 
     let mut validated = Vec::new();
     let mut waiting = Vec::new();
-    let mut obstacle = None;
+    let mut retriable_error = None;
     for mut cursor in cursors {
         match epoch_ends.remove(&cursor.partition) {
             Some(Ok(Some(end))) if end.offset < cursor.offset => {
@@ -37,26 +39,26 @@ pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<
                 validated.push(cursor);
             }
             Some(Err(e)) if e.is_retriable() || e.code == ErrorCode::UNKNOWN_SERVER_ERROR => {
-                obstacle = Some(e);
+                retriable_error = Some(e);
                 waiting.push(cursor);
             }
-            // Before Kafka 2.3, the request needs a broker's permissions, and Java's consumer does without it, too. If the
-            // topic itself is denied, the fetch reports that.
+            // Before Kafka 2.3, the request needs a broker's permissions, and Java's consumer skips the validation too.
+            // If access to the topic itself is denied, the fetch reports that.
             Some(Err(e)) if e.is_authorization() || admin.tolerates(&e) => validated.push(cursor),
             Some(Err(e)) => return Err(e.about(format!("cannot validate the offset of {}", cursor.partition))),
             Some(Ok(_)) | None => validated.push(cursor),
         }
     }
 
-    if let Some(cause) = obstacle {
+    if let Some(cause) = retriable_error {
         context.note_failure(&mut waiting, &cause);
-        context.give_up(waiting, Some(&cause));
+        context.retry_later(waiting, Some(&cause));
     }
 
     Ok(validated)
 }
 
-/// Only a later leader can have truncated the log, so the usual start costs no request.
+/// Only a later leader can have truncated the log, so no request is needed while the leader epoch is unchanged.
 fn epoch_to_validate(cursor: &Cursor) -> Option<(TopicPartition, i32)> {
     let epoch = cursor.start_epoch?;
     (epoch < cursor.leader_epoch).then(|| (cursor.partition.clone(), epoch))
@@ -70,8 +72,8 @@ fn rewind(context: &Context, cursor: &mut Cursor, divergence: &End) -> Result<()
     cursor.offset = divergence.offset;
     cursor.start_epoch = Some(divergence.leader_epoch);
 
-    context.shared.catalog().forget_mark(&cursor.partition);
-    context.tell_position(cursor);
+    context.shared.catalog().forget_fingerprint(&cursor.partition);
+    context.report_position(cursor);
     Ok(())
 }
 

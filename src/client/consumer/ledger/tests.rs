@@ -40,11 +40,11 @@ impl Fixture {
 
     /// Returns the end of the range, if the offsets are wanted.
     fn enter(&mut self, offsets: Range<i64>) -> Option<Option<i64>> {
-        self.ledger.enter(&self.t, offsets).map(|position| position.end)
+        self.ledger.note_received(&self.t, offsets).map(|position| position.end)
     }
 
     fn see(&mut self, id: u128, partitions: i32) -> bool {
-        let change = self.catalog.found(&topic(id, partitions), Instant::now());
+        let change = self.catalog.note_present(&topic(id, partitions), Instant::now());
         self.ledger.apply(&change.unwrap())
     }
 
@@ -66,7 +66,7 @@ impl Fixture {
 fn a_range_ends_with_its_last_offset() {
     let mut f = Fixture::range();
     assert_eq!(f.enter(10..15), Some(Some(20)));
-    f.ledger.check(&f.t, Ok(20));
+    f.ledger.check_end(&f.t, Ok(20));
     assert_eq!(f.enter(15..25), Some(Some(20)));
     assert!(f.ledger.is_finished() && f.ledger.events.is_empty());
     assert_eq!(f.enter(25..30), None);
@@ -107,7 +107,7 @@ fn a_range_never_returns_an_offset_twice_or_from_another_topic() {
 #[test]
 fn a_log_that_shrinks_is_read_to_its_new_end() {
     let mut f = Fixture::range();
-    f.ledger.check(&f.t, Ok(12));
+    f.ledger.check_end(&f.t, Ok(12));
     assert_eq!(
         f.notes(),
         ["skipping offsets 12 to 19 of partition t-0: its log was truncated"]
