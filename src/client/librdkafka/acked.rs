@@ -1,6 +1,7 @@
 //! A producer that reports the outcome of every record: its partition and offset, or the error. Feature `librdkafka`.
 //!
-//! Slower than [`crate::librdkafka::bulk`], which only counts records. [`crate::librdkafka::produce`] reports only failures.
+//! It is slower than [`crate::librdkafka::bulk`], which only counts records. [`crate::librdkafka::produce`] reports
+//! only failures.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use tokio::sync::mpsc;
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
 use crate::librdkafka::produce::{
-    Destination, OutgoingRecord, ProducerCallbacks, Sending, enqueue, flush, to_api_error,
+    Destination, OutgoingRecord, ProducerCallbacks, SendRules, enqueue, flush, to_api_error,
 };
 use crate::librdkafka::{self, partitioner::Partitioner};
 use crate::props::Properties;
@@ -34,23 +35,26 @@ impl ProducerContext<Partitioner> for Context {
     type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
-        Some(&self.own.0.partitioner)
+        let (rules, _) = &self.own;
+        Some(&rules.partitioner)
     }
 
     fn delivery(&self, result: &DeliveryResult<'_>, tag: usize) {
         let result = match result {
-            Ok(m) => Ok((m.partition(), m.offset())),
+            Ok(message) => Ok((message.partition(), message.offset())),
             Err((e, _)) => Err(to_api_error(e)),
         };
+
+        let (_, report_sender) = &self.own;
         // Fails only if the receiver of the reports has been dropped.
-        let _ = self.own.1.send(Report { tag, result });
+        let _ = report_sender.send(Report { tag, result });
     }
 }
 
 /// A producer that preserves the order of its records.
 pub struct AckedProducer {
     inner: Arc<ThreadedProducer<Context, Partitioner>>,
-    out: mpsc::UnboundedSender<Report>,
+    report_sender: mpsc::UnboundedSender<Report>,
 }
 
 impl std::fmt::Debug for AckedProducer {
@@ -66,16 +70,18 @@ impl AckedProducer {
     /// Kafka's `ConfigException`, or librdkafka's error for a setting.
     pub fn new(props: &Properties) -> Result<(Self, Reports), ApiError> {
         let mut config = librdkafka::producer(props)?;
-        let (out, reports) = mpsc::unbounded_channel();
+        let (report_sender, reports) = mpsc::unbounded_channel();
         let context = Context {
             data: config.context()?,
-            own: (Sending::new(&mut config), out.clone()),
+            own: (SendRules::new(&mut config), report_sender.clone()),
         };
-        let inner = config.create(context, |p: &ThreadedProducer<Context, Partitioner>| p.client())?;
+        let inner = config.create(context, |producer: &ThreadedProducer<Context, Partitioner>| {
+            producer.client()
+        })?;
         Ok((
             Self {
                 inner: Arc::new(inner),
-                out,
+                report_sender,
             },
             reports,
         ))
@@ -83,15 +89,16 @@ impl AckedProducer {
 
     /// Keeps batches within the limit of a topic. To be called before the first record.
     pub fn fit_batches(&self, destination: Destination) {
-        self.inner.context().own.0.fit_batches(self.inner.client(), destination);
+        let (rules, _) = &self.inner.context().own;
+        rules.fit_batches(self.inner.client(), destination);
     }
 
     /// Queues a record, blocking while the buffer is full. Its report carries `tag`.
     pub fn send(&self, record: OutgoingRecord<'_>, tag: usize) {
         if let Err(e) = enqueue(&self.inner, &record, record.headers, tag) {
             let result = Err(e);
-            // As above.
-            let _ = self.out.send(Report { tag, result });
+            // Fails only if the receiver of the reports has been dropped.
+            let _ = self.report_sender.send(Report { tag, result });
         }
     }
 
@@ -100,7 +107,8 @@ impl AckedProducer {
         Backlog::of(&self.inner)
     }
 
-    /// Sends what waits for `linger.ms`. Unlike [`AckedProducer::flush`], it blocks for 50 ms at most.
+    /// Sends the records that are waiting for `linger.ms`. Unlike [`AckedProducer::flush`], it blocks for 50 ms at
+    /// most.
     pub fn hurry(&self) {
         // SAFETY: the client lives as long as `self`.
         unsafe { rdkafka_sys::rd_kafka_flush(self.inner.client().native_ptr(), 50) };

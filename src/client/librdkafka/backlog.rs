@@ -1,4 +1,5 @@
-//! The records that a producer still has to deliver, as another thread sees them. Feature `librdkafka`.
+//! Lets another thread count or discard the records that a librdkafka producer has not delivered yet. Feature
+//! `librdkafka`.
 
 use std::sync::{Arc, Weak};
 
@@ -12,7 +13,9 @@ impl Backlog {
     pub(crate) fn of<C: ProducerContext<Partitioner>, P: Producer<C, Partitioner> + Send + Sync + 'static>(
         producer: &Arc<P>,
     ) -> Self {
-        let (counted, purged): (Weak<P>, Weak<P>) = (Arc::downgrade(producer), Arc::downgrade(producer));
+        // The references are weak, so that a backlog does not keep its producer alive.
+        let counted: Weak<P> = Arc::downgrade(producer);
+        let purged: Weak<P> = Arc::downgrade(producer);
         let count = |producer: Arc<P>| usize::try_from(producer.in_flight_count()).unwrap_or(0);
         let discard = move || {
             if let Some(producer) = purged.upgrade() {

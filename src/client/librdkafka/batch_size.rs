@@ -1,7 +1,8 @@
 //! Keeps batches within a topic's `max.message.bytes`.
 //!
-//! Java's producer splits a batch that the broker finds too large. librdkafka fails all its records. So the limit is
-//! looked up before the first record, which keeps the order. If that is not allowed, `produce::in_order` finds a size that fits.
+//! Java's producer splits a batch that the broker rejects as too large, but librdkafka fails all its records. So kt
+//! looks up the limit before the first record. If the user may not read the topic's configs, `produce::in_order` finds
+//! a size that fits.
 
 use std::ffi::CString;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,12 +20,15 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 /// The bit of `AclOperation.DESCRIBE_CONFIGS` in a topic's authorized operations.
 const DESCRIBE_CONFIGS: i32 = 1 << 10;
 
-/// Returns the largest batch that the topic accepts, if the user may read its configs. `operations` are the authorized
-/// ones, or `i32::MIN` if the broker does not tell: a request that is denied would show up in the cluster's audit log.
+/// Returns the largest batch that the topic accepts, if the user may read its configs.
+///
+/// `operations` are the topic's authorized operations, or `i32::MIN` if the broker did not report them. They are
+/// checked first, because a denied request would show up in the cluster's audit log.
 pub(crate) async fn limit_of(admin: &Admin, topic: &str, operations: i32) -> Option<usize> {
     if operations != i32::MIN && operations & DESCRIBE_CONFIGS == 0 {
         return None;
     }
+
     let resource = [ConfigResource::new(ResourceType::Topic, topic)];
     let admin = admin.with_timeout(LOOKUP_TIMEOUT);
     let described = admin

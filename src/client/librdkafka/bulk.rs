@@ -1,4 +1,11 @@
-//! librdkafka's producer for load tests. It takes many records in one call, and reports each. Feature `librdkafka`.
+//! A producer on librdkafka for load tests. It takes many records in one call, and reports the outcome of each. Feature
+//! `librdkafka`.
+//!
+//! It is a `BurstProducer`, like kt's native producer, so one load test engine drives both. Reports cover runs of
+//! records with the same tag and size, which keeps measuring cheap.
+//!
+//! `events` is the thread that receives the delivery reports. `buffer` blocks the sender while too many records are
+//! unreported.
 
 mod buffer;
 mod events;
@@ -17,7 +24,7 @@ use self::events::{Events, Listeners};
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
 use crate::librdkafka::partitioner::{METADATA_TIMEOUT, Partitioner, Strategy};
-use crate::librdkafka::produce::{Destination, ProducerCallbacks, Sending, to_api_error};
+use crate::librdkafka::produce::{Destination, ProducerCallbacks, SendRules, to_api_error};
 use crate::librdkafka::statistics::{self, Statistics};
 use crate::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
 use crate::librdkafka::{self, DataConfig, own_defaults, record_size};
@@ -38,7 +45,7 @@ pub trait Completions: Send + Sync + 'static {
     fn completed(&self, reports: &mut dyn Iterator<Item = (usize, Result<usize, ApiError>)>);
 }
 
-/// Gives [`Completions`] one report for each record.
+/// Adapts reports about runs of records to [`Completions`], which expects one report for each record.
 struct EachRecord<C>(Arc<C>);
 
 impl<C: Completions> EachRecord<C> {
@@ -64,7 +71,7 @@ impl<C: Completions> Reports for EachRecord<C> {
     }
 }
 
-/// Whose partitioner a producer has.
+/// Which partitioner a producer uses: kt's port of Java's, or librdkafka's own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Partitioning {
     Java,
@@ -79,8 +86,8 @@ impl ProducerContext<Partitioner> for Context {
     type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
-        let (sending, partitioning) = &self.own;
-        (*partitioning == Partitioning::Java).then_some(&sending.partitioner)
+        let (rules, partitioning) = &self.own;
+        (*partitioning == Partitioning::Java).then_some(&rules.partitioner)
     }
 
     /// Only called for records that are purged on close. [`Events`] polls all other reports.
@@ -130,14 +137,11 @@ impl BulkProducer {
             config.rdkafka.set("statistics.interval.ms", interval);
         }
 
-        let own = (Sending::new(&mut config), Partitioning::Java);
+        let rules = SendRules::new(&mut config);
         let buffer = Buffer::new(usize::MAX, options.max_unacked_bytes);
-        Self::create(
-            &config,
-            own,
-            topic,
-            Listeners::new(buffer, Arc::new(EachRecord(completions))),
-        )
+        let listeners = Listeners::new(buffer, Arc::new(EachRecord(completions)));
+
+        Self::create(&config, rules, Partitioning::Java, topic, listeners)
     }
 
     /// Creates a producer with librdkafka's own defaults, and blocks until it is connected.
@@ -153,16 +157,17 @@ impl BulkProducer {
     ) -> Result<Self, ApiError> {
         let mut config = own_defaults::producer(props)?;
 
-        // Only kt's partitioner can obey Java's properties for one.
+        // Only kt's partitioner can obey Java's `partitioner.class` and `partitioner.ignore.keys`.
         let partitioning = match Strategy::of(&config.props) {
             Strategy::ByKey => Partitioning::Librdkafka,
             Strategy::Sticky | Strategy::RoundRobin => Partitioning::Java,
         };
-        let own = (Sending::new(&mut config), partitioning);
+        let rules = SendRules::new(&mut config);
         own_defaults::restore(&mut config);
         let buffer = take_over_buffer(&mut config)?;
 
-        // A report of statistics has a section for each partition, and must not become a load of its own.
+        // A statistics report has a section for each partition. With many partitions it is made less often, so that it
+        // does not distort the measurement.
         let interval_ms =
             (destination.partitions() * 2).clamp(statistics::INTERVAL_MS as usize, MAX_STATISTICS_INTERVAL_MS);
         config.rdkafka.set("statistics.interval.ms", interval_ms.to_string());
@@ -172,13 +177,17 @@ impl BulkProducer {
         // The topic exists. If it is deleted, it must not come back.
         config.rdkafka.set("allow.auto.create.topics", "false");
 
-        let producer = Self::create(&config, own, topic, Listeners::new(buffer, reports))?;
+        let producer = Self::create(&config, rules, partitioning, topic, Listeners::new(buffer, reports))?;
         producer.fit_batches(destination);
 
-        // The first response names the brokers, and the second takes about as long as connecting to them. If there is
-        // none, the records report why.
+        // The first Metadata response names the brokers, and a second request takes about as long as connecting to
+        // them. An error is ignored here, because the records will fail with the same cause.
         let client = producer.inner.client();
-        let _ = (0..2).try_for_each(|_| client.fetch_metadata(Some(topic), METADATA_TIMEOUT).map(drop));
+        for _ in 0..2 {
+            if client.fetch_metadata(Some(topic), METADATA_TIMEOUT).is_err() {
+                break;
+            }
+        }
 
         if props.contains_key("transactional.id") {
             producer.init_transactions()?;
@@ -188,7 +197,8 @@ impl BulkProducer {
 
     fn create(
         config: &DataConfig,
-        own: (Sending, Partitioning),
+        rules: SendRules,
+        partitioning: Partitioning,
         topic: &str,
         listeners: Listeners,
     ) -> Result<Self, ApiError> {
@@ -196,7 +206,7 @@ impl BulkProducer {
 
         let context = Context {
             data: config.context()?,
-            own,
+            own: (rules, partitioning),
         };
         let inner = Arc::new(config.create(context, |producer: &Client| producer.client())?);
         let handle = NativeTopic::new(inner.client(), topic)?;
@@ -217,7 +227,7 @@ impl BulkProducer {
 
     /// Keeps batches within the limit of a topic. To be called before the first record.
     pub fn fit_batches(&self, destination: Destination) {
-        self.sending().fit_batches(self.inner.client(), destination);
+        self.rules().fit_batches(self.inner.client(), destination);
     }
 
     /// Queues records, blocking while the buffer is full. Without a `partition`, the partitioner chooses. Calls
@@ -228,13 +238,15 @@ impl BulkProducer {
         let mut messages = self.admit(&burst, &mut rejected);
 
         let copy_flag = copy_flag(payloads);
-        let sending = self.sending();
         if let Some(partition) = partition {
             return self.produce(partition, &mut messages, copy_flag, &mut rejected);
         }
-        // librdkafka tells which partitions have a leader only while it asks the partitioner, and that is too slow
-        // for every record. So the others follow the first one.
-        let (partitioner, client, topic) = (&sending.partitioner, self.inner.client(), &self.topic_name);
+
+        // librdkafka reveals which partitions have a leader only while it calls the partitioner, and that is too slow
+        // for every record. So only the first record goes through the partitioner, and the others follow it.
+        let partitioner = &self.rules().partitioner;
+        let client = self.inner.client();
+        let topic = &self.topic_name;
         let Some((first, rest)) = messages.split_at_mut_checked(1) else {
             return;
         };
@@ -263,12 +275,14 @@ impl BulkProducer {
 
     fn size_error(&self, record: &Record<'_>) -> Option<ApiError> {
         let size = record_size::of_parts(record.key, record.value, record.headers);
-        self.sending().limits.error(size)
+        self.rules().limits.error(size)
     }
 
-    /// librdkafka's call for many records takes no headers.
+    /// Queues a single record. librdkafka's call for many records does not support headers.
     fn send_with_headers(&self, record: &Record<'_>, tag: u64) -> Result<(), ApiError> {
-        self.size_error(record).map_or(Ok(()), Err)?;
+        if let Some(error) = self.size_error(record) {
+            return Err(error);
+        }
 
         let mut headers = OwnedHeaders::new_with_capacity(record.headers.len());
         for &(key, value) in record.headers {
@@ -287,7 +301,7 @@ impl BulkProducer {
         })
     }
 
-    fn sending(&self) -> &Sending {
+    fn rules(&self) -> &SendRules {
         &self.inner.context().own.0
     }
 
@@ -306,16 +320,19 @@ impl BulkProducer {
             flags |= rdkafka_sys::RD_KAFKA_MSG_F_PARTITION;
             messages.iter_mut().for_each(|message| message.partition = partition);
         }
+
         // SAFETY: the payloads outlive the call, which copies them (F_COPY), or are `'static`.
-        if !unsafe { self.topic.produce(partition, flags, messages) } {
-            for message in messages {
-                if message.err != RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR {
-                    self.listeners.buffer.release(1, message.len);
-                    rejected(
-                        &[single(label_of(message))],
-                        to_api_error(&KafkaError::MessageProduction(message.err.into())),
-                    );
-                }
+        let all_queued = unsafe { self.topic.produce(partition, flags, messages) };
+        if all_queued {
+            return;
+        }
+
+        for message in messages {
+            if message.err != RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR {
+                self.listeners.buffer.release(1, message.len);
+
+                let error = to_api_error(&KafkaError::MessageProduction(message.err.into()));
+                rejected(&[single(label_of(message))], error);
             }
         }
     }
@@ -350,7 +367,7 @@ impl BulkProducer {
     /// The coordinator refuses the transactional id, or has fenced this producer.
     pub fn init_transactions(&self) -> Result<(), ApiError> {
         self.inner
-            .init_transactions(self.sending().transaction_timeout())
+            .init_transactions(self.rules().transaction_timeout())
             .map_err(|e| to_api_error(&e))
     }
 
@@ -366,7 +383,7 @@ impl BulkProducer {
         // Flush first: rdkafka's commit would swallow the delivery reports of records still in flight.
         self.flush();
         self.inner
-            .commit_transaction(self.sending().transaction_timeout())
+            .commit_transaction(self.rules().transaction_timeout())
             .map_err(|e| to_api_error(&e))
     }
 }
@@ -427,21 +444,23 @@ impl BurstProducer for BulkProducer {
 
 /// Moves the limits of librdkafka's queue to a [`Buffer`], which costs less and knows how long it was full.
 fn take_over_buffer(config: &mut DataConfig) -> Result<Buffer, ApiError> {
-    let mut take = |key: &str, default: usize, unlimited: i32| {
-        let limit = match config.rdkafka.get(key) {
-            Some(text) => text
-                .parse()
-                .map_err(|_| ApiError::config(format!("{key} must be a number, not {text}")))?,
-            None => default,
-        };
+    let records = take_limit(config, "queue.buffering.max.messages", DEFAULT_QUEUE_RECORDS, 0)?;
+    let kbytes = take_limit(config, "queue.buffering.max.kbytes", DEFAULT_QUEUE_KBYTES, i32::MAX)?;
 
-        config.rdkafka.set(key, unlimited.to_string());
-        Ok::<usize, ApiError>(if limit == 0 { usize::MAX } else { limit })
+    Ok(Buffer::new(records, kbytes.saturating_mul(1024)))
+}
+
+/// Returns a limit of librdkafka's queue, and lifts it in `config` by setting it to `unlimited`.
+fn take_limit(config: &mut DataConfig, key: &str, default: usize, unlimited: i32) -> Result<usize, ApiError> {
+    let limit = match config.rdkafka.get(key) {
+        Some(text) => text
+            .parse()
+            .map_err(|_| ApiError::config(format!("{key} must be a number, not {text}")))?,
+        None => default,
     };
 
-    let records = take("queue.buffering.max.messages", DEFAULT_QUEUE_RECORDS, 0)?;
-    let kbytes = take("queue.buffering.max.kbytes", DEFAULT_QUEUE_KBYTES, i32::MAX)?;
-    Ok(Buffer::new(records, kbytes.saturating_mul(1024)))
+    config.rdkafka.set(key, unlimited.to_string());
+    Ok(if limit == 0 { usize::MAX } else { limit })
 }
 
 fn copy_flag(payloads: Payloads<'_>) -> i32 {

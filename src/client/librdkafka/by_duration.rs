@@ -1,10 +1,12 @@
-//! `auto.offset.reset=by_duration`, which librdkafka lacks. The offsets are looked up before it gets its partitions.
+//! Implements `auto.offset.reset=by_duration`, which librdkafka lacks. kt looks up the start offsets, and passes them
+//! to librdkafka with the assignment.
 
 use std::time::Duration;
 
 use kt_java::lang::now_ms;
 use rdkafka::consumer::{Consumer, ConsumerContext};
 use rdkafka::error::{KafkaError, KafkaResult};
+use rdkafka::topic_partition_list::TopicPartitionListElem;
 use rdkafka::{Offset, TopicPartitionList};
 
 use crate::error::ApiError;
@@ -12,7 +14,7 @@ use crate::error::ApiError;
 /// Timeout of each request.
 const TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Sets each partition to the group's offset, and then does a [`reset`].
+/// Sets each partition to the group's committed offset, and then applies [`reset`].
 pub(super) fn resume<C: ConsumerContext>(
     consumer: &impl Consumer<C>,
     partitions: &mut TopicPartitionList,
@@ -35,39 +37,49 @@ pub(super) fn reset<C: ConsumerContext>(
     if partitions.count() == 0 {
         return Ok(());
     }
+
     let since = now_ms().saturating_sub(ms);
-    // `offsets_for_times` passes `Beginning` and `End` on to ListOffsets, where their numbers mean the same.
+    // `offsets_for_times` sends `Beginning` and `End` as ListOffsets' special timestamps for earliest and latest.
     let look_up = |time| {
         let mut times = TopicPartitionList::new();
-        for p in partitions.elements() {
-            times.add_partition_offset(p.topic(), p.partition(), time)?;
+        for element in partitions.elements() {
+            times.add_partition_offset(element.topic(), element.partition(), time)?;
         }
         consumer.offsets_for_times(times, TIMEOUT).and_then(without_errors)
     };
-    // The ends come first, so that a record that arrives in between is not skipped.
+
+    // The end offsets are requested first, so that a record that arrives between the requests is not skipped.
     let ends = look_up(Offset::End).map_err(failed)?;
-    let firsts = look_up(Offset::Beginning).map_err(failed)?;
+    let log_starts = look_up(Offset::Beginning).map_err(failed)?;
     let recent = look_up(Offset::Offset(since.max(0))).map_err(failed)?;
-    for mut p in partitions.elements() {
-        let find = |list: &TopicPartitionList| match list.find_partition(p.topic(), p.partition())?.offset() {
-            Offset::Offset(n) => Some(n),
-            _ => None,
-        };
-        let is_valid = match p.offset() {
+
+    for mut element in partitions.elements() {
+        let log_start = offset_in(&log_starts, &element);
+        let end = offset_in(&ends, &element);
+        let is_valid = match element.offset() {
             Offset::Beginning | Offset::End => true,
-            Offset::Offset(n) => (find(&firsts)..=find(&ends)).contains(&Some(n)),
+            Offset::Offset(offset) => (log_start..=end).contains(&Some(offset)),
             _ => false,
         };
+
         if !is_valid {
-            let start = find(&recent).or(find(&ends)).map_or(Offset::End, Offset::Offset);
-            p.set_offset(start).map_err(failed)?;
+            let start = offset_in(&recent, &element).or(end).map_or(Offset::End, Offset::Offset);
+            element.set_offset(start).map_err(failed)?;
         }
     }
     Ok(())
 }
 
+/// The absolute offset that `list` has for the partition of `element`.
+fn offset_in(list: &TopicPartitionList, element: &TopicPartitionListElem<'_>) -> Option<i64> {
+    match list.find_partition(element.topic(), element.partition())?.offset() {
+        Offset::Offset(offset) => Some(offset),
+        _ => None,
+    }
+}
+
 fn without_errors(list: TopicPartitionList) -> KafkaResult<TopicPartitionList> {
-    list.elements().iter().try_for_each(|p| p.error())?;
+    list.elements().iter().try_for_each(|element| element.error())?;
     Ok(list)
 }
 

@@ -1,8 +1,10 @@
-//! A consumer built on librdkafka, with the errors of Java's consumer. Feature `librdkafka`.
+//! A consumer in which librdkafka also fetches the records, with the errors of Java's consumer. Feature `librdkafka`.
+//!
+//! Most of kt reads with [`crate::consumer`] instead. Load tests use this consumer to measure librdkafka.
 
 use std::ffi::CStr;
 
-use rdkafka::consumer::{Consumer as _, StreamConsumer};
+use rdkafka::consumer::{Consumer as _, ConsumerContext, StreamConsumer};
 use rdkafka::error::KafkaError;
 use rdkafka::message::{BorrowedMessage, Message as _};
 use rdkafka::types::{RDKafkaErrorCode, RDKafkaRespErr};
@@ -69,21 +71,27 @@ impl Record<'_> {
 
     /// A name that is not UTF-8 is returned as U+FFFD. [`crate::consumer::fetch`] returns its bytes.
     pub fn headers(&self) -> impl Iterator<Item = (&str, Option<&[u8]>)> {
-        // rdkafka's own methods panic on such a name.
-        let mut all = std::ptr::null_mut();
-        // SAFETY: the message is alive. Without headers, `all` stays null.
-        unsafe { rdkafka_sys::rd_kafka_message_headers(self.0.ptr(), &raw mut all) };
+        // This uses the C API, because rdkafka's own methods panic on a name that is not UTF-8.
+        let mut headers = std::ptr::null_mut();
+        // SAFETY: the message is alive. Without headers, the pointer stays null.
+        unsafe { rdkafka_sys::rd_kafka_message_headers(self.0.ptr(), &raw mut headers) };
+
         (0..).map_while(move |index| {
-            let (mut name, mut value, mut size) = (std::ptr::null(), std::ptr::null(), 0);
+            let mut name = std::ptr::null();
+            let mut value = std::ptr::null();
+            let mut size = 0;
+
             // SAFETY: the headers belong to the message, which outlives the iterator. A name is null-terminated.
             unsafe {
-                let headers = all.as_ref()?;
-                let end =
+                let headers = headers.as_ref()?;
+                let status =
                     rdkafka_sys::rd_kafka_header_get_all(headers, index, &raw mut name, &raw mut value, &raw mut size);
-                (end == RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR).then(|| {
-                    let value = (!value.is_null()).then(|| std::slice::from_raw_parts(value.cast::<u8>(), size));
-                    (CStr::from_ptr(name).to_str().unwrap_or("\u{fffd}"), value)
-                })
+                if status != RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR {
+                    return None;
+                }
+
+                let value = (!value.is_null()).then(|| std::slice::from_raw_parts(value.cast::<u8>(), size));
+                Some((CStr::from_ptr(name).to_str().unwrap_or("\u{fffd}"), value))
             }
         })
     }
@@ -147,9 +155,12 @@ impl Consumer {
     /// The consumer has been closed.
     #[doc(hidden)]
     pub fn set_paused(&self, is_paused: bool) -> Result<(), ApiError> {
-        let changed = self.inner.assignment().and_then(|partitions| match is_paused {
-            true => self.inner.pause(&partitions),
-            false => self.inner.resume(&partitions),
+        let changed = self.inner.assignment().and_then(|partitions| {
+            if is_paused {
+                self.inner.pause(&partitions)
+            } else {
+                self.inner.resume(&partitions)
+            }
         });
 
         changed.map_err(|e| to_api_error(&e))
@@ -195,8 +206,8 @@ impl Consumer {
         self.inner.subscribe(topics).map_err(|e| to_api_error(&e))
     }
 
-    /// Like [`Consumer::subscribe`], for a group that has never committed offsets. With that method, librdkafka
-    /// would ask for them and wait 100 ms before it starts at `auto.offset.reset`.
+    /// Like [`Consumer::subscribe`], but faster for a group that has never committed offsets. Otherwise librdkafka
+    /// would request the committed offsets, and wait 100 ms before it starts at `auto.offset.reset`.
     ///
     /// # Errors
     /// librdkafka rejects a name.
@@ -214,19 +225,19 @@ impl Consumer {
     /// # Errors
     /// librdkafka rejects a partition.
     pub fn assign(&self, partitions: &[(TopicPartition, Position)]) -> Result<(), ApiError> {
-        self.inner.context().observer().need(
-            partitions
-                .iter()
-                .map(|(partition, _)| Need::Partition(partition.clone())),
-        );
+        let needs = partitions
+            .iter()
+            .map(|(partition, _)| Need::Partition(partition.clone()));
+        self.inner.context().observer().need(needs);
+
         let mut list = TopicPartitionList::with_capacity(partitions.len());
-        for (tp, position) in partitions {
+        for (partition, position) in partitions {
             let offset = match position {
                 Position::Earliest => Offset::Beginning,
                 Position::Latest => Offset::End,
                 Position::Offset(n) => Offset::Offset(*n),
             };
-            list.add_partition_offset(&tp.topic, tp.partition, offset)
+            list.add_partition_offset(&partition.topic, partition.partition, offset)
                 .map_err(|e| to_api_error(&e))?;
         }
         self.context.reset_by_duration(&self.inner, &mut list)?;
@@ -242,10 +253,10 @@ impl Consumer {
             let received = tokio::select! {
                 biased;
                 received = self.inner.recv() => received,
-                error = self.context.unassigned() => return Err(error),
+                error = self.context.assignment_failed() => return Err(error),
                 () = tokio::time::sleep(unread::IDLE_TIMEOUT), if self.unread.is_some() => {
                     if let Some(unread) = &self.unread {
-                        // Tried again after the next pause.
+                        // If this fails, it is tried again after the next idle period.
                         let _ = unread.store(&self.inner);
                     }
                     continue;
@@ -266,19 +277,16 @@ impl Consumer {
         if let Some(seen) = self.context.fatal() {
             return Some(seen);
         }
-        let topics = || {
-            let list = self.inner.subscription().ok();
-            let names = |l: TopicPartitionList| l.elements().iter().map(|t| t.topic().to_string()).collect();
-            list.map(names).unwrap_or_default()
-        };
-        to_fatal_error(e, &self.group, topics)
+
+        to_fatal_error(e, &self.group, || subscribed_topics(&self.inner))
     }
 
-    /// Leaves the group. Commits the positions first if `enable.auto.commit` is on. For a process that is about to exit:
-    /// does not wait for librdkafka's threads.
+    /// Leaves the group. Commits the positions first if `enable.auto.commit` is on. For a process that is about to
+    /// exit: does not wait for librdkafka's threads.
     pub fn close(self) {
         if let Some(unread) = &self.unread {
-            // If this fails, partitions without reads get no commit, as if we had never joined.
+            // The first call finds the positions, and the second stores them. If either fails, the unread partitions
+            // get no commit.
             let _ = unread.store(&self.inner).and_then(|()| unread.store(&self.inner));
         }
         // Dropping the consumer does the same, but checks only every 100 ms whether it is done.
@@ -286,6 +294,19 @@ impl Consumer {
         unsafe { rdkafka_sys::rd_kafka_consumer_close(self.inner.client().native_ptr()) };
         std::mem::forget(self);
     }
+}
+
+/// The topics that a consumer subscribes to, for error messages.
+pub(super) fn subscribed_topics<C: ConsumerContext>(consumer: &impl rdkafka::consumer::Consumer<C>) -> Vec<String> {
+    let Ok(subscription) = consumer.subscription() else {
+        return Vec::new();
+    };
+
+    subscription
+        .elements()
+        .iter()
+        .map(|element| element.topic().to_owned())
+        .collect()
 }
 
 /// Converts an error that is fatal to Java's consumer. Returns `None` for those that librdkafka recovers from.
@@ -312,7 +333,7 @@ pub(crate) fn to_fatal_error(e: &KafkaError, group: &str, topics: impl FnOnce() 
         | RDKafkaErrorCode::InvalidSessionTimeout
         | RDKafkaErrorCode::GroupMaxSizeReached
         | RDKafkaErrorCode::UnsupportedAssignor) => match i16::try_from(code as i32) {
-            Ok(n) if n > 0 => Some(ApiError::new(n, None)),
+            Ok(broker_code) if broker_code > 0 => Some(ApiError::new(broker_code, None)),
             _ => Some(ApiError::kafka(e.to_string())),
         },
         _ => None,

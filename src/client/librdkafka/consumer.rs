@@ -1,6 +1,6 @@
 //! Maps Java's `ConsumerConfig` to librdkafka's settings, with the defaults of Kafka.
 
-use super::{DataConfig, Mapper, common};
+use super::{DataConfig, Mapper, common_config};
 use crate::config_def::{self, Client};
 use crate::error::ApiError;
 use crate::java_class::{self, Assignor};
@@ -17,7 +17,7 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
     let props = &config_def::effective(props)?;
     let group = props.get("group.id").unwrap_or("null");
     let instance = props.get("group.instance.id").unwrap_or("1");
-    let mut config = common(props, Client::CONSUMER, &format!("consumer-{group}-{instance}"))?;
+    let mut config = common_config(props, Client::CONSUMER, &format!("consumer-{group}-{instance}"))?;
     if group.is_empty() {
         let why = "The configured group.id should not be an empty string or whitespace.";
         return Err(ApiError::with_text(ErrorCode::INVALID_GROUP_ID, why));
@@ -31,7 +31,8 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
     }
     map.set("isolation.level", map.value("isolation.level", "read_uncommitted"));
     let reset = match OffsetReset::of(props) {
-        // `by_duration` looks up where to start. This applies if retention overtakes the consumer.
+        // With `by_duration`, kt looks up the start itself. This value only applies if retention overtakes the
+        // consumer.
         OffsetReset::Earliest | OffsetReset::ByDuration { .. } => "earliest",
         OffsetReset::Latest => "latest",
         // The consumer then reports an error, as in Java.
@@ -57,7 +58,8 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
     Ok(config)
 }
 
-/// Applies `exclude.internal.topics`, for a consumer that subscribes to a regular expression. Others may name them.
+/// Applies `exclude.internal.topics`, for a consumer that subscribes to a regular expression. A consumer that
+/// subscribes by name can always read internal topics.
 pub fn exclude_internal_topics(config: &mut DataConfig) {
     let excludes = config.props.get("exclude.internal.topics");
     if excludes.is_none_or(|v| v.eq_ignore_ascii_case("true")) {
@@ -70,36 +72,16 @@ fn set_group_protocol(map: &mut Mapper<'_>) -> Result<(), ApiError> {
     let protocol = map.value("group.protocol", "classic").to_ascii_lowercase();
     map.set("group.protocol", &protocol);
     let is_classic = protocol == "classic";
-    let unsupported: &[&str] = match is_classic {
-        true => &[
-            "group.remote.assignor",
-            "share.acknowledgement.mode",
-            "share.acquire.mode",
-        ],
-        // With this protocol, the broker decides the first three.
-        false => &[
-            "partition.assignment.strategy",
-            "heartbeat.interval.ms",
-            "session.timeout.ms",
-            "share.acknowledgement.mode",
-            "share.acquire.mode",
-        ],
-    };
-    let is_set = |key: &&str| map.props.get(key).is_some_and(|value| !value.is_empty());
-    let given: Vec<&str> = unsupported.iter().copied().filter(is_set).collect();
-    if !given.is_empty() {
-        let (keys, protocol) = (given.join(", "), protocol.to_ascii_uppercase());
-        return Err(ApiError::config(format!(
-            "{keys} cannot be set when group.protocol={protocol}"
-        )));
-    }
+    check_unsupported_keys(map.props, &protocol)?;
+
     let mut least_poll_ms = 1;
     if is_classic {
         let session_ms = map.number("session.timeout.ms", 45_000);
         if map.props.contains_key("group.id") {
             check_heartbeat(map.number("heartbeat.interval.ms", 3000), session_ms)?;
         }
-        // librdkafka insists on this. A shorter session instead could be below the broker's minimum.
+        // librdkafka requires `max.poll.interval.ms` to be at least the session timeout. The poll interval is raised,
+        // because a shorter session could fall below the broker's minimum.
         least_poll_ms = session_ms.clamp(1, 3_600_000);
         map.set("session.timeout.ms", least_poll_ms);
         map.clamp("heartbeat.interval.ms", 3000, "heartbeat.interval.ms", 1..=3_600_000);
@@ -110,6 +92,38 @@ fn set_group_protocol(map: &mut Mapper<'_>) -> Result<(), ApiError> {
     let poll = "max.poll.interval.ms";
     map.clamp(poll, 300_000, poll, least_poll_ms..=86_400_000);
     Ok(())
+}
+
+/// Rejects the properties that Java's consumer does not allow with this `group.protocol`.
+fn check_unsupported_keys(props: &Properties, protocol: &str) -> Result<(), ApiError> {
+    let unsupported: &[&str] = if protocol == "classic" {
+        &[
+            "group.remote.assignor",
+            "share.acknowledgement.mode",
+            "share.acquire.mode",
+        ]
+    } else {
+        // With the consumer protocol, the broker decides the first three.
+        &[
+            "partition.assignment.strategy",
+            "heartbeat.interval.ms",
+            "session.timeout.ms",
+            "share.acknowledgement.mode",
+            "share.acquire.mode",
+        ]
+    };
+
+    let is_set = |key: &&str| props.get(key).is_some_and(|value| !value.is_empty());
+    let given: Vec<&str> = unsupported.iter().copied().filter(is_set).collect();
+    if given.is_empty() {
+        return Ok(());
+    }
+
+    let keys = given.join(", ");
+    let protocol = protocol.to_ascii_uppercase();
+    Err(ApiError::config(format!(
+        "{keys} cannot be set when group.protocol={protocol}"
+    )))
 }
 
 fn check_heartbeat(interval_ms: i64, session_ms: i64) -> Result<(), ApiError> {
@@ -123,7 +137,8 @@ fn check_heartbeat(interval_ms: i64, session_ms: i64) -> Result<(), ApiError> {
 
 /// Returns librdkafka's `partition.assignment.strategy`.
 fn assignors(props: &Properties) -> Result<String, ApiError> {
-    let (mut eager, mut is_sticky) = (Vec::new(), false);
+    let mut eager = Vec::new();
+    let mut is_sticky = false;
     for class in config_def::list(props.get("partition.assignment.strategy").unwrap_or_default()) {
         let name = match java_class::assignor(&class)? {
             Assignor::Range => "range",
@@ -138,15 +153,17 @@ fn assignors(props: &Properties) -> Result<String, ApiError> {
         }
     }
     // librdkafka cannot mix eager and cooperative assignors. Java's default begins with range, which is eager.
-    Ok(match (eager.is_empty(), is_sticky) {
-        (false, _) => eager.join(","),
-        (true, true) => "cooperative-sticky".to_owned(),
-        (true, false) => "range".to_owned(),
-    })
+    if !eager.is_empty() {
+        Ok(eager.join(","))
+    } else if is_sticky {
+        Ok("cooperative-sticky".to_owned())
+    } else {
+        Ok("range".to_owned())
+    }
 }
 
-/// librdkafka requires `fetch.max.bytes` to be at least `message.max.bytes`, and `receive.message.max.bytes` to leave room
-/// for the rest of the response.
+/// librdkafka requires `fetch.max.bytes` to be at least `message.max.bytes`, and `receive.message.max.bytes` to leave
+/// room for the rest of the response.
 fn set_fetch_sizes(map: &mut Mapper<'_>) {
     let fetch_max = map.number("fetch.max.bytes", 52_428_800).clamp(1, 2_147_483_135);
     map.clamp("fetch.min.bytes", 1, "fetch.min.bytes", 1..=100_000_000);
@@ -160,8 +177,8 @@ fn set_fetch_sizes(map: &mut Mapper<'_>) {
     map.set("message.max.bytes", fetch_max.clamp(1000, 1_000_000));
     map.set("fetch.max.bytes", fetch_max.max(1000));
     map.set("receive.message.max.bytes", (fetch_max + 512).max(100_000_000));
-    // How long librdkafka stops fetching when 100,000 records wait to be read. Its default of a second is longer than it
-    // takes to read them.
+    // librdkafka stops fetching for this long when 100,000 records are queued. Its default of one second is longer than
+    // it takes to read them.
     map.set("fetch.queue.backoff.ms", 10);
 }
 

@@ -1,4 +1,4 @@
-//! What a producer waits for before its first record.
+//! Before its first record, a producer waits until the topic exists, and looks up its partition count and size limit.
 
 use std::time::Duration;
 
@@ -32,7 +32,7 @@ pub async fn wait_on_metadata(props: &Properties, topic: &str, max_block: Durati
 /// A topic that exists, with what a producer has to know about it.
 #[derive(Clone, Copy, Debug)]
 pub struct Destination {
-    /// What the topic's configs allow, if the user may read them.
+    /// The largest batch that the topic accepts. `None` if its configs could not be read.
     pub(crate) max_batch_bytes: Option<usize>,
     partitions: usize,
 }

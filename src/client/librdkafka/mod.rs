@@ -1,9 +1,23 @@
-//! What is built on librdkafka: group membership, and the producers of Kafka's scripts.
+//! The clients that are built on librdkafka. kt has its own consumer and producer, and uses librdkafka for three jobs:
+//! group membership, the console and verifiable producers (which must obey all of Java's settings), and load tests that
+//! measure librdkafka itself.
 //!
-//! [`producer`] and [`consumer`] map Java's client properties to librdkafka's settings.
-//! Missing keys get Java's defaults. librdkafka has narrower ranges than Java, and rules between keys that Java lacks, so
-//! values are moved to the nearest that it accepts (docs/clusters/client-settings.md). `tunnel` encrypts and authenticates the
-//! connections.
+//! This file has what all these clients share: a [`DataConfig`] holds the settings, and a [`DataContext`] receives the
+//! callbacks. "Data" sets these producers and consumers apart from the admin client.
+//!
+//! The other files, in reading order:
+//!
+//! - [`producer`] and [`consumer`] map Java's client properties to librdkafka's settings. Missing keys get Java's
+//!   defaults. librdkafka has narrower ranges than Java, and rules between keys that Java lacks, so values are moved to
+//!   the nearest that it accepts (docs/clusters/client-settings.md). `own_defaults` restores librdkafka's defaults for
+//!   load tests.
+//! - `tunnel` and `local` encrypt, authenticate and route the connections, because librdkafka is built without TLS and
+//!   SASL.
+//! - `membership` joins a group for kt's own consumer. `consume` is a whole consumer, and `unread` and `by_duration`
+//!   add what it lacks compared with Java's.
+//! - There are three producers: `produce` reports failures, `acked` reports every record, and `bulk` serves load tests.
+//!   They share `destination`, `partitioner`, `batch_size`, `topic` and `backlog`. `statistics` sums up librdkafka's
+//!   metrics.
 
 #[doc(hidden)]
 pub mod acked;
@@ -72,10 +86,12 @@ pub struct DataConfig {
     pub rdkafka: rdkafka::ClientConfig,
     /// Keys that no Kafka client knows, to be reported once.
     pub unknown_keys: Vec<String>,
-    /// Java's properties, resolved and trimmed, for keys that the tool itself applies (`max.block.ms`, `max.poll.records`).
+    /// Java's properties, resolved and trimmed, for keys that the tool itself applies (`max.block.ms`,
+    /// `max.poll.records`).
     pub props: Properties,
+    /// `bootstrap.servers`, as librdkafka expects it.
     servers: String,
-    /// For the [`Observer`].
+    /// The same servers and their connection settings, as they are reported to the [`Observer`].
     reported: Servers,
     /// `None` for direct connections with PLAINTEXT.
     tunnel: Option<TunnelSettings>,
@@ -93,10 +109,9 @@ impl DataConfig {
         }));
         let tunnel = match &self.tunnel {
             Some(settings) => {
-                let tunnel = Tunnel::start(settings.clone(), Arc::clone(&callback_errors));
-                Some(Arc::new(tunnel.map_err(|e| {
-                    ApiError::kafka(format!("Cannot start the thread for secure connections: {e}"))
-                })?))
+                let tunnel = Tunnel::start(settings.clone(), Arc::clone(&callback_errors))
+                    .map_err(|e| ApiError::kafka(format!("Cannot start the thread for secure connections: {e}")))?;
+                Some(Arc::new(tunnel))
             }
             None => None,
         };
@@ -108,7 +123,7 @@ impl DataConfig {
                 OffsetReset::ByDuration { ms } => Some(ms),
                 _ => None,
             },
-            unassigned: Arc::default(),
+            assignment_failed: Arc::default(),
             first_assigned_at: Arc::default(),
         })
     }
@@ -122,19 +137,17 @@ impl DataConfig {
         C: Tunnelled,
         T: FromClientConfigAndContext<C>,
     {
-        let observer = self.props.observer();
-        let route = self
-            .tunnel
-            .as_ref()
-            .map(|tunnel| tunnel.route.clone())
-            .unwrap_or_default();
+        let route = match &self.tunnel {
+            Some(tunnel) => tunnel.route.clone(),
+            None => Route::default(),
+        };
         route.prepare(&self.reported.addresses)?;
+
+        let observer = self.props.observer();
         observer.started(&self.reported, &route);
-        observer.need(
-            self.rdkafka
-                .get("transactional.id")
-                .map(|id| Need::Transaction(id.to_owned())),
-        );
+        let transactional_id = self.rdkafka.get("transactional.id");
+        observer.need(transactional_id.map(|id| Need::Transaction(id.to_owned())));
+
         let client = self.rdkafka.create_with_context(context);
         let client = client.map_err(|e| ApiError::kafka(e.to_string()))?;
         if self.tunnel.is_some() {
@@ -153,8 +166,8 @@ pub struct DataContext {
     start: Arc<Mutex<Option<Offset>>>,
     /// The duration of `auto.offset.reset=by_duration`.
     reset_ms: Option<i64>,
-    /// Tells that a member did not take its partitions, because of a fatal error.
-    unassigned: Arc<Notify>,
+    /// Signals that a member could not take its partitions, because of a fatal error.
+    assignment_failed: Arc<Notify>,
     first_assigned_at: Arc<OnceLock<Instant>>,
 }
 
@@ -162,8 +175,8 @@ pub struct DataContext {
 struct CallbackErrors {
     observer: Observer,
     fatal: Option<ApiError>,
-    /// Why the last requests may not have left the tunnel.
-    undrained: Option<ApiError>,
+    /// Why the last requests may not have left the tunnel before it closed.
+    drain_error: Option<ApiError>,
     warnings: Vec<String>,
 }
 
@@ -193,16 +206,16 @@ impl DataContext {
     }
 
     /// Waits until a member fails to find out where to start.
-    pub(crate) async fn unassigned(&self) -> ApiError {
+    pub(crate) async fn assignment_failed(&self) -> ApiError {
         loop {
-            self.unassigned.notified().await;
+            self.assignment_failed.notified().await;
             if let Some(error) = self.fatal() {
                 return error;
             }
         }
     }
 
-    /// Returns other errors since the last call.
+    /// Returns the retriable errors since the last call.
     pub fn take_warnings(&self) -> Vec<String> {
         std::mem::take(&mut self.callback_errors.lock().warnings)
     }
@@ -212,7 +225,7 @@ impl DataContext {
 const MAX_WARNINGS: usize = 100;
 
 impl CallbackErrors {
-    /// Adds the error of a connection. Until the first contact, only the observer needs to know.
+    /// Records a connection error. While a listener waits for the cluster's first response, only the observer is told.
     fn add_failed_connection(&mut self, error: ApiError) {
         self.observer.failed();
         if !self.observer.is_awaited() {
@@ -231,7 +244,7 @@ impl CallbackErrors {
 
 impl ClientContext for DataContext {
     fn log(&self, _level: RDKafkaLogLevel, _fac: &str, _message: &str) {
-        // `error` receives everything that matters.
+        // The log is dropped, because every error that matters also reaches `error`.
     }
 
     fn stats_raw(&self, _statistics: &[u8]) {
@@ -252,16 +265,20 @@ impl ConsumerContext for DataContext {
     fn rebalance(&self, consumer: &BaseConsumer<Self>, event: RDKafkaRespErr, partitions: &mut TopicPartitionList) {
         let is_assigned = event == RDKafkaRespErr::RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
         let cooperative = matches!(consumer.rebalance_protocol(), RebalanceProtocol::Cooperative);
-        if is_assigned && let Some(start) = self.start.lock().take() {
-            // Fails only for offsets that librdkafka does not have.
-            let _ = partitions.set_all_offsets(start);
-        }
+
         if is_assigned {
+            if let Some(start) = self.start.lock().take() {
+                // This fails only for an offset that librdkafka cannot represent.
+                let _ = partitions.set_all_offsets(start);
+            }
+
             self.first_assigned_at.get_or_init(Instant::now);
-            let assigned = partitions.elements().into_iter();
-            self.observer()
-                .need(assigned.map(|p| Need::Partition(TopicPartition::new(p.topic(), p.partition()))));
+
+            let elements = partitions.elements().into_iter();
+            let assigned = elements.map(|element| TopicPartition::new(element.topic(), element.partition()));
+            self.observer().need(assigned.map(Need::Partition));
         }
+
         let mut starts = partitions.clone();
         if is_assigned
             && let Some(ms) = self.reset_ms
@@ -270,9 +287,10 @@ impl ConsumerContext for DataContext {
             // Reading from any other offset would repeat or skip records.
             starts = TopicPartitionList::new();
             self.callback_errors.lock().fatal.get_or_insert(e);
-            self.unassigned.notify_one();
+            self.assignment_failed.notify_one();
         }
-        // librdkafka reports errors through the consumer.
+
+        // The result can be ignored, because librdkafka also reports errors through the consumer.
         let _ = match (is_assigned, cooperative) {
             (true, true) => consumer.incremental_assign(&starts),
             (true, false) => consumer.assign(&starts),
@@ -293,6 +311,7 @@ impl rdkafka::producer::ProducerContext for DataContext {
 #[derive(Clone, Debug)]
 pub struct Callbacks<T> {
     pub data: DataContext,
+    /// The state that only this kind of client needs.
     pub own: T,
 }
 
@@ -345,7 +364,7 @@ impl Mapper<'_> {
             .map_or(default, |v| v.trim().eq_ignore_ascii_case("true"))
     }
 
-    /// Sets a number, limited to the range that librdkafka accepts.
+    /// Copies the number of the key `java` to the key `rdkafka`, limited to the range that librdkafka accepts.
     fn clamp(&mut self, java: &str, default: i64, rdkafka: &str, range: std::ops::RangeInclusive<i64>) {
         let value = self.number(java, default).clamp(*range.start(), *range.end());
         self.set(rdkafka, value);
@@ -365,65 +384,33 @@ impl Mapper<'_> {
 }
 
 /// Validates the properties as Java's clients do, and maps those that producers and consumers share.
-fn common(props: &Properties, client: Client, default_id: &str) -> Result<DataConfig, ApiError> {
+fn common_config(props: &Properties, client: Client, default_id: &str) -> Result<DataConfig, ApiError> {
     config_def::validate(props, client)?;
+
     let servers = config_def::list(props.get("bootstrap.servers").unwrap_or_default());
     if servers.is_empty() {
         let text = "Configuration 'bootstrap.servers' must not be empty. Valid values include: any non-empty value";
         return Err(ApiError::config(text));
     }
     let addresses = parse_addresses(&servers)?;
+    let servers: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+    let servers = servers.join(",");
+
     let security = ConnSecurity::from_props(props)?;
+    let client_id = props.get("client.id").filter(|id| !id.is_empty());
+    let client_id = client_id.unwrap_or(default_id).to_owned();
+
     let mut map = Mapper {
         props,
         out: rdkafka::ClientConfig::new(),
     };
-    let list: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-    let servers = list.join(",");
-    let client_id = props.get("client.id").filter(|id| !id.is_empty());
-    let client_id = client_id.unwrap_or(default_id).to_owned();
-    map.set("client.id", &client_id);
-    for key in ["client.dns.lookup", "metadata.recovery.strategy"] {
-        map.copy(key);
-    }
-    let trigger = "metadata.recovery.rebootstrap.trigger.ms";
-    map.clamp(trigger, 300_000, trigger, 1000..=2_147_483_647);
     let waits = Waits::new(props);
-    map.set_ms("reconnect.backoff.ms", waits.reconnect_backoff, 0..=3_600_000);
-    map.set_ms("reconnect.backoff.max.ms", waits.reconnect_backoff_max, 0..=3_600_000);
-    map.set_ms("retry.backoff.ms", waits.retry_backoff, 1..=300_000);
-    map.set_ms("retry.backoff.max.ms", waits.retry_backoff_max, 1..=300_000);
-    let setup_timeout = waits.connection_setup_timeout;
-    map.set_ms(
-        "socket.connection.setup.timeout.ms",
-        setup_timeout,
-        1000..=2_147_483_647,
-    );
-    map.clamp("request.timeout.ms", 30_000, "socket.timeout.ms", 10..=300_000);
-    // Java never closes idle connections if this is negative, librdkafka if it is 0.
-    let idle_ms = match map.number("connections.max.idle.ms", 540_000) {
-        ..0 => 0,
-        ms => ms.clamp(1000, 2_147_483_647),
-    };
-    map.set("connections.max.idle.ms", idle_ms);
-    // librdkafka's own `metadata.max.age.ms` only limits its cache, and follows from this.
-    map.clamp(
-        "metadata.max.age.ms",
-        300_000,
-        "topic.metadata.refresh.interval.ms",
-        100..=3_600_000,
-    );
-    for (java, rdkafka) in [
-        ("send.buffer.bytes", "socket.send.buffer.bytes"),
-        ("receive.buffer.bytes", "socket.receive.buffer.bytes"),
-    ] {
-        // If unset, the kernel sizes the buffer, which is never slower.
-        if props.contains_key(java) {
-            map.clamp(java, 0, rdkafka, 0..=100_000_000);
-        }
-    }
+    map.set("client.id", &client_id);
+    set_connections(&mut map, &waits);
+    set_metadata_refresh(&mut map);
     map.set("enable.metrics.push", map.is_true("enable.metrics.push", true));
     map.set("log.connection.close", false);
+
     let reported = Servers {
         addresses,
         are_controllers: false,
@@ -434,15 +421,19 @@ fn common(props: &Properties, client: Client, default_id: &str) -> Result<DataCo
             security: security.clone(),
         },
     };
+
     let route = Route::of(props)?;
     let tunnel = if security.is_plaintext() && route.is_direct() {
         map.set("bootstrap.servers", &servers);
         None
     } else {
-        // librdkafka's first request waits for the handshakes.
+        // `bootstrap.servers` stays unset, so that librdkafka cannot connect before the tunnel is attached. Its first
+        // request on each connection has to wait for the tunnel's TLS and SASL handshakes.
+        let setup_timeout = waits.connection_setup_timeout;
         map.set_ms("api.version.request.timeout.ms", setup_timeout, 10_000..=300_000);
         // The tunnel sets TCP_NODELAY. Its local end has no such option.
         map.set("socket.nagle.disable", false);
+
         Some(TunnelSettings {
             has_unacknowledged_records: props.get("acks") == Some("0"),
             security,
@@ -451,6 +442,7 @@ fn common(props: &Properties, client: Client, default_id: &str) -> Result<DataCo
             setup_timeout,
         })
     };
+
     let unknown_keys = config_def::unknown_keys(props);
     Ok(DataConfig {
         rdkafka: map.out,
@@ -460,4 +452,52 @@ fn common(props: &Properties, client: Client, default_id: &str) -> Result<DataCo
         reported,
         tunnel,
     })
+}
+
+/// Maps the back-offs, timeouts and socket options.
+fn set_connections(map: &mut Mapper<'_>, waits: &Waits) {
+    map.copy("client.dns.lookup");
+
+    map.set_ms("reconnect.backoff.ms", waits.reconnect_backoff, 0..=3_600_000);
+    map.set_ms("reconnect.backoff.max.ms", waits.reconnect_backoff_max, 0..=3_600_000);
+    map.set_ms("retry.backoff.ms", waits.retry_backoff, 1..=300_000);
+    map.set_ms("retry.backoff.max.ms", waits.retry_backoff_max, 1..=300_000);
+
+    map.set_ms(
+        "socket.connection.setup.timeout.ms",
+        waits.connection_setup_timeout,
+        1000..=2_147_483_647,
+    );
+    map.clamp("request.timeout.ms", 30_000, "socket.timeout.ms", 10..=300_000);
+
+    // To keep idle connections open for ever, Java takes a negative value and librdkafka takes 0.
+    let idle_ms = match map.number("connections.max.idle.ms", 540_000) {
+        ..0 => 0,
+        ms => ms.clamp(1000, 2_147_483_647),
+    };
+    map.set("connections.max.idle.ms", idle_ms);
+
+    for (java, rdkafka) in [
+        ("send.buffer.bytes", "socket.send.buffer.bytes"),
+        ("receive.buffer.bytes", "socket.receive.buffer.bytes"),
+    ] {
+        // If unset, the kernel sizes the buffer, which is never slower.
+        if map.props.contains_key(java) {
+            map.clamp(java, 0, rdkafka, 0..=100_000_000);
+        }
+    }
+}
+
+fn set_metadata_refresh(map: &mut Mapper<'_>) {
+    map.copy("metadata.recovery.strategy");
+    let trigger = "metadata.recovery.rebootstrap.trigger.ms";
+    map.clamp(trigger, 300_000, trigger, 1000..=2_147_483_647);
+
+    // librdkafka's own `metadata.max.age.ms` only limits its cache, and is derived from the refresh interval.
+    map.clamp(
+        "metadata.max.age.ms",
+        300_000,
+        "topic.metadata.refresh.interval.ms",
+        100..=3_600_000,
+    );
 }

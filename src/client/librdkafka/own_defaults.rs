@@ -1,4 +1,7 @@
-//! librdkafka as an application would have it: with its own defaults in place of Java's, plus what the user has set.
+//! Configures librdkafka as an application would: with librdkafka's own defaults in place of Java's, plus the
+//! properties that the user has set. Load tests use this to measure librdkafka itself.
+//!
+//! The properties are first mapped as for any other client. Then `restore` removes each Java default again.
 
 use super::DataConfig;
 use crate::error::ApiError;
@@ -23,13 +26,16 @@ pub const OWN_KEYS: [&str; 12] = [
     "sticky.partitioning.linger.ms",
 ];
 
-/// Java's `max.request.size`. librdkafka's own limit of 1,000,000 bytes refuses records that a broker takes by default.
+/// The default of Java's `max.request.size`. librdkafka's limit of 1,000,000 bytes would refuse records that a broker
+/// accepts by default.
 const REQUEST_BYTES: usize = 1 << 20;
 
-/// librdkafka takes values of these that Java refuses: a fraction, or a timeout that is shorter than a request's.
+/// For these keys, librdkafka accepts values that Java refuses: a fractional `linger.ms`, or a delivery timeout that is
+/// shorter than the request timeout.
 const LENIENT_KEYS: [&str; 2] = ["delivery.timeout.ms", "linger.ms"];
 
-/// A setting of librdkafka that kt gives Java's default, and the Java properties that it follows.
+/// Each librdkafka setting that kt gives a Java default, with the Java properties that it is derived from. The setting
+/// is kept only if the user has set one of those properties.
 #[rustfmt::skip] // one per line
 const MAPPED: &[(&str, &[&str])] = &[
     ("batch.size", &["batch.size"]),
@@ -64,11 +70,12 @@ pub(super) fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
     let mut props = props.clone();
     props.set_default("enable.idempotence", props.contains_key("transactional.id").to_string());
 
-    // kt lowers the batch size to the limit of the topic, and has to know from where.
+    // kt lowers the batch size to the topic's limit, so it has to know the initial size.
     props.set_default("batch.size", BATCH_BYTES.to_string());
     props.set_default("max.request.size", REQUEST_BYTES.to_string());
 
-    super::producer(&props).or_else(|refusal| {
+    // If Java's validation fails, validate again without the lenient keys, and let librdkafka judge those.
+    super::producer(&props).or_else(|java_error| {
         let lenient = take_lenient_keys(&mut props);
         let mut config = super::producer(&props)?;
 
@@ -76,12 +83,12 @@ pub(super) fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
             config.props.set(key, value);
             config.rdkafka.set(key, value);
         }
-        config.rdkafka.create_native_config().map_err(|_| refusal)?;
+        config.rdkafka.create_native_config().map_err(|_| java_error)?;
         Ok(config)
     })
 }
 
-/// Removes the properties that only librdkafka may judge, and returns them.
+/// Removes the properties that only librdkafka should validate, and returns them.
 #[doc(hidden)]
 pub fn take_lenient_keys(props: &mut Properties) -> Properties {
     let mut taken = Properties::new();

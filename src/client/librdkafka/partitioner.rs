@@ -1,7 +1,10 @@
 //! Chooses partitions as Java's producer does (Kafka: `BuiltInPartitioner`, `RoundRobinPartitioner`).
 //!
-//! librdkafka's own partitioners draw twice for a record without a key, and then take a partition even if it has no
-//! leader. They also change partitions by time, not when a batch is full.
+//! librdkafka's own partitioners differ for records without a key. They draw a random partition twice, and take the
+//! second even if it has no leader. They also switch partitions by time, not when a batch is full.
+//!
+//! To know when a batch is full, the partitioner needs record sizes, which librdkafka's callback does not pass. So the
+//! sender first *announces* the number and size of the records, and the callback charges each one the average.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -15,7 +18,7 @@ use crate::java_class::ROUND_ROBIN_PARTITIONER;
 use crate::producer::record::KAFKAS_BATCH_BYTES;
 use crate::props::Properties;
 
-/// What the settings ask for.
+/// The way of partitioning that the properties select.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Strategy {
     /// By the key's hash. Records without a key are `Sticky`.
@@ -43,55 +46,55 @@ pub(super) const METADATA_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long librdkafka may take from learning of a leader until it calls the partition available: the thread of that
 /// broker has to take it over first.
-const HANDOVER: Duration = Duration::from_secs(2);
+const LEADER_HANDOVER: Duration = Duration::from_secs(2);
 
 /// The partitioner of one producer.
 #[derive(Debug)]
 pub struct Partitioner {
     strategy: Strategy,
-    /// How much a partition gets of the records that may go anywhere, before another one is chosen.
-    stay_bytes: AtomicUsize,
+    /// How many bytes of keyless records go to one partition before another is chosen.
+    sticky_bytes: AtomicUsize,
     topics: Mutex<HashMap<String, Topic>>,
     /// How many partitions each topic had when a key was last hashed for it.
-    counts: Mutex<HashMap<String, i32>>,
+    partition_counts: Mutex<HashMap<String, i32>>,
 }
 
 #[derive(Debug, Default)]
 struct Topic {
     /// The partitions that had a leader before the first record, and until when to rely on that.
     first_leaders: Option<(Vec<i32>, Instant)>,
-    /// Records that librdkafka has not asked about yet. It does not tell their sizes.
+    /// The records that were announced, but for which librdkafka has not called the partitioner yet.
     announced_records: usize,
     announced_bytes: usize,
     /// The partition that was chosen last.
     current: Option<i32>,
-    /// What still fits into its batch.
+    /// How many more bytes the current partition gets.
     left_bytes: usize,
 }
 
 impl Partitioner {
-    /// Also makes `config` leave all records to this partitioner.
+    /// Also changes `config`, so that librdkafka asks this partitioner about every record.
     pub fn new(config: &mut DataConfig) -> Self {
         config.rdkafka.set("sticky.partitioning.linger.ms", "0");
         let batch_bytes = config.props.get("batch.size").and_then(|v| v.parse().ok());
         Self {
             strategy: Strategy::of(&config.props),
-            stay_bytes: AtomicUsize::new(batch_bytes.unwrap_or(KAFKAS_BATCH_BYTES)),
+            sticky_bytes: AtomicUsize::new(batch_bytes.unwrap_or(KAFKAS_BATCH_BYTES)),
             topics: Mutex::default(),
-            counts: Mutex::default(),
+            partition_counts: Mutex::default(),
         }
     }
 
-    pub(crate) fn stay_bytes(&self) -> usize {
-        self.stay_bytes.load(Ordering::Relaxed)
+    pub(crate) fn sticky_bytes(&self) -> usize {
+        self.sticky_bytes.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn stay_at_most(&self, bytes: usize) {
-        self.stay_bytes.fetch_min(bytes, Ordering::Relaxed);
+    pub(crate) fn limit_sticky_bytes(&self, bytes: usize) {
+        self.sticky_bytes.fetch_min(bytes, Ordering::Relaxed);
     }
 
     /// Whether a record with this key may go to any partition.
-    pub fn chooses(&self, key: Option<&[u8]>) -> bool {
+    pub fn may_use_any_partition(&self, key: Option<&[u8]>) -> bool {
         key.is_none() || self.strategy != Strategy::ByKey
     }
 
@@ -105,23 +108,16 @@ impl Partitioner {
         if let Some(state) = self.topics.lock().get_mut(topic) {
             return add(state);
         }
-        // Twice: librdkafka asks for its producer id after each metadata response if a broker is connected, and otherwise
-        // half a second later. The first response ends the connection to the bootstrap server.
-        let ask = || client.fetch_metadata(Some(topic), METADATA_TIMEOUT);
-        // Without an answer, only what librdkafka says later counts.
-        let first_leaders = ask().and_then(|_| ask()).ok().map(|answer| {
-            let partitions = answer.topics().iter().flat_map(|topic| topic.partitions());
-            let led = partitions.filter(|p| p.leader() >= 0).map(|p| p.id());
-            (led.collect(), Instant::now() + HANDOVER)
-        });
+
+        let first_leaders = fetch_first_leaders(client, topic);
         let mut topics = self.topics.lock();
         let state = topics.entry(topic.to_owned()).or_default();
         state.first_leaders = first_leaders;
         add(state);
     }
 
-    /// Returns the partition of the last announced record, for more records to join its batch. Returns `None` if each
-    /// record gets its own, or if librdkafka has not asked about that one yet.
+    /// Returns the partition of the last announced record, so that more records can join its batch. Returns `None` with
+    /// round robin, or if librdkafka has not called the partitioner for that record yet.
     pub fn follow(&self, topic: &str, records: usize, bytes: usize) -> Option<i32> {
         let mut topics = self.topics.lock();
         let state = topics.get_mut(topic)?;
@@ -132,8 +128,7 @@ impl Partitioner {
         state.current
     }
 
-    /// Like [`Partitioner::follow`]. If that has no partition, announces the records and returns librdkafka's number for
-    /// any.
+    /// Like [`Partitioner::follow`]. If that returns no partition, announces the records and returns `ANY_PARTITION`.
     pub(crate) fn place<C: ClientContext>(&self, client: &Client<C>, topic: &str, records: usize, bytes: usize) -> i32 {
         self.follow(topic, records, bytes).unwrap_or_else(|| {
             self.announce(client, topic, records, bytes);
@@ -143,39 +138,71 @@ impl Partitioner {
 
     /// How many partitions librdkafka knew when it last asked about a key.
     pub(crate) fn partition_count(&self, topic: &str) -> Option<i32> {
-        self.counts.lock().get(topic).copied()
+        self.partition_counts.lock().get(topic).copied()
     }
 
+    /// Chooses the partition of a record that is not partitioned by its key.
     fn choose(&self, state: &mut Topic, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
-        let bytes = state.announced_bytes / state.announced_records.max(1);
-        state.announced_bytes -= bytes;
+        let average_bytes = state.announced_bytes / state.announced_records.max(1);
+        state.announced_bytes -= average_bytes;
         state.announced_records = state.announced_records.saturating_sub(1);
+
         state.first_leaders.take_if(|(_, until)| *until < Instant::now());
-        let first_leaders = state.first_leaders.as_ref().map_or(&[][..], |(led, _)| led);
-        let has_leader = |p: &i32| *p < count && (is_available(*p) || first_leaders.contains(p));
+        let first_leaders = state
+            .first_leaders
+            .as_ref()
+            .map_or(&[][..], |(partitions, _)| partitions);
+        let has_leader =
+            |partition: &i32| *partition < count && (is_available(*partition) || first_leaders.contains(partition));
+
         let partition = if self.strategy == Strategy::RoundRobin {
-            let next = state.current.map_or(0, |p| (p + 1) % count);
+            let next = state.current.map_or(0, |current| (current + 1) % count);
             (next..count).chain(0..next).find(has_leader).unwrap_or(next)
-        } else if let Some(current) = state.current.filter(|p| state.left_bytes > 0 && has_leader(p)) {
+        } else if let Some(current) = state.current
+            && state.left_bytes > 0
+            && has_leader(&current)
+        {
             current
         } else {
-            state.left_bytes = self.stay_bytes();
-            match (0..count).filter(has_leader).collect::<Vec<_>>().as_slice() {
+            state.left_bytes = self.sticky_bytes();
+
+            let candidates: Vec<_> = (0..count).filter(has_leader).collect();
+            if candidates.is_empty() {
                 // As in Java, the record then waits for a leader.
-                [] => rand::random_range(0..count),
-                led => led[rand::random_range(0..led.len())],
+                rand::random_range(0..count)
+            } else {
+                candidates[rand::random_range(0..candidates.len())]
             }
         };
+
         state.current = Some(partition);
-        state.left_bytes = state.left_bytes.saturating_sub(bytes);
+        state.left_bytes = state.left_bytes.saturating_sub(average_bytes);
         partition
     }
 }
 
+/// Returns the partitions that have a leader, and until when to rely on that. Without a response, the partitioner
+/// relies only on what librdkafka reports later.
+fn fetch_first_leaders<C: ClientContext>(client: &Client<C>, topic: &str) -> Option<(Vec<i32>, Instant)> {
+    // The metadata is requested twice, to get the producer id sooner. librdkafka requests that id after a Metadata
+    // response if a broker is connected, and otherwise half a second later. But the first response closes the
+    // connection to the bootstrap server.
+    client.fetch_metadata(Some(topic), METADATA_TIMEOUT).ok()?;
+    let metadata = client.fetch_metadata(Some(topic), METADATA_TIMEOUT).ok()?;
+
+    let partitions = metadata.topics().iter().flat_map(|topic| topic.partitions());
+    let with_leader = partitions
+        .filter(|partition| partition.leader() >= 0)
+        .map(|partition| partition.id());
+    Some((with_leader.collect(), Instant::now() + LEADER_HANDOVER))
+}
+
 /// Java's choice among `count` partitions.
 pub(crate) fn partition_of(key: &[u8], count: i32) -> i32 {
-    let (no_topic, no_opaque) = (std::ptr::null(), std::ptr::null_mut());
-    let (start, len) = (key.as_ptr().cast(), key.len());
+    let no_topic = std::ptr::null();
+    let no_opaque = std::ptr::null_mut();
+    let start = key.as_ptr().cast();
+    let len = key.len();
     // SAFETY: the function reads only the key.
     unsafe { rdkafka_sys::rd_kafka_msg_partitioner_murmur2(no_topic, start, len, count, no_opaque, no_opaque) }
 }
@@ -183,10 +210,12 @@ pub(crate) fn partition_of(key: &[u8], count: i32) -> i32 {
 impl rdkafka::producer::Partitioner for Partitioner {
     /// librdkafka asks only if the topic has partitions.
     fn partition(&self, topic: &str, key: Option<&[u8]>, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
-        if let Some(key) = key.filter(|_| self.strategy == Strategy::ByKey) {
-            let mut counts = self.counts.lock();
-            if counts.get(topic) != Some(&count) {
-                counts.insert(topic.to_owned(), count);
+        if self.strategy == Strategy::ByKey
+            && let Some(key) = key
+        {
+            let mut partition_counts = self.partition_counts.lock();
+            if partition_counts.get(topic) != Some(&count) {
+                partition_counts.insert(topic.to_owned(), count);
             }
             return partition_of(key, count);
         }
@@ -205,9 +234,9 @@ mod tests {
     fn chosen(strategy: Strategy, state: &mut Topic, records: usize, available: &[i32]) -> Vec<i32> {
         let partitioner = Partitioner {
             strategy,
-            stay_bytes: 30.into(),
+            sticky_bytes: 30.into(),
             topics: Mutex::default(),
-            counts: Mutex::default(),
+            partition_counts: Mutex::default(),
         };
         (state.announced_records, state.announced_bytes) = (records, records * 10);
         let choose = |_| partitioner.choose(state, 8, |p| available.contains(&p));
@@ -243,7 +272,7 @@ mod tests {
             ..Topic::default()
         };
         assert_eq!(chosen(Strategy::RoundRobin, &mut state, 2, &[]), [3, 3]);
-        state.first_leaders = Some((vec![3], Instant::now() - HANDOVER));
+        state.first_leaders = Some((vec![3], Instant::now() - LEADER_HANDOVER));
         assert_eq!(chosen(Strategy::RoundRobin, &mut state, 2, &[4]), [4, 4]);
     }
 }

@@ -1,4 +1,13 @@
 //! A producer built on librdkafka, with the errors of Java's producer. Feature `librdkafka`.
+//!
+//! Sending only queues a record. librdkafka's thread reports the outcome later, and the caller collects the failures
+//! with [`Producer::take_failed`]. This file has the [`Producer`], and the helpers that all producers on librdkafka
+//! share. The other files add to it:
+//!
+//! - `reports` collects the delivery reports.
+//! - `many` queues many records in one call.
+//! - `in_order` resends batches that were too large for the topic, without changing the order of records.
+//! - `deadline` enforces `delivery.timeout.ms` without writing records twice.
 
 mod deadline;
 mod in_order;
@@ -34,9 +43,10 @@ pub use crate::librdkafka::destination::{Destination, max_block, wait_on_metadat
 #[doc(inline)]
 pub use crate::producer::record::{FailedRecord, KeyAndValue, OutgoingRecord};
 
-/// What every producer does with a record before librdkafka gets it, as Java's settings say.
+/// The rules of Java's producer that kt applies before it hands a record to librdkafka: partitioning, size limits, and
+/// how long to block.
 #[derive(Debug)]
-pub(crate) struct Sending {
+pub(crate) struct SendRules {
     pub partitioner: Partitioner,
     pub limits: record_size::Limits,
     batch_size: BatchSize,
@@ -47,8 +57,8 @@ pub(crate) struct Sending {
     max_block: Duration,
 }
 
-impl Sending {
-    /// Also makes `config` leave all records to the partitioner.
+impl SendRules {
+    /// Also changes `config`, so that librdkafka asks kt's partitioner about every record.
     pub fn new(config: &mut DataConfig) -> Self {
         let is_transactional = config.props.contains_key("transactional.id");
         Self {
@@ -68,19 +78,19 @@ impl Sending {
         }
     }
 
-    /// Whether the records of a batch that is too large can be sent again. A transaction has failed by then, and with
-    /// `acks=0` nobody learns of it.
+    /// Whether the records of a batch that was too large can be sent again. In a transaction they cannot, because the
+    /// transaction has failed by then. With `acks=0`, the broker does not report the error at all.
     fn can_resend(&self) -> bool {
         self.is_acknowledged && !self.is_transactional
     }
 
-    /// Whether a record that the broker found too large may have shared its batch.
-    fn may_split(&self, m: &BorrowedMessage<'_>, header_bytes: usize) -> bool {
+    /// Whether a record whose batch was too large may succeed in a smaller batch.
+    fn may_split(&self, message: &BorrowedMessage<'_>, header_bytes: usize) -> bool {
         self.can_resend()
-            && record_size::of_value(m.key_len() + m.payload_len() + header_bytes) < self.batch_size.bytes()
+            && record_size::of_value(message.key_len() + message.payload_len() + header_bytes) < self.batch_size.bytes()
     }
 
-    /// Waits a moment, because the buffer has had no room for a record of `size` bytes since `full_since`.
+    /// Waits briefly for room in the buffer. Fails if the buffer has been full for longer than `max.block.ms`.
     fn wait_for_room<C: ClientContext>(
         &self,
         client: &Client<C>,
@@ -96,15 +106,16 @@ impl Sending {
         Ok(())
     }
 
-    /// The timeout of each transaction call. librdkafka pauses between their steps, so it needs longer than Java.
+    /// The timeout of each transaction call. librdkafka pauses between the steps of a call, so it needs longer than
+    /// Java.
     pub fn transaction_timeout(&self) -> Duration {
         let longest = Duration::from_millis(i32::MAX.unsigned_abs().into());
         self.max_block.clamp(Duration::from_secs(10), longest)
     }
 }
 
-/// The callbacks of a producer that reports to `T`.
-pub(crate) type ProducerCallbacks<T> = Callbacks<(Sending, T)>;
+/// The callbacks of a producer. `T` is the state that its delivery callback needs.
+pub(crate) type ProducerCallbacks<T> = Callbacks<(SendRules, T)>;
 
 type Context = ProducerCallbacks<Arc<Reports>>;
 
@@ -113,30 +124,33 @@ impl ProducerContext<Partitioner> for Context {
     type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
-        Some(&self.own.0.partitioner)
+        let (rules, _) = &self.own;
+        Some(&rules.partitioner)
     }
 
     fn delivery(&self, result: &DeliveryResult<'_>, opaque: usize) {
-        let (sending, reports) = &self.own;
+        let (rules, reports) = &self.own;
         let tag = Tag::unpack(opaque);
 
         match result {
-            Ok(m) => reports.acknowledge(m, tag),
-            Err((KafkaError::MessageProduction(RDKafkaErrorCode::MessageSizeTooLarge), m))
-                if sending.may_split(m, tag.header_bytes) =>
+            Ok(message) => reports.acknowledge(message, tag),
+            Err((KafkaError::MessageProduction(RDKafkaErrorCode::MessageSizeTooLarge), message))
+                if rules.may_split(message, tag.header_bytes) =>
             {
-                reports.refuse(m, tag);
+                reports.queue_for_resend(message, tag);
             }
-            Err((KafkaError::MessageProduction(RDKafkaErrorCode::PurgeQueue | RDKafkaErrorCode::PurgeInflight), m))
-                if reports.has_expired() =>
-            {
-                reports.fail(m, tag, expired(), may_be_written(m));
+            Err((
+                KafkaError::MessageProduction(RDKafkaErrorCode::PurgeQueue | RDKafkaErrorCode::PurgeInflight),
+                message,
+            )) if reports.has_expired() => {
+                reports.fail(message, tag, expired(), may_be_written(message));
             }
-            Err((e, m)) => reports.fail(m, tag, to_api_error(e), may_be_written(m)),
+            Err((e, message)) => reports.fail(message, tag, to_api_error(e), may_be_written(message)),
         }
     }
 }
 
+/// Whether the broker may have stored a record that librdkafka reports as failed.
 fn may_be_written(message: &BorrowedMessage<'_>) -> bool {
     // SAFETY: the message is alive, and is that of a delivery report.
     let status = unsafe { rdkafka_sys::rd_kafka_message_status(message.ptr()) };
@@ -149,7 +163,7 @@ pub fn to_api_error(e: &KafkaError) -> ApiError {
         Some(RDKafkaErrorCode::MessageTimedOut) => expired(),
         Some(RDKafkaErrorCode::UnknownPartition) => crate::producer::record::unknown_partition(),
         Some(code) => match i16::try_from(code as i32) {
-            Ok(n) if n > 0 => ApiError::new(n, None),
+            Ok(broker_code) if broker_code > 0 => ApiError::new(broker_code, None),
             _ => ApiError::with_text(ErrorCode::NETWORK_EXCEPTION, code.to_string()),
         },
         None => ApiError::kafka(e.to_string()),
@@ -162,6 +176,7 @@ pub struct Producer {
     reports: Arc<Reports>,
     /// How many records librdkafka's buffer holds.
     buffer_records: usize,
+    /// The records that are held back while the topic's size limit is unknown. See [`in_order`].
     round: Mutex<Option<Round>>,
 }
 
@@ -181,17 +196,21 @@ impl Producer {
     }
 
     fn create(mut config: DataConfig, reports: Arc<Reports>) -> Result<Self, ApiError> {
-        // librdkafka counts only values for `buffer.memory`, but needs more than 200 bytes for any record.
+        // librdkafka counts only the values against `buffer.memory`, although each record takes more than 200 bytes
+        // besides. Limiting the number of records keeps the real memory near that setting.
         let records = record_size::Limits::new(&config.props).buffer_memory() / 256;
         let buffer_records = records.clamp(1000, 10_000_000);
         config
             .rdkafka
             .set("queue.buffering.max.messages", buffer_records.to_string());
+
         let context = Context {
             data: config.context()?,
-            own: (Sending::new(&mut config), reports.clone()),
+            own: (SendRules::new(&mut config), reports.clone()),
         };
-        let inner = config.create(context, |p: &ThreadedProducer<Context, Partitioner>| p.client())?;
+        let inner = config.create(context, |producer: &ThreadedProducer<Context, Partitioner>| {
+            producer.client()
+        })?;
         Ok(Self {
             inner: Arc::new(inner),
             reports,
@@ -203,7 +222,7 @@ impl Producer {
     /// Keeps batches within the limit of a topic. To be called before the first record. Otherwise batches that are too
     /// large are split and sent again, which may change the order: see [`Producer::reordered_partitions`].
     pub fn fit_batches(&self, destination: Destination) {
-        self.sending().fit_batches(self.inner.client(), destination);
+        self.rules().fit_batches(self.inner.client(), destination);
     }
 
     /// Queues a record, blocking while the buffer is full, at most `max.block.ms`. [`Producer::take_failed`] returns
@@ -217,17 +236,18 @@ impl Producer {
         self.send_line(record, headers, 0);
     }
 
-    /// Like [`Producer::send_with_headers`], with the number by which [`Producer::take_failures`] names the record.
+    /// Like [`Producer::send_with_headers`], with the line number that [`Producer::take_failures`] reports for the
+    /// record.
     #[doc(hidden)]
     pub fn send_line<N: AsRef<[u8]>>(&self, record: OutgoingRecord<'_>, headers: &[(N, Option<Vec<u8>>)], line: u64) {
         self.resend_refused();
 
         let header_bytes = record_size::of_headers(headers);
-        self.make_room(&record, header_bytes);
+        self.add_to_round(&record, header_bytes);
 
         if let Err(e) = enqueue(&self.inner, &record, headers, Tag { line, header_bytes }.pack()) {
             let failure = Failure::not_written(record.topic, (record.key, record.value), line, e);
-            self.reports.push(failure);
+            self.reports.push_failure(failure);
         }
     }
 
@@ -242,21 +262,22 @@ impl Producer {
     /// Whether a record of a transaction has failed, so that it can only be aborted.
     #[doc(hidden)]
     pub fn is_doomed(&self) -> bool {
-        self.sending().is_transactional && self.reports.has_failed()
+        self.rules().is_transactional && self.reports.has_failed()
     }
 
-    /// Lets records without a key change their partition as often as with Kafka's `batch.size`, however large batches are.
+    /// Makes records without a key switch partitions as often as with Kafka's default `batch.size`, even if batches are
+    /// larger.
     #[doc(hidden)]
     pub fn spread_keyless(&self) {
-        self.sending().partitioner.stay_at_most(KAFKAS_BATCH_BYTES);
+        self.rules().partitioner.limit_sticky_bytes(KAFKAS_BATCH_BYTES);
     }
 
-    /// The partitions in which records were written before earlier ones, whose batch had been too large.
+    /// The partitions whose order changed, because later records were written before an oversized batch was sent again.
     pub fn reordered_partitions(&self) -> Vec<TopicPartition> {
         self.reports.reordered_partitions()
     }
 
-    fn sending(&self) -> &Sending {
+    fn rules(&self) -> &SendRules {
         &self.inner.context().own.0
     }
 
@@ -273,16 +294,18 @@ impl Producer {
     #[doc(hidden)]
     pub fn close(self) -> Result<(), ApiError> {
         let data = &self.inner.context().data;
-        if self.sending().is_acknowledged || data.tunnel.is_none() {
+        // Only with `acks=0` can the tunnel still hold records after a flush. Otherwise there is nothing to wait for.
+        if self.rules().is_acknowledged || data.tunnel.is_none() {
             std::mem::forget(self);
             return Ok(());
         }
 
+        // Dropping the producer waits until the tunnel has sent its last bytes.
         let errors = data.callback_errors.clone();
         drop(self);
 
-        let undrained = errors.lock().undrained.take();
-        undrained.map_or(Ok(()), |e| Err(e.about("records may not have reached the broker")))
+        let drain_error = errors.lock().drain_error.take();
+        drain_error.map_or(Ok(()), |e| Err(e.about("records may not have reached the broker")))
     }
 
     /// Begins a transaction. Needs `transactional.id`.
@@ -301,13 +324,14 @@ impl Producer {
     /// # Errors
     /// The transaction did not end.
     pub fn end_transaction(&self, commit: bool) -> Result<(), ApiError> {
-        if commit {
+        let ended = if commit {
             self.flush();
             self.inner.commit_transaction(self.transaction_timeout())
         } else {
             self.inner.abort_transaction(self.transaction_timeout())
-        }
-        .map_err(|e| to_api_error(&e))
+        };
+
+        ended.map_err(|e| to_api_error(&e))
     }
 
     /// A handle to the records that are not acknowledged yet.
@@ -318,7 +342,7 @@ impl Producer {
         }
     }
 
-    /// From now on, [`Producer::wait_for_failure`] also returns for receipts.
+    /// Starts to keep a receipt for each acknowledged record. A new receipt also ends [`Producer::wait_for_failure`].
     #[doc(hidden)]
     pub fn keep_receipts(&self) {
         self.reports.receipts.get_or_init(Mutex::default);
@@ -340,7 +364,7 @@ impl Producer {
     }
 
     fn transaction_timeout(&self) -> Duration {
-        self.sending().transaction_timeout()
+        self.rules().transaction_timeout()
     }
 
     /// The number of records not yet acknowledged.
@@ -350,13 +374,13 @@ impl Producer {
 
     /// Waits until [`Producer::take_failed`] has something to return or to send again.
     pub async fn wait_for_failure(&self) {
-        self.reports.new_failure.notified().await;
+        self.reports.wakeup.notified().await;
     }
 
-    /// The partitions that have not taken a record.
+    /// The partitions in which a record has failed.
     pub fn failed_partitions(&self) -> Vec<TopicPartition> {
-        if self.has_no_id() {
-            // Which partitions had records by then is a matter of chance.
+        if self.was_denied_producer_id() {
+            // No partition is at fault, and it is a matter of chance which of them had records queued.
             return Vec::new();
         }
         self.reports.failed_partitions.lock().iter().cloned().collect()
@@ -372,22 +396,21 @@ impl Producer {
     pub fn take_failures(&self) -> Vec<Failure> {
         self.resend_refused();
         let mut failed = std::mem::take(&mut *self.reports.failed.lock());
-        if !failed.is_empty() && self.has_no_id() {
-            // librdkafka only says that it has dropped them.
-            for record in failed
-                .iter_mut()
-                .map(|failure| &mut failure.record)
-                .filter(|record| record.error.code == ErrorCode::NETWORK_EXCEPTION)
-            {
-                record.error =
-                    crate::producer::Error::NoProducerId(ErrorCode::CLUSTER_AUTHORIZATION_FAILED.into()).into();
+        if !failed.is_empty() && self.was_denied_producer_id() {
+            // librdkafka only reports that it has dropped the records, so the real cause is filled in here.
+            for failure in &mut failed {
+                if failure.record.error.code == ErrorCode::NETWORK_EXCEPTION {
+                    let cause = ErrorCode::CLUSTER_AUTHORIZATION_FAILED.into();
+                    failure.record.error = crate::producer::Error::NoProducerId(cause).into();
+                }
             }
         }
+
         failed
     }
 
-    /// Whether the cluster has refused it a producer id, after which it sends nothing.
-    fn has_no_id(&self) -> bool {
+    /// Whether the cluster has refused to issue a producer id. librdkafka sends nothing after that.
+    fn was_denied_producer_id(&self) -> bool {
         matches!(
             self.inner.client().fatal_error(),
             Some((RDKafkaErrorCode::ClusterAuthorizationFailed, _))
@@ -408,45 +431,51 @@ pub(crate) fn enqueue<T, O: IntoOpaque>(
 where
     ProducerCallbacks<T>: ProducerContext<Partitioner, DeliveryOpaque = O> + 'static,
 {
-    let sending = &producer.context().own.0;
-    let size = checked_size(&sending.limits, record, headers)?;
-    if record.partition.is_none() && sending.partitioner.chooses(record.key) {
+    let rules = &producer.context().own.0;
+    let size = checked_size(&rules.limits, record, headers)?;
+    if record.partition.is_none() && rules.partitioner.may_use_any_partition(record.key) {
         let bytes = [record.key, record.value].iter().flatten().map(|b| b.len()).sum();
-        sending.partitioner.announce(producer.client(), record.topic, 1, bytes);
+        rules.partitioner.announce(producer.client(), record.topic, 1, bytes);
     }
-    let mut base: BaseRecord<'_, [u8], [u8], O> = BaseRecord::with_opaque_to(record.topic, opaque);
-    base.partition = record.partition;
-    base.key = record.key;
-    base.payload = record.value;
-    base.timestamp = record.timestamp;
+
+    let mut native_record: BaseRecord<'_, [u8], [u8], O> = BaseRecord::with_opaque_to(record.topic, opaque);
+    native_record.partition = record.partition;
+    native_record.key = record.key;
+    native_record.payload = record.value;
+    native_record.timestamp = record.timestamp;
+
     if !headers.is_empty() {
-        let all = headers.iter().map(|(name, value)| Header {
-            // SAFETY: `OwnedHeaders::insert` only passes the address and the length to librdkafka, which takes any bytes.
-            key: unsafe { std::str::from_utf8_unchecked(name.as_ref()) },
-            value: value.as_deref(),
-        });
-        base.headers = Some(all.fold(OwnedHeaders::new_with_capacity(headers.len()), OwnedHeaders::insert));
+        let mut native_headers = OwnedHeaders::new_with_capacity(headers.len());
+        for (name, value) in headers {
+            native_headers = native_headers.insert(Header {
+                // SAFETY: `insert` only passes the address and the length to librdkafka, which takes any bytes.
+                key: unsafe { std::str::from_utf8_unchecked(name.as_ref()) },
+                value: value.as_deref(),
+            });
+        }
+        native_record.headers = Some(native_headers);
     }
-    queue(producer, base, size)
+
+    queue(producer, native_record, size)
 }
 
 /// Hands a record of `size` bytes to librdkafka, blocking while the buffer is full.
 fn queue<T, O: IntoOpaque>(
     producer: &ThreadedProducer<ProducerCallbacks<T>, Partitioner>,
-    mut base: BaseRecord<'_, [u8], [u8], O>,
+    mut native_record: BaseRecord<'_, [u8], [u8], O>,
     size: usize,
 ) -> Result<(), ApiError>
 where
     ProducerCallbacks<T>: ProducerContext<Partitioner, DeliveryOpaque = O> + 'static,
 {
-    let sending = &producer.context().own.0;
+    let rules = &producer.context().own.0;
     let mut full_since = None;
-    while let Err((e, back)) = producer.send(base) {
+    while let Err((e, returned)) = producer.send(native_record) {
         if e.rdkafka_error_code() != Some(RDKafkaErrorCode::QueueFull) {
             return Err(to_api_error(&e));
         }
-        sending.wait_for_room(producer.client(), *full_since.get_or_insert_with(Instant::now), size)?;
-        base = back;
+        rules.wait_for_room(producer.client(), *full_since.get_or_insert_with(Instant::now), size)?;
+        native_record = returned;
     }
     Ok(())
 }
@@ -458,9 +487,9 @@ pub(crate) fn flush<C: ProducerContext<Partitioner> + 'static>(producer: &Thread
 
 fn flush_until<C: ProducerContext<Partitioner> + 'static>(
     producer: &ThreadedProducer<C, Partitioner>,
-    is_over: impl Fn() -> bool,
+    should_stop: impl Fn() -> bool,
 ) {
-    while producer.in_flight_count() > 0 && !is_over() {
+    while producer.in_flight_count() > 0 && !should_stop() {
         // librdkafka ignores `linger.ms` only during this call, which rust-rdkafka's own flush makes with a timeout
         // of 0.
         // SAFETY: the client lives as long as `producer`.

@@ -1,21 +1,21 @@
 //! Maps Java's `ProducerConfig` to librdkafka's settings, with the defaults of Kafka.
 
 use super::partitioner::Strategy;
-use super::{DataConfig, Mapper, common};
+use super::{DataConfig, Mapper, common_config};
 use crate::config_def::{self, Client};
 use crate::error::ApiError;
 use crate::props::Properties;
 
 /// Returns the configuration of a producer. As in Java, keys are hashed with murmur2, records without keys go to one
-/// random partition at a time, batches of up to 16 KiB wait for 5 ms, and the producer is idempotent unless other settings
-/// rule that out.
+/// random partition at a time, batches of up to 16 KiB wait for 5 ms, and the producer is idempotent unless other
+/// settings rule that out.
 ///
 /// # Errors
 /// Kafka's `ConfigException`, for example if settings contradict `enable.idempotence`.
 pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
     let props = &config_def::effective(props)?;
     let id = format!("producer-{}", props.get("transactional.id").unwrap_or("1"));
-    let mut config = common(props, Client::PRODUCER, &id)?;
+    let mut config = common_config(props, Client::PRODUCER, &id)?;
     let idempotent = is_idempotent(props)?;
     let is_rack_aware = props
         .get("partitioner.rack.aware")
@@ -25,6 +25,7 @@ pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
             "client.rack must be provided if partitioner.rack.aware is enabled",
         ));
     }
+
     let mut map = Mapper {
         props,
         out: config.rdkafka,
@@ -40,12 +41,13 @@ pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
         "max.in.flight.requests.per.connection",
         1..=1_000_000,
     );
+
     let buffer_kb = map.number("buffer.memory", 33_554_432).unsigned_abs().div_ceil(1024);
     map.set("queue.buffering.max.kbytes", buffer_kb.clamp(1, 2_147_483_647));
     // Java limits the buffer only in bytes.
     map.set("queue.buffering.max.messages", 0);
     map.set("enable.idempotence", idempotent);
-    // For those who create their own producer. Ours replace it with `Partitioner`.
+    // This applies to callers that create a librdkafka producer themselves. kt's producers use `Partitioner` instead.
     let partitioner = match Strategy::of(props) {
         Strategy::ByKey => "murmur2_random",
         Strategy::Sticky | Strategy::RoundRobin => "random",
@@ -67,7 +69,8 @@ fn is_idempotent(props: &Properties) -> Result<bool, ApiError> {
     let all_acks = props.get("acks").is_none_or(|a| matches!(a.trim(), "all" | "-1"));
     let number = |key| props.get(key).and_then(|v| v.parse::<i64>().ok());
     let retries = number("retries") != Some(0);
-    let wanted = explicit.unwrap_or(true);
+    let is_requested = explicit.unwrap_or(true);
+
     if explicit == Some(true) && !retries {
         return Err(ApiError::config(
             "Must set retries to non-zero when using the idempotent producer.",
@@ -78,14 +81,16 @@ fn is_idempotent(props: &Properties) -> Result<bool, ApiError> {
             "Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee idempotence.",
         ));
     }
-    // Java checks this even if the other two turn idempotence off.
-    if let Some(n) = number("max.in.flight.requests.per.connection").filter(|&n| wanted && n > 5) {
+    // Java checks this even if `acks` or `retries` turn idempotence off.
+    if let Some(max_in_flight) =
+        number("max.in.flight.requests.per.connection").filter(|&max_in_flight| is_requested && max_in_flight > 5)
+    {
         return Err(ApiError::config(format!(
             "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. \
-             Current value is {n}."
+             Current value is {max_in_flight}."
         )));
     }
-    let idempotent = wanted && all_acks && retries;
+    let idempotent = is_requested && all_acks && retries;
     if !idempotent && props.contains_key("transactional.id") {
         return Err(ApiError::config(
             "Cannot set a transactional.id without also enabling idempotence.",
@@ -94,7 +99,8 @@ fn is_idempotent(props: &Properties) -> Result<bool, ApiError> {
     Ok(idempotent)
 }
 
-/// librdkafka requires `linger.ms` < `delivery.timeout.ms`, and that neither this nor a request outlasts a transaction.
+/// Maps the timeouts. librdkafka requires `linger.ms` to be less than `delivery.timeout.ms`, and neither a delivery nor
+/// a request may take longer than a transaction.
 fn set_timeouts(map: &mut Mapper<'_>) -> Result<(), ApiError> {
     const MAX_MS: i64 = i32::MAX as i64;
     if map.is_true("transaction.two.phase.commit.enable", false) && map.props.contains_key("transaction.timeout.ms") {
@@ -103,6 +109,7 @@ fn set_timeouts(map: &mut Mapper<'_>) -> Result<(), ApiError> {
              will not expire with two-phase commit enabled.",
         ));
     }
+
     let linger_ms = map.number("linger.ms", 5);
     let request_ms = map.number("request.timeout.ms", 30_000);
     let least_ms = linger_ms.saturating_add(request_ms).min(MAX_MS);
@@ -112,16 +119,17 @@ fn set_timeouts(map: &mut Mapper<'_>) -> Result<(), ApiError> {
             "delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms",
         ));
     }
+
     let mut linger_ms = linger_ms.min(900_000);
     let mut delivery_ms = delivery_ms.max(least_ms).max(linger_ms + 1);
     if map.props.contains_key("transactional.id") {
-        // librdkafka adds 100 to it, in 32 bits.
+        // librdkafka adds 100 to this timeout, which must not overflow 32 bits.
         let transaction_ms = map.number("transaction.timeout.ms", 60_000).clamp(1000, MAX_MS - 100);
         map.set("transaction.timeout.ms", transaction_ms);
         map.set("socket.timeout.ms", request_ms.min(transaction_ms).clamp(10, 300_000));
         if delivery_ms > transaction_ms {
             delivery_ms = transaction_ms;
-            // The other half is for sending.
+            // Half of the transaction's time is left for sending.
             linger_ms = linger_ms.min(transaction_ms / 2);
         }
     }

@@ -1,7 +1,7 @@
 //! Sums up librdkafka's statistics since the client was created.
 //!
-//! librdkafka reports them every `statistics.interval.ms`. Its counters are totals, but its windows (latencies and sizes)
-//! cover only one interval and are added up here.
+//! librdkafka reports them every `statistics.interval.ms`. Its counters are totals, but its windows (latencies and
+//! sizes) cover only one interval and are added up here.
 
 use serde_json::{Map, Value};
 
@@ -59,7 +59,8 @@ fn count(report: &Value, name: &str) -> u64 {
     report[name].as_u64().unwrap_or(0)
 }
 
-fn add(samples: &mut Samples, window: &Value) {
+/// Adds one interval's count, sum and maximum to the samples.
+fn add_window(samples: &mut Samples, window: &Value) {
     let count = count(window, "cnt");
     if count > 0 {
         let number = |name: &str| window[name].as_f64().unwrap_or(0.0);
@@ -81,9 +82,9 @@ impl NodeStatistics {
         self.responses += count(broker, "rx");
         self.response_bytes += count(broker, "rxbytes");
         self.in_flight += count(broker, "waitresp_cnt");
-        add(&mut self.latency_us, &broker["rtt"]);
-        add(&mut self.queue_us, &broker["int_latency"]);
-        add(&mut self.throttle_ms, &broker["throttle"]);
+        add_window(&mut self.latency_us, &broker["rtt"]);
+        add_window(&mut self.queue_us, &broker["int_latency"]);
+        add_window(&mut self.throttle_ms, &broker["throttle"]);
     }
 }
 
@@ -91,8 +92,8 @@ impl TopicStatistics {
     fn update(&mut self, topic: &Value) {
         self.metadata_age_ms = count(topic, "metadata_age");
         self.sent_bytes = entries(topic, "partitions").map(|(_, p)| count(p, "txbytes")).sum();
-        add(&mut self.batch_bytes, &topic["batchsize"]);
-        add(&mut self.batch_records, &topic["batchcnt"]);
+        add_window(&mut self.batch_bytes, &topic["batchsize"]);
+        add_window(&mut self.batch_records, &topic["batchcnt"]);
     }
 }
 

@@ -44,10 +44,11 @@ impl NativeTopic {
         let count = i32::try_from(messages.len()).unwrap_or(i32::MAX);
         // SAFETY: the topic lives as long as `self`, and `messages` holds at least `count` messages. librdkafka only
         // reads their keys and payloads, and writes only to the messages' own fields.
-        count
-            == unsafe {
-                rdkafka_sys::rd_kafka_produce_batch(self.0.as_ptr(), partition, flags, messages.as_mut_ptr(), count)
-            }
+        let queued = unsafe {
+            rdkafka_sys::rd_kafka_produce_batch(self.0.as_ptr(), partition, flags, messages.as_mut_ptr(), count)
+        };
+
+        queued == count
     }
 }
 

@@ -1,7 +1,8 @@
-//! TLS, SASL and routes for librdkafka, which itself only opens plain connections.
+//! Gives librdkafka TLS, SASL and routes (`--via`, `--map`). It is built without them, so that kt has only one
+//! implementation of security. Direct plaintext connections do not use a tunnel.
 //!
-//! For a cluster that needs them, librdkafka's connect callback replaces the new socket with one end of a socket pair. A thread
-//! of ours opens the real connection at the other end, with the code that the wire client uses, and relays the bytes.
+//! librdkafka's connect callback replaces each new socket with one end of a socket pair. The tunnel's thread opens the
+//! real connection, and relays the bytes between it and the other end, as `kt proxy` does.
 
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::io;
@@ -25,7 +26,7 @@ use crate::net::route::Route;
 
 /// How long the last bytes of a closed client may take to reach the brokers.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
-/// The same if they may be records. It is the default of `delivery.timeout.ms`.
+/// The timeout if those bytes may be records sent with `acks=0`. It is the default of `delivery.timeout.ms`.
 const RECORDS_DRAIN_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Settings for the connections of a [`Tunnel`].
@@ -47,7 +48,7 @@ pub(super) struct Tunnel {
     thread: Option<JoinHandle<()>>,
 }
 
-/// A connection to open, and librdkafka's end of it.
+/// A connection that librdkafka wants to open. `local` is the tunnel's end of the socket pair.
 struct Request {
     local: local::NewStream,
     socket: SocketAddr,
@@ -94,6 +95,7 @@ impl Drop for Tunnel {
     }
 }
 
+/// Opens a connection for each request. Once the client is closed, waits for the connections to drain.
 async fn serve(
     mut requests: mpsc::UnboundedReceiver<Request>,
     settings: Arc<TunnelSettings>,
@@ -104,15 +106,17 @@ async fn serve(
         connections.spawn(connect(request, settings.clone(), callback_errors.clone()));
         while connections.try_join_next().is_some() {}
     }
+
     let drained = async { while connections.join_next().await.is_some() {} };
-    let timeout = match settings.has_unacknowledged_records {
-        true => RECORDS_DRAIN_TIMEOUT,
-        false => DRAIN_TIMEOUT,
+    let timeout = if settings.has_unacknowledged_records {
+        RECORDS_DRAIN_TIMEOUT
+    } else {
+        DRAIN_TIMEOUT
     };
 
     if tokio::time::timeout(timeout, drained).await.is_err() {
         let text = format!("no response within {} seconds", timeout.as_secs());
-        callback_errors.lock().undrained = Some(ApiError::timeout(text));
+        callback_errors.lock().drain_error = Some(ApiError::timeout(text));
     }
 }
 
@@ -133,7 +137,7 @@ async fn connect(request: Request, settings: Arc<TunnelSettings>, callback_error
     match opened.unwrap_or_else(|_| Err(unreachable(&request.address, "timed out"))) {
         Ok((handshake, renewal)) => {
             if let Err(e) = relay::run(Box::new(local), handshake, renewal, settings.has_unacknowledged_records).await {
-                callback_errors.lock().undrained = Some(e);
+                callback_errors.lock().drain_error = Some(e);
             }
         }
         Err(e) => {
@@ -148,9 +152,10 @@ async fn open(
     address: &Address,
     settings: &TunnelSettings,
 ) -> Result<(Handshake, Option<Renewal>), ApiError> {
-    let tcp = match settings.route.is_direct() {
-        true => connect_socket(socket, address).await?,
-        false => connect_tcp(&settings.route, address, settings.setup_timeout).await?,
+    let tcp = if settings.route.is_direct() {
+        connect_socket(socket, address).await?
+    } else {
+        connect_tcp(&settings.route, address, settings.setup_timeout).await?
     };
     relay::secure(tcp, address, &settings.security, &settings.client_id).await
 }
@@ -197,7 +202,8 @@ unsafe extern "C" {
     fn rd_kafka_conf_set_resolve_cb(conf: *mut rdkafka_sys::RDKafkaConf, resolve: Resolve);
 }
 
-/// librdkafka connects only to names that resolve. So each gets an address, which the tunnel then ignores.
+/// librdkafka's resolver callback for routed connections. librdkafka only connects to names that resolve, but a routed
+/// name may not resolve on this machine. So every name gets the loopback address, which the tunnel then ignores.
 unsafe extern "C" fn on_resolve(
     host: *const c_char,
     port: *const c_char,

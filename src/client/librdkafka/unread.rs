@@ -1,5 +1,8 @@
-//! Positions in unread partitions. Java commits a position for every assigned partition, librdkafka only for those
-//! it has read.
+//! Commits a position for partitions from which nothing has been read. Java's consumer commits a position for every
+//! assigned partition, but librdkafka only for partitions that have returned a record.
+//!
+//! Each position takes two calls of [`Unread::store`]. The first looks up the start offset. The second stores it if the
+//! partition is still unread, which shows that no earlier record was in flight.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -28,8 +31,7 @@ enum Reset {
 
 #[derive(Clone, Copy, Debug)]
 enum Position {
-    /// Found at the last call. If the partition is still unread at the next one, no record before this offset is on its
-    /// way, so the offset can be stored.
+    /// The start offset that the previous call found. It has not been stored yet.
     Found(i64),
     /// Stored, or committed earlier.
     Stored,
@@ -60,45 +62,49 @@ impl Unread {
         })
     }
 
-    /// Stores the positions found by the last call, so that librdkafka commits them, and finds those of partitions that
-    /// are new.
+    /// Stores the offsets that the previous call found, so that librdkafka commits them. Then looks up the offsets of
+    /// the other unread partitions.
     pub fn store(&self, consumer: &StreamConsumer<DataContext>) -> Result<(), KafkaError> {
         let mut positions = self.positions.lock();
         let assigned = consumer.position()?;
         let unread = assigned
             .elements()
             .into_iter()
-            .filter(|p| p.offset() == Offset::Invalid);
-        let unread: Vec<(String, i32)> = unread.map(|p| (p.topic().to_owned(), p.partition())).collect();
+            .filter(|element| element.offset() == Offset::Invalid);
+        let unread: Vec<(String, i32)> = unread
+            .map(|element| (element.topic().to_owned(), element.partition()))
+            .collect();
         positions.retain(|partition, _| unread.contains(partition));
-        let mut new = TopicPartitionList::new();
-        for partition in unread {
-            match positions.get_mut(&partition) {
-                Some(position @ Position::Found(_)) => {
-                    if let Position::Found(next) = *position {
-                        // librdkafka expects the last offset read, one below the next one.
-                        consumer.store_offset(&partition.0, partition.1, next - 1)?;
-                    }
-                    *position = Position::Stored;
-                }
-                Some(Position::Stored) => {}
-                None => {
-                    new.add_partition(&partition.0, partition.1);
-                }
+
+        let mut newly_unread = TopicPartitionList::new();
+        for key in unread {
+            let (topic, partition) = &key;
+            let Some(position) = positions.get_mut(&key) else {
+                newly_unread.add_partition(topic, *partition);
+                continue;
+            };
+
+            if let Position::Found(next) = *position {
+                // librdkafka expects the last offset read, one below the next one.
+                consumer.store_offset(topic, *partition, next - 1)?;
+                *position = Position::Stored;
             }
         }
-        if new.count() == 0 {
+        if newly_unread.count() == 0 {
             return Ok(());
         }
-        for p in consumer.committed_offsets(new, REQUEST_TIMEOUT)?.elements() {
-            let position = match p.offset() {
+
+        // A partition that already has a committed offset needs nothing. For the others, find where reading starts.
+        for element in consumer.committed_offsets(newly_unread, REQUEST_TIMEOUT)?.elements() {
+            let position = match element.offset() {
                 Offset::Invalid => {
-                    let (low, high) = consumer.fetch_watermarks(p.topic(), p.partition(), REQUEST_TIMEOUT)?;
+                    let (low, high) =
+                        consumer.fetch_watermarks(element.topic(), element.partition(), REQUEST_TIMEOUT)?;
                     Position::Found(if self.reset == Reset::Earliest { low } else { high })
                 }
                 _ => Position::Stored,
             };
-            positions.insert((p.topic().to_owned(), p.partition()), position);
+            positions.insert((element.topic().to_owned(), element.partition()), position);
         }
         Ok(())
     }

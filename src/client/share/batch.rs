@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 
 use bytes::Bytes;
 
-use super::{ShareBatchId, TopicIdPartition};
+use super::{AcquiredOffsets, TopicIdPartition};
 use crate::consumer::fetch::Fetched;
 use kt_formats::TopicPartition;
 use kt_formats::record::{Record, RecordError};
@@ -30,6 +30,7 @@ pub struct ShareBatch {
     fetched: Fetched,
     /// Sorted by offset.
     acquired: Vec<Acquired>,
+    /// Computed on first use, because it takes a pass over the records.
     gaps: OnceLock<Vec<super::OffsetRange>>,
 }
 
@@ -41,7 +42,7 @@ impl ShareBatch {
         mut acquired: Vec<Acquired>,
         check_crcs: bool,
     ) -> Self {
-        acquired.sort_by_key(|a| a.first);
+        acquired.sort_by_key(|acquired| acquired.first);
         let fetched = Fetched::from_records(topic_partition.partition.clone(), records, check_crcs);
         Self {
             leader,
@@ -63,14 +64,19 @@ impl ShareBatch {
     /// A batch is corrupt. The records before it have been visited.
     pub fn visit(&self, mut each: impl FnMut(&Record<'_>, i16) -> ControlFlow<()>) -> Result<(), RecordError> {
         let mut ranges = self.acquired.iter();
-        let mut range = ranges.next();
+        let mut current = ranges.next();
+
         self.fetched.visit(|record| {
-            while let Some(r) = range.filter(|r| r.last < record.offset) {
-                debug_assert!(r.first <= r.last);
-                range = ranges.next();
+            // Both the records and the ranges are sorted, so a range that ends before this record is done.
+            while let Some(range) = current
+                && range.last < record.offset
+            {
+                debug_assert!(range.first <= range.last);
+                current = ranges.next();
             }
-            match range {
-                Some(r) if r.first <= record.offset => each(record, r.delivery_count),
+
+            match current {
+                Some(range) if range.first <= record.offset => each(record, range.delivery_count),
                 Some(_) => ControlFlow::Continue(()),
                 None => ControlFlow::Break(()),
             }
@@ -78,27 +84,29 @@ impl ShareBatch {
         Ok(())
     }
 
-    /// The acquired offsets that have no record, such as markers and what compaction has removed. None if the batch is damaged.
+    /// The acquired offsets that have no record, such as transaction markers and compacted offsets. Empty if the batch
+    /// is damaged.
     pub(super) fn gaps(&self) -> &[super::OffsetRange] {
         self.gaps.get_or_init(|| {
             let mut gaps = Vec::new();
+            // The offset after the last visited record.
             let mut next = i64::MIN;
             let visited = self.visit(|record, _| {
                 if next < record.offset {
-                    gaps.extend(self.part(&(next..=record.offset - 1)).ranges);
+                    gaps.extend(self.acquired_within(&(next..=record.offset - 1)).ranges);
                 }
                 next = record.offset.saturating_add(1);
                 ControlFlow::Continue(())
             });
-            gaps.extend(self.part(&(next..=i64::MAX)).ranges);
+            gaps.extend(self.acquired_within(&(next..=i64::MAX)).ranges);
             visited.map(|()| gaps).unwrap_or_default()
         })
     }
 
     /// The acquired offsets within `offsets`.
-    pub(super) fn part(&self, offsets: &RangeInclusive<i64>) -> ShareBatchId {
-        let clip = |a: &Acquired| (a.first.max(*offsets.start()), a.last.min(*offsets.end()));
-        ShareBatchId {
+    pub(super) fn acquired_within(&self, offsets: &RangeInclusive<i64>) -> AcquiredOffsets {
+        let clip = |acquired: &Acquired| (acquired.first.max(*offsets.start()), acquired.last.min(*offsets.end()));
+        AcquiredOffsets {
             leader: self.leader,
             topic_partition: self.topic_partition.clone(),
             ranges: (self.acquired.iter().map(clip))
@@ -130,8 +138,8 @@ mod tests {
             vec![acquired(8, 9), acquired(0, 4)],
             true,
         );
-        assert_eq!(batch.part(&ALL).ranges, [(0, 4), (8, 9)]);
-        assert_eq!(batch.part(&(3..=8)).ranges, [(3, 4), (8, 8)]);
-        assert!(batch.part(&(5..=7)).ranges.is_empty());
+        assert_eq!(batch.acquired_within(&ALL).ranges, [(0, 4), (8, 9)]);
+        assert_eq!(batch.acquired_within(&(3..=8)).ranges, [(3, 4), (8, 8)]);
+        assert!(batch.acquired_within(&(5..=7)).ranges.is_empty());
     }
 }

@@ -1,5 +1,8 @@
-//! The task that fetches records from one leader, as long as there is room for them (Kafka:
+//! The task that fetches records from one leader and sends it the acknowledgements (Kafka:
 //! `ShareConsumeRequestManager`).
+//!
+//! Acquired records are locked only for a limited time, so the task fetches only when the consumer has room for them.
+//! [`Session`] decides what each request contains, and [`Results`] reports the outcome of the acknowledgements.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,7 +17,7 @@ use tokio::task::JoinHandle;
 use super::batch::{ALL, Acquired, ShareBatch};
 use super::results::{self, Results};
 use super::session::Session;
-use super::{Ack, ShareBatchId, ShareSettings, TopicIdPartition};
+use super::{Ack, AcquiredOffsets, ShareSettings, TopicIdPartition};
 use crate::admin::Admin;
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
@@ -26,7 +29,7 @@ use kt_formats::wire::ErrorCode;
 pub(super) enum Command {
     /// Sets the complete list of partitions to read.
     SetPartitions(Vec<TopicIdPartition>),
-    Acknowledge(ShareBatchId, Ack),
+    Acknowledge(AcquiredOffsets, Ack),
     /// Sends the acknowledgements without waiting for the next fetch.
     Commit,
     Stop,
@@ -38,9 +41,9 @@ pub(super) struct Context {
     pub settings: Arc<ShareSettings>,
     pub leader: i32,
     pub member_id: StrBytes,
-    pub out: mpsc::Sender<Result<ShareBatch, ApiError>>,
+    pub batches: mpsc::Sender<Result<ShareBatch, ApiError>>,
     /// Incremented when a partition turns out to have another leader.
-    pub lost: watch::Sender<u64>,
+    pub leader_changes: watch::Sender<u64>,
 }
 
 /// A handle to a leader's task.
@@ -60,7 +63,7 @@ impl LeaderFetcher {
             topic_partitions: Vec::new(),
             conn: None,
             unacknowledged: 0,
-            committing: false,
+            should_commit: false,
             stopping: false,
             inbox,
         };
@@ -81,6 +84,7 @@ impl LeaderFetcher {
     }
 }
 
+/// The state of a leader's task.
 struct Worker {
     context: Context,
     session: Session,
@@ -90,7 +94,7 @@ struct Worker {
     results: Results,
     /// Offsets that the consumer has received but not acknowledged.
     unacknowledged: i64,
-    committing: bool,
+    should_commit: bool,
     stopping: bool,
     inbox: mpsc::UnboundedReceiver<Command>,
 }
@@ -99,7 +103,7 @@ impl Worker {
     async fn run(mut self) {
         if let Err(e) = self.fetch_loop().await {
             // Fails only if the consumer has been dropped.
-            let _ = self.context.out.send(Err(e)).await;
+            let _ = self.context.batches.send(Err(e)).await;
         }
         let context = &self.context;
         if let Some(request) = self.session.finish(&context.settings, &context.member_id) {
@@ -108,21 +112,23 @@ impl Worker {
         }
     }
 
+    /// Sends a ShareAcknowledge request, and reports the result of its acknowledgements.
     async fn acknowledge(&mut self, request: &ShareAcknowledgeRequest) -> Result<(), ApiError> {
         let sent = self.results.take();
-        let lost = || ApiError::disconnected("the connection to the leader is closed");
-        let answer = async {
-            let conn = self.conn.as_ref().ok_or_else(lost)?;
+        let disconnected = || ApiError::disconnected("the connection to the leader is closed");
+        let call = async {
+            let conn = self.conn.as_ref().ok_or_else(disconnected)?;
             let version = conn.version_of::<ShareAcknowledgeRequest>()?;
             let timeout = self.context.admin.request_timeout();
-            let answer = conn.call(request, version, timeout).await?;
-            ApiError::check(answer.error_code, answer.error_message.as_deref())?;
-            Ok(answer)
+            let response = conn.call(request, version, timeout).await?;
+            ApiError::check(response.error_code, response.error_message.as_deref())?;
+            Ok(response)
         };
-        match answer.await {
-            Ok(answer) => {
+
+        match call.await {
+            Ok(response) => {
                 self.results
-                    .answer(sent, &results::codes_of_acknowledge(&answer.responses));
+                    .report_codes(sent, &results::codes_of_acknowledge(&response.responses));
                 Ok(())
             }
             Err(e) => {
@@ -148,14 +154,15 @@ impl Worker {
                 self.session.set_partitions(&topic_partitions);
                 self.topic_partitions = topic_partitions;
             }
-            Some(Command::Acknowledge(id, kind)) => {
+            Some(Command::Acknowledge(offsets, kind)) => {
                 if kind != Ack::Renew {
-                    self.unacknowledged -= id.count();
+                    self.unacknowledged -= offsets.count();
                 }
-                self.results.add(&id);
-                self.session.acknowledge(&id.topic_partition, &id.ranges, kind);
+                self.results.add(&offsets);
+                self.session
+                    .acknowledge(&offsets.topic_partition, &offsets.ranges, kind);
             }
-            Some(Command::Commit) => self.committing = true,
+            Some(Command::Commit) => self.should_commit = true,
             Some(Command::Stop) | None => self.stopping = true,
         }
     }
@@ -168,35 +175,45 @@ impl Worker {
             if self.stopping {
                 return Ok(());
             }
-            if std::mem::take(&mut self.committing) {
+
+            if std::mem::take(&mut self.should_commit) {
                 let sent = self.commit().await;
                 self.recover(sent).await?;
                 continue;
             }
+
             if self.session.is_new() && !self.session.is_busy() {
-                // This broker is no leader any more, and will get no request that could carry them.
+                // This broker no longer leads any partition, so no request will carry the pending acknowledgements.
                 let unsent = self.results.take();
                 self.results.fail(unsent, &ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
             }
-            let out = self.context.out.clone();
-            let waits = !self.context.settings.fetch_ahead && self.unacknowledged > 0;
-            if waits || self.session.has_renewals() || !self.session.is_busy() || out.is_closed() {
+
+            if !self.may_fetch() {
                 let command = self.inbox.recv().await;
                 self.apply(command);
                 continue;
             }
+
             // Fetch only when there is room for the records. Otherwise their locks could expire while they wait.
+            let batches = self.context.batches.clone();
             tokio::select! {
                 biased;
                 command = self.inbox.recv() => {
                     self.apply(command);
                     continue;
                 }
-                room = out.reserve() => drop(room),
+                room = batches.reserve() => drop(room),
             }
             let fetched = self.fetch().await;
             self.recover(fetched).await?;
         }
+    }
+
+    /// If this is false, only a command can give the task more to do.
+    fn may_fetch(&self) -> bool {
+        let awaits_acks = !self.context.settings.fetch_ahead && self.unacknowledged > 0;
+
+        !awaits_acks && !self.session.has_renewals() && self.session.is_busy() && !self.context.batches.is_closed()
     }
 
     /// After an error that retrying can fix, starts a new session on a new connection.
@@ -215,7 +232,7 @@ impl Worker {
     }
 
     fn request_lookup(&self) {
-        self.context.lost.send_modify(|n| *n += 1);
+        self.context.leader_changes.send_modify(|count| *count += 1);
     }
 
     async fn fetch(&mut self) -> Result<(), ApiError> {
@@ -230,24 +247,29 @@ impl Worker {
             }
         };
         let version = conn.version_of::<ShareFetchRequest>()?;
+
         let sent = self.results.take();
-        let accepted = !self.session.is_new();
-        if !accepted {
-            // The leader has already released the records of the last session.
+        let carries_acks = !self.session.is_new();
+        if !carries_acks {
+            // A new session cannot acknowledge anything: the leader has already released the records of the last one.
             self.results
                 .fail(sent.clone(), &ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
         }
+
         let request = self.session.fetch(&self.context.settings, &self.context.member_id);
-        let answer = self.call(conn, &request, version).await;
-        if accepted {
-            match &answer {
-                Ok(answer) if answer.error_code == 0 => self.results.answer(sent, &results::codes_of_fetch(answer)),
-                Ok(answer) => self.results.fail(sent, &ErrorCode::from(answer.error_code).into()),
+        let response = self.call(conn, &request, version).await;
+        if carries_acks {
+            match &response {
+                Ok(response) if response.error_code == 0 => {
+                    self.results.report_codes(sent, &results::codes_of_fetch(response));
+                }
+                Ok(response) => self.results.fail(sent, &ErrorCode::from(response.error_code).into()),
                 Err(e) => self.results.fail(sent, e),
             }
         }
-        let answer = answer?;
-        match ErrorCode::from(answer.error_code) {
+
+        let response = response?;
+        match ErrorCode::from(response.error_code) {
             ErrorCode::NONE => {
                 self.session.advance_epoch();
                 self.backoff.reset();
@@ -261,9 +283,9 @@ impl Worker {
                 self.backoff.wait().await;
                 return Ok(());
             }
-            code => return Err(ApiError::new(code, answer.error_message.map(|m| m.to_string()))),
+            code => return Err(ApiError::new(code, response.error_message.map(|m| m.to_string()))),
         }
-        self.deliver(answer).await
+        self.deliver(response).await
     }
 
     /// Sends a fetch and keeps the connection for the next one. Applies commands while it waits.
@@ -275,41 +297,43 @@ impl Worker {
     ) -> Result<ShareFetchResponse, ApiError> {
         let wait = Duration::from_millis(u64::try_from(self.context.settings.max_wait_ms).unwrap_or(0));
         let timeout = self.context.admin.request_timeout() + wait;
-        let answer = {
+        let response = {
             let call = conn.call(request, version, timeout);
             tokio::pin!(call);
             loop {
                 tokio::select! {
-                    answer = &mut call => break answer?,
+                    response = &mut call => break response?,
                     command = self.inbox.recv(), if !self.stopping => self.apply(command),
                 }
             }
         };
         self.conn = Some(conn);
-        Ok(answer)
+        Ok(response)
     }
 
-    async fn deliver(&mut self, answer: ShareFetchResponse) -> Result<(), ApiError> {
+    async fn deliver(&mut self, response: ShareFetchResponse) -> Result<(), ApiError> {
         let mut batches = VecDeque::new();
-        for topic in answer.responses {
+        for topic in response.responses {
             for data in topic.partitions {
-                let same = |p: &&TopicIdPartition| {
-                    p.topic_id == topic.topic_id && p.partition.partition == data.partition_index
+                let is_same_partition = |known: &&TopicIdPartition| {
+                    known.topic_id == topic.topic_id && known.partition.partition == data.partition_index
                 };
-                let Some(topic_partition) = self.topic_partitions.iter().find(same).cloned() else {
+                let Some(topic_partition) = self.topic_partitions.iter().find(is_same_partition).cloned() else {
                     continue;
                 };
                 batches.extend(self.to_batch(topic_partition, data)?);
             }
         }
+
         for batch in batches {
-            self.unacknowledged += batch.part(&ALL).count();
+            self.unacknowledged += batch.acquired_within(&ALL).count();
             // Fails only if the consumer is closing. The end of the session then releases the records.
-            let _ = self.context.out.send(Ok(batch)).await;
+            let _ = self.context.batches.send(Ok(batch)).await;
         }
         Ok(())
     }
 
+    /// Returns `None` if no records were acquired in the partition.
     fn to_batch(&self, topic_partition: TopicIdPartition, data: PartitionData) -> Result<Option<ShareBatch>, ApiError> {
         match ErrorCode::from(data.error_code) {
             ErrorCode::NONE => {}
@@ -323,11 +347,12 @@ impl Worker {
             }
             code => return Err(ApiError::new(code, data.error_message.map(|m| m.to_string()))),
         }
+
         let acquired: Vec<Acquired> = (data.acquired_records.iter())
-            .map(|a| Acquired {
-                first: a.first_offset,
-                last: a.last_offset,
-                delivery_count: a.delivery_count,
+            .map(|range| Acquired {
+                first: range.first_offset,
+                last: range.last_offset,
+                delivery_count: range.delivery_count,
             })
             .collect();
         if acquired.is_empty() {

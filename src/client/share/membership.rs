@@ -1,4 +1,7 @@
-//! Membership of a share group (Kafka: `ShareMembershipManager`, `ShareHeartbeatRequestManager`).
+//! Keeps a member in its share group (Kafka: `ShareMembershipManager`, `ShareHeartbeatRequestManager`).
+//!
+//! The member joins, stays and leaves by sending ShareGroupHeartbeat requests to the group's coordinator. A response
+//! carries the member's assignment whenever that has changed.
 
 use std::time::Duration;
 
@@ -17,11 +20,12 @@ use crate::error::ApiError;
 use crate::net::router::{Target, Verdict};
 use kt_formats::wire::ErrorCode;
 
+/// The member epochs with which a heartbeat joins and leaves the group.
 const JOINING: i32 = 0;
 const LEAVING: i32 = -1;
 /// The heartbeat interval until the coordinator sets one.
 const FIRST_INTERVAL: Duration = Duration::from_millis(500);
-/// How long to wait for a coordinator that does not answer.
+/// How long leaving waits for a coordinator that does not respond.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) struct Membership {
@@ -43,7 +47,7 @@ impl Membership {
             admin,
             group: text(&settings.group),
             rack: settings.rack.as_deref().map(text),
-            topics: topics.iter().map(|t| TopicName(text(t))).collect(),
+            topics: topics.iter().map(|topic| TopicName(text(topic))).collect(),
             member_id: StrBytes::from_string(id),
             epoch: JOINING,
             coordinator: None,
@@ -59,7 +63,7 @@ impl Membership {
         self.next_heartbeat
     }
 
-    /// Sends a heartbeat. Returns the assignment if it has changed. Retries until the coordinator answers, like Java's
+    /// Sends a heartbeat. Returns the assignment if it has changed. Retries until the coordinator responds, like Java's
     /// consumer. Cancel safe.
     ///
     /// # Errors
@@ -69,12 +73,12 @@ impl Membership {
         loop {
             let mut cause = None;
             match self.try_heartbeat().await {
-                Ok(answer) => match ErrorCode::from(answer.error_code) {
-                    ErrorCode::NONE => return Ok(self.apply(answer)),
+                Ok(response) => match ErrorCode::from(response.error_code) {
+                    ErrorCode::NONE => return Ok(self.apply(response)),
                     // Removed from the group: rejoin as a new member with the same id.
                     ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::FENCED_MEMBER_EPOCH => self.epoch = JOINING,
                     code if code.is_retriable() => {}
-                    code => return Err(ApiError::new(code, answer.error_message.map(|m| m.to_string()))),
+                    code => return Err(ApiError::new(code, response.error_message.map(|m| m.to_string()))),
                 },
                 Err(e) if e.code == ErrorCode::UNSUPPORTED_VERSION => return Err(unsupported()),
                 Err(e) if e.is_retriable() => cause = Some(e),
@@ -85,12 +89,17 @@ impl Membership {
         }
     }
 
-    fn apply(&mut self, answer: ShareGroupHeartbeatResponse) -> Option<Vec<(Uuid, Vec<i32>)>> {
-        self.epoch = answer.member_epoch;
-        let ms = u64::try_from(answer.heartbeat_interval_ms).ok().filter(|&ms| ms > 0);
+    fn apply(&mut self, response: ShareGroupHeartbeatResponse) -> Option<Vec<(Uuid, Vec<i32>)>> {
+        self.epoch = response.member_epoch;
+        let ms = u64::try_from(response.heartbeat_interval_ms).ok().filter(|&ms| ms > 0);
         self.next_heartbeat = Instant::now() + ms.map_or(FIRST_INTERVAL, Duration::from_millis);
-        let topics = answer.assignment?.topic_partitions;
-        Some(topics.into_iter().map(|t| (t.topic_id, t.partitions)).collect())
+        let topics = response.assignment?.topic_partitions;
+        Some(
+            topics
+                .into_iter()
+                .map(|topic| (topic.topic_id, topic.partitions))
+                .collect(),
+        )
     }
 
     async fn try_heartbeat(&mut self) -> Result<ShareGroupHeartbeatResponse, ApiError> {
@@ -99,31 +108,48 @@ impl Membership {
             None => self.find_coordinator().await?,
         };
         self.coordinator = Some(coordinator);
-        let joining = self.epoch == JOINING;
-        let make = |_| {
-            ShareGroupHeartbeatRequest::default()
+
+        let make_request = |_| {
+            let request = ShareGroupHeartbeatRequest::default()
                 .with_group_id(GroupId(self.group.clone()))
                 .with_member_id(self.member_id.clone())
-                .with_member_epoch(self.epoch)
-                .with_rack_id(self.rack.clone().filter(|_| joining))
-                .with_subscribed_topic_names(joining.then(|| self.topics.clone()))
+                .with_member_epoch(self.epoch);
+
+            // The rack and the subscription never change, so they are only sent when joining.
+            if self.epoch == JOINING {
+                request
+                    .with_rack_id(self.rack.clone())
+                    .with_subscribed_topic_names(Some(self.topics.clone()))
+            } else {
+                request.with_rack_id(None).with_subscribed_topic_names(None)
+            }
         };
+
         let target = Target::Node(coordinator);
         let admin = self.admin.once();
         admin
-            .request("shareGroupHeartbeat", target, make, |_| Verdict::Done)
+            .request("shareGroupHeartbeat", target, make_request, |_| Verdict::Done)
             .await
     }
 
     async fn find_coordinator(&self) -> Result<i32, ApiError> {
-        let make = |version: i16| match version {
+        let make_request = |version: i16| match version {
             4.. => FindCoordinatorRequest::default().with_coordinator_keys(vec![self.group.clone()]),
             _ => FindCoordinatorRequest::default().with_key(self.group.clone()),
         };
-        let code = |r: &FindCoordinatorResponse| r.coordinators.first().map_or(r.error_code, |c| c.error_code);
-        let judge = |r: &FindCoordinatorResponse| Verdict::of_code(code(r));
-        let answer = self.admin.request("findCoordinator", Target::Any, make, judge).await?;
-        match ErrorCode::from(code(&answer)) {
+        // From version 4 on, the response has a list of coordinators instead of a single one.
+        let error_code = |response: &FindCoordinatorResponse| {
+            response
+                .coordinators
+                .first()
+                .map_or(response.error_code, |coordinator| coordinator.error_code)
+        };
+        let judge = |response: &FindCoordinatorResponse| Verdict::of_code(error_code(response));
+        let response = self
+            .admin
+            .request("findCoordinator", Target::Any, make_request, judge)
+            .await?;
+        match ErrorCode::from(error_code(&response)) {
             ErrorCode::NONE => {}
             error @ ErrorCode::GROUP_AUTHORIZATION_FAILED => {
                 let text = format!("Not authorized to access group: {}", &*self.group);
@@ -131,7 +157,10 @@ impl Membership {
             }
             error => return Err(error.into()),
         }
-        Ok(answer.coordinators.first().map_or(answer.node_id.0, |c| c.node_id.0))
+        Ok(response
+            .coordinators
+            .first()
+            .map_or(response.node_id.0, |coordinator| coordinator.node_id.0))
     }
 
     /// Leaves the group. If this fails, the session timeout removes the member.

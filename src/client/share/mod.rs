@@ -76,21 +76,23 @@ pub enum AcknowledgeType {
     Reject = 3,
 }
 
-/// What a request can say about offsets.
+/// The acknowledgement types of the protocol, including the two that callers do not choose directly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Ack {
-    /// They have no records.
+    /// The offsets have no records.
     Gap,
-    Done(AcknowledgeType),
-    /// The member keeps the records for another while (KIP-1222).
+    /// The member is done with the records.
+    Final(AcknowledgeType),
+    /// The member extends its lock on the records (KIP-1222).
     Renew,
 }
 
 impl Ack {
+    /// The value of the type on the wire.
     fn number(self) -> i8 {
         match self {
             Self::Gap => 0,
-            Self::Done(kind) => kind as i8,
+            Self::Final(kind) => kind as i8,
             Self::Renew => 4,
         }
     }
@@ -117,19 +119,19 @@ pub struct ShareConsumer {
 
 /// Commands from the caller to the driver.
 enum DriverCommand {
-    Acknowledge(ShareBatchId, Ack),
+    Acknowledge(AcquiredOffsets, Ack),
     Commit,
     Close,
 }
 
-/// The records of a batch: their leader, partition and offset ranges.
-struct ShareBatchId {
+/// Offsets that this member has acquired in one partition, and the leader that must receive their acknowledgement.
+struct AcquiredOffsets {
     leader: i32,
     topic_partition: TopicIdPartition,
     ranges: Vec<OffsetRange>,
 }
 
-impl ShareBatchId {
+impl AcquiredOffsets {
     /// The number of offsets.
     fn count(&self) -> i64 {
         let count = |(first, last): &OffsetRange| last.saturating_sub(*first).saturating_add(1);
@@ -148,11 +150,13 @@ impl ShareConsumer {
             let text = "Topic collection to subscribe to cannot contain null or empty topic";
             return Err(ApiError::with_class("java.lang.IllegalArgumentException", text));
         }
+
         let admin = Admin::connect(&connect.inside_client()).await?;
         admin.observer().need(topics.iter().cloned().map(Need::Topic));
         admin.observer().need([Need::Group(settings.group.clone())]);
         let membership = Membership::new(admin.clone(), &settings, topics);
-        let (out, incoming) = mpsc::channel(MAX_BATCHES_AHEAD);
+
+        let (batches, incoming) = mpsc::channel(MAX_BATCHES_AHEAD);
         let (commands, inbox) = mpsc::unbounded_channel();
         let driver = Driver {
             admin,
@@ -161,8 +165,8 @@ impl ShareConsumer {
             membership,
             assignment: Vec::new(),
             fetchers: HashMap::new(),
-            out,
-            lost: watch::channel(0).0,
+            batches,
+            leader_changes: watch::channel(0).0,
         };
         let driver = tokio::spawn(driver.run(inbox));
         Ok(Self {
@@ -195,34 +199,38 @@ impl ShareConsumer {
 
     /// Acknowledges the records of a batch with these offsets.
     pub fn acknowledge_range(&self, batch: &ShareBatch, offsets: &RangeInclusive<i64>, kind: AcknowledgeType) {
-        self.answer(batch, offsets, Ack::Done(kind));
+        self.send_acks(batch, offsets, Ack::Final(kind));
     }
 
-    /// Extends the locks of these records with the next [`Self::commit`], before which nothing more is fetched.
+    /// Extends the locks of these records with the next [`Self::commit`]. Their leader is not fetched from until then.
     #[doc(hidden)]
     pub fn renew_range(&self, batch: &ShareBatch, offsets: &RangeInclusive<i64>) {
-        self.answer(batch, offsets, Ack::Renew);
+        self.send_acks(batch, offsets, Ack::Renew);
     }
 
-    fn answer(&self, batch: &ShareBatch, offsets: &RangeInclusive<i64>, kind: Ack) {
-        let send = |offsets, kind| self.send(DriverCommand::Acknowledge(batch.part(&offsets), kind));
-        let (mut first, last) = (*offsets.start(), *offsets.end());
-        // An offset without a record must not get a dead letter.
-        if kind != Ack::Done(AcknowledgeType::Accept) {
-            for &(from, to) in batch
-                .gaps()
-                .iter()
-                .filter(|(from, to)| *from <= last && to >= offsets.start())
-            {
-                if first < from {
-                    send(first..=from - 1, kind);
+    fn send_acks(&self, batch: &ShareBatch, offsets: &RangeInclusive<i64>, kind: Ack) {
+        let send = |offsets, kind| self.send(DriverCommand::Acknowledge(batch.acquired_within(&offsets), kind));
+        let mut next = *offsets.start();
+        let last = *offsets.end();
+
+        // Offsets without a record are acknowledged as gaps, so that the broker writes no dead-letter record for them.
+        // An accepted range cannot cause one, so it needs no splitting.
+        if kind != Ack::Final(AcknowledgeType::Accept) {
+            for &(gap_first, gap_last) in batch.gaps() {
+                if gap_first > last || gap_last < *offsets.start() {
+                    continue;
                 }
-                send(from.max(first)..=to.min(last), Ack::Gap);
-                first = to.saturating_add(1);
+
+                if next < gap_first {
+                    send(next..=gap_first - 1, kind);
+                }
+                send(gap_first.max(next)..=gap_last.min(last), Ack::Gap);
+                next = gap_last.saturating_add(1);
             }
         }
-        if first <= last {
-            send(first..=last, kind);
+
+        if next <= last {
+            send(next..=last, kind);
         }
     }
 
@@ -247,7 +255,8 @@ impl ShareConsumer {
     }
 }
 
-/// The task behind a [`ShareConsumer`].
+/// The task behind a [`ShareConsumer`]. It sends the heartbeats, gives each leader's fetcher its partitions, and
+/// forwards acknowledgements to the fetchers.
 struct Driver {
     admin: Admin,
     settings: Arc<ShareSettings>,
@@ -256,113 +265,131 @@ struct Driver {
     /// Topic ids and partitions, as assigned by the coordinator.
     assignment: Vec<(Uuid, Vec<i32>)>,
     fetchers: HashMap<i32, LeaderFetcher>,
-    out: mpsc::Sender<Result<ShareBatch, ApiError>>,
+    batches: mpsc::Sender<Result<ShareBatch, ApiError>>,
     /// Incremented when a fetcher finds that one of its partitions has another leader.
-    lost: watch::Sender<u64>,
+    leader_changes: watch::Sender<u64>,
 }
 
 impl Driver {
     async fn run(mut self, mut inbox: mpsc::UnboundedReceiver<DriverCommand>) {
-        let out = self.out.clone();
-        if let Err(e) = self.drive(&mut inbox, &out).await {
+        let batches = self.batches.clone();
+        if let Err(e) = self.drive(&mut inbox, &batches).await {
             // Fails only if the consumer has been dropped.
-            let _ = out.send(Err(e)).await;
+            let _ = batches.send(Err(e)).await;
         }
-        drop(out);
+        drop(batches);
         self.close().await;
     }
 
-    /// Sends heartbeats and looks up leaders until the caller closes the consumer, which also closes `out`.
+    /// Sends heartbeats and looks up leaders until the caller closes the consumer, which also closes `batches`.
     async fn drive(
         &mut self,
         inbox: &mut mpsc::UnboundedReceiver<DriverCommand>,
-        out: &mpsc::Sender<Result<ShareBatch, ApiError>>,
+        batches: &mpsc::Sender<Result<ShareBatch, ApiError>>,
     ) -> Result<(), ApiError> {
         if let Some(topic) = self.topics.iter().find(|t| !topic_name::is_legal(t)) {
             let text = format!("Invalid topics: [{topic}]");
             return Err(ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, text));
         }
-        let mut lost = self.lost.subscribe();
-        let (mut stale, mut backoff, mut lost_at) = (false, self.admin.backoff(), Instant::now());
+
+        let mut leader_changes = self.leader_changes.subscribe();
+        let mut last_leader_change = Instant::now();
+        let mut needs_lookup = false;
+        let mut backoff = self.admin.backoff();
+
         loop {
-            if stale {
+            if needs_lookup {
                 tokio::select! {
-                    complete = self.distribute() => stale = !complete?,
-                    () = out.closed() => {}
+                    all_have_leaders = self.distribute() => needs_lookup = !all_have_leaders?,
+                    () = batches.closed() => {}
                 }
             }
+
             let next_heartbeat = self.membership.next_heartbeat();
             tokio::select! {
-                            biased;
-                            command = inbox.recv() => match command {
-                                Some(DriverCommand::Acknowledge(id, kind)) => self.forward(id, kind),
-                                Some(DriverCommand::Commit) => self.fetchers.values().for_each(|f| f.send(Command::Commit)),
-                                Some(DriverCommand::Close) | None => return Ok(()),
-                            },
-                            () = tokio::time::sleep_until(next_heartbeat) => {
-                                let assignment = tokio::select! {
-                                    assignment = self.membership.heartbeat() => assignment?,
-                                    () = out.closed() => None,
-                                };
-                                if let Some(assignment) = assignment {
-                                    self.assignment = assignment;
-                                    stale = true;
-                                }
-                            }
-                            // After the heartbeat, because a dead leader is lost again and again.
-                            _ = lost.changed() => {
-                                if std::mem::replace(&mut lost_at, Instant::now()).elapsed() > self.admin.request_timeout() {
-            backoff.reset();
+                biased;
+                command = inbox.recv() => match command {
+                    Some(DriverCommand::Acknowledge(offsets, kind)) => self.forward(offsets, kind),
+                    Some(DriverCommand::Commit) => self.commit(),
+                    Some(DriverCommand::Close) | None => return Ok(()),
+                },
+                () = tokio::time::sleep_until(next_heartbeat) => {
+                    let assignment = tokio::select! {
+                        assignment = self.membership.heartbeat() => assignment?,
+                        () = batches.closed() => None,
+                    };
+                    if let Some(assignment) = assignment {
+                        self.assignment = assignment;
+                        needs_lookup = true;
+                    }
+                }
+                // The fetcher of a dead leader signals again and again, so this branch must rank below the heartbeat.
+                _ = leader_changes.changed() => {
+                    if last_leader_change.elapsed() > self.admin.request_timeout() {
+                        backoff.reset();
+                    }
+                    last_leader_change = Instant::now();
+
+                    backoff.wait().await;
+                    needs_lookup = true;
+                }
+                () = backoff.wait(), if needs_lookup => {}
             }
-            backoff.wait().await;
-            stale = true;
-                            }
-                            () = backoff.wait(), if stale => {}
-                        }
         }
     }
 
-    fn forward(&self, id: ShareBatchId, kind: Ack) {
-        if let Some(fetcher) = self.fetchers.get(&id.leader) {
-            fetcher.send(Command::Acknowledge(id, kind));
+    fn commit(&self) {
+        for fetcher in self.fetchers.values() {
+            fetcher.send(Command::Commit);
+        }
+    }
+
+    fn forward(&self, offsets: AcquiredOffsets, kind: Ack) {
+        if let Some(fetcher) = self.fetchers.get(&offsets.leader) {
+            fetcher.send(Command::Acknowledge(offsets, kind));
         }
     }
 
     /// Hands each leader's task its partitions. Returns whether every partition has a leader.
     async fn distribute(&mut self) -> Result<bool, ApiError> {
-        let found = match self.metadata().await {
+        let metadata = match self.metadata().await {
             Err(e) if e.is_retriable() => return Ok(false),
-            found => found?,
+            result => result?,
         };
+
         let mut by_leader: BTreeMap<i32, Vec<TopicIdPartition>> = BTreeMap::new();
-        let mut complete = true;
+        let mut all_have_leaders = true;
         for (topic_id, partitions) in &self.assignment {
-            let topic = found.topics.iter().find(|t| t.topic_id == *topic_id);
+            let topic = metadata.topics.iter().find(|topic| topic.topic_id == *topic_id);
+
             for &index in partitions {
-                let info = topic.and_then(|t| t.partitions.iter().find(|p| p.partition_index == index));
-                let name = topic.and_then(|t| t.name.as_ref());
-                match (info.filter(|p| p.leader_id.0 >= 0), name) {
-                    (Some(info), Some(name)) => by_leader.entry(info.leader_id.0).or_default().push(TopicIdPartition {
+                if let Some(topic) = topic
+                    && let Some(name) = &topic.name
+                    && let Some(info) = topic.partitions.iter().find(|info| info.partition_index == index)
+                    && info.leader_id.0 >= 0
+                {
+                    by_leader.entry(info.leader_id.0).or_default().push(TopicIdPartition {
                         topic_id: *topic_id,
-                        partition: TopicPartition {
-                            topic: (**name).as_str().into(),
-                            partition: index,
-                        },
-                    }),
-                    _ => complete = false,
+                        partition: TopicPartition::new(name.as_str(), index),
+                    });
+                } else {
+                    all_have_leaders = false;
                 }
             }
         }
+
         for leader in by_leader.keys() {
             if !self.fetchers.contains_key(leader) {
                 let fetcher = LeaderFetcher::start(self.fetcher_context(*leader));
                 self.fetchers.insert(*leader, fetcher);
             }
         }
+
+        // A broker that no longer leads any assigned partition gets an empty list.
         for (leader, fetcher) in &self.fetchers {
             fetcher.send(Command::SetPartitions(by_leader.remove(leader).unwrap_or_default()));
         }
-        Ok(complete)
+        Ok(all_have_leaders)
     }
 
     fn fetcher_context(&self, leader: i32) -> leader_fetcher::Context {
@@ -371,13 +398,13 @@ impl Driver {
             settings: self.settings.clone(),
             leader,
             member_id: self.membership.member_id().clone(),
-            out: self.out.clone(),
-            lost: self.lost.clone(),
+            batches: self.batches.clone(),
+            leader_changes: self.leader_changes.clone(),
         }
     }
 
     async fn metadata(&self) -> Result<MetadataResponse, ApiError> {
-        let make = |_| {
+        let make_request = |_| {
             let topic = |name: &String| {
                 MetadataRequestTopic::default().with_name(Some(TopicName(StrBytes::from_string(name.clone()))))
             };
@@ -386,7 +413,7 @@ impl Driver {
                 .with_allow_auto_topic_creation(false)
         };
         self.admin
-            .request("share(api=METADATA)", Target::Any, make, |_| Verdict::Done)
+            .request("share(api=METADATA)", Target::Any, make_request, |_| Verdict::Done)
             .await
     }
 

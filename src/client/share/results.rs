@@ -7,7 +7,7 @@ use kt_formats::wire::messages::share_acknowledge_response::ShareAcknowledgeTopi
 use tokio::sync::mpsc;
 use uuid::Uuid;
 
-use super::{OffsetRange, ShareBatchId, TopicIdPartition};
+use super::{AcquiredOffsets, OffsetRange, TopicIdPartition};
 use crate::error::ApiError;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
@@ -31,24 +31,24 @@ pub(super) type Codes = BTreeMap<(Uuid, i32), i16>;
 /// Collects acknowledgements until they are sent, and reports their results. Does nothing if nobody listens.
 #[derive(Debug)]
 pub(super) struct Results {
-    out: Option<mpsc::UnboundedSender<Acknowledged>>,
+    listener: Option<mpsc::UnboundedSender<Acknowledged>>,
     unsent: Sent,
 }
 
 impl Results {
-    pub fn new(out: Option<mpsc::UnboundedSender<Acknowledged>>) -> Self {
+    pub fn new(listener: Option<mpsc::UnboundedSender<Acknowledged>>) -> Self {
         Self {
-            out,
+            listener,
             unsent: Sent::new(),
         }
     }
 
-    pub fn add(&mut self, id: &ShareBatchId) {
-        if self.out.is_some() {
+    pub fn add(&mut self, acquired: &AcquiredOffsets) {
+        if self.listener.is_some() {
             self.unsent
-                .entry(id.topic_partition.clone())
+                .entry(acquired.topic_partition.clone())
                 .or_default()
-                .extend(&id.ranges);
+                .extend(&acquired.ranges);
         }
     }
 
@@ -63,7 +63,7 @@ impl Results {
     }
 
     /// Reports the result of each partition in a response.
-    pub fn answer(&self, sent: Sent, codes: &Codes) {
+    pub fn report_codes(&self, sent: Sent, codes: &Codes) {
         self.report(sent, |topic_partition| {
             match codes.get(&(topic_partition.topic_id, topic_partition.partition.partition)) {
                 Some(code) => ApiError::check(*code, None),
@@ -76,11 +76,11 @@ impl Results {
     }
 
     fn report(&self, sent: Sent, result: impl Fn(&TopicIdPartition) -> Result<(), ApiError>) {
-        let Some(out) = &self.out else { return };
+        let Some(listener) = &self.listener else { return };
         for (topic_partition, ranges) in sent {
             let result = result(&topic_partition);
             // Fails only if the receiver has been dropped.
-            let _ = out.send(Acknowledged {
+            let _ = listener.send(Acknowledged {
                 partition: topic_partition.partition,
                 ranges,
                 result,
@@ -90,22 +90,30 @@ impl Results {
 }
 
 /// The results of the acknowledgements in a ShareFetch.
-pub(super) fn codes_of_fetch(answer: &ShareFetchResponse) -> Codes {
-    let topics = answer.responses.iter();
-    let partitions = topics.flat_map(|t| t.partitions.iter().map(move |p| (t.topic_id, p)));
-    partitions
-        .map(|(id, p)| ((id, p.partition_index), p.acknowledge_error_code))
-        .collect()
+pub(super) fn codes_of_fetch(response: &ShareFetchResponse) -> Codes {
+    let mut codes = Codes::new();
+
+    for topic in &response.responses {
+        for partition in &topic.partitions {
+            codes.insert(
+                (topic.topic_id, partition.partition_index),
+                partition.acknowledge_error_code,
+            );
+        }
+    }
+    codes
 }
 
 /// The results in a ShareAcknowledge response.
 pub(super) fn codes_of_acknowledge(topics: &[ShareAcknowledgeTopicResponse]) -> Codes {
-    let partitions = topics
-        .iter()
-        .flat_map(|t| t.partitions.iter().map(move |p| (t.topic_id, p)));
-    partitions
-        .map(|(id, p)| ((id, p.partition_index), p.error_code))
-        .collect()
+    let mut codes = Codes::new();
+
+    for topic in topics {
+        for partition in &topic.partitions {
+            codes.insert((topic.topic_id, partition.partition_index), partition.error_code);
+        }
+    }
+    codes
 }
 
 #[cfg(test)]
@@ -114,9 +122,9 @@ mod tests {
 
     #[test]
     fn each_partition_has_its_own_result() {
-        let (out, mut received) = mpsc::unbounded_channel();
-        let mut results = Results::new(Some(out));
-        let id = |partition: i32| ShareBatchId {
+        let (listener, mut received) = mpsc::unbounded_channel();
+        let mut results = Results::new(Some(listener));
+        let acquired = |partition: i32| AcquiredOffsets {
             leader: 1,
             topic_partition: TopicIdPartition {
                 topic_id: Uuid::from_u128(7),
@@ -124,13 +132,13 @@ mod tests {
             },
             ranges: vec![(0, 4)],
         };
-        (0..3).for_each(|p| results.add(&id(p)));
+        (0..3).for_each(|p| results.add(&acquired(p)));
         let codes = [
             ((Uuid::from_u128(7), 0), 0),
             ((Uuid::from_u128(7), 1), ErrorCode::INVALID_RECORD_STATE.code()),
         ];
         let sent = results.take();
-        results.answer(sent, &codes.into_iter().collect());
+        results.report_codes(sent, &codes.into_iter().collect());
         let mut next = || received.try_recv().unwrap().result.map_err(|e| e.text().to_owned());
         assert_eq!(next(), Ok(()));
         assert_eq!(next(), Err(ErrorCode::INVALID_RECORD_STATE.message().to_owned()));

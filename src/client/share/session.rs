@@ -27,9 +27,11 @@ type Acknowledgement = (i64, i64, Ack);
 #[derive(Debug)]
 pub(super) struct Session {
     epoch: i32,
+    /// The partitions that the member should read from this leader.
     assigned: BTreeSet<Key>,
-    /// Partitions that the leader's session contains.
-    known: BTreeSet<Key>,
+    /// The partitions that the leader has in this session.
+    in_session: BTreeSet<Key>,
+    /// The acknowledgements that have not been sent yet.
     pending: BTreeMap<Key, Vec<Acknowledgement>>,
 }
 
@@ -38,7 +40,7 @@ impl Session {
         Self {
             epoch: INITIAL_EPOCH,
             assigned: BTreeSet::new(),
-            known: BTreeSet::new(),
+            in_session: BTreeSet::new(),
             pending: BTreeMap::new(),
         }
     }
@@ -47,7 +49,7 @@ impl Session {
     pub fn set_partitions(&mut self, topic_partitions: &[TopicIdPartition]) {
         self.assigned = topic_partitions
             .iter()
-            .map(|p| (p.topic_id, p.partition.partition))
+            .map(|assigned| (assigned.topic_id, assigned.partition.partition))
             .collect();
     }
 
@@ -59,13 +61,13 @@ impl Session {
         list.extend(ranges.iter().map(|(first, last)| (*first, *last, kind)));
     }
 
-    /// Whether there is anything to fetch, forget or acknowledge. A session that is lost has nothing of the latter two.
+    /// Whether there is anything to fetch, forget or acknowledge. Only an open session can forget or acknowledge.
     pub fn is_busy(&self) -> bool {
-        let has_rest = !self.known.is_empty() || !self.pending.is_empty();
-        !self.assigned.is_empty() || (has_rest && !self.is_new())
+        let has_leftovers = !self.in_session.is_empty() || !self.pending.is_empty();
+        !self.assigned.is_empty() || (has_leftovers && !self.is_new())
     }
 
-    /// Whether locks are to be renewed, which a request for records cannot do.
+    /// Whether a lock renewal is pending. A request that fetches records cannot carry one.
     pub fn has_renewals(&self) -> bool {
         !self.is_new() && self.pending.values().flatten().any(|(.., kind)| *kind == Ack::Renew)
     }
@@ -77,16 +79,19 @@ impl Session {
 
     /// Returns the next ShareFetch, with all pending acknowledgements.
     pub fn fetch(&mut self, settings: &ShareSettings, member_id: &StrBytes) -> ShareFetchRequest {
-        let mut named: BTreeMap<Key, Vec<Acknowledgement>> = BTreeMap::new();
         if self.is_new() {
             // A new session cannot acknowledge records of an older one: the leader has already released them.
             self.pending.clear();
-            self.known.clear();
+            self.in_session.clear();
         }
-        named.extend(self.assigned.difference(&self.known).map(|key| (*key, Vec::new())));
-        named.append(&mut self.pending);
-        let forgotten: Vec<Key> = self.known.difference(&self.assigned).copied().collect();
-        self.known.clone_from(&self.assigned);
+
+        let added = self.assigned.difference(&self.in_session);
+        let mut partitions_to_send: BTreeMap<Key, Vec<Acknowledgement>> = added.map(|key| (*key, Vec::new())).collect();
+        partitions_to_send.append(&mut self.pending);
+
+        let forgotten: Vec<Key> = self.in_session.difference(&self.assigned).copied().collect();
+        self.in_session.clone_from(&self.assigned);
+
         ShareFetchRequest {
             group_id: Some(GroupId(StrBytes::from_string(settings.group.clone()))),
             member_id: Some(member_id.clone()),
@@ -97,7 +102,7 @@ impl Session {
             max_records: settings.max_records,
             batch_size: settings.max_records,
             share_acquire_mode: i8::from(settings.strict_limit),
-            topics: topics_of(named),
+            topics: topics_of(partitions_to_send),
             forgotten_topics_data: forgotten_topics(&forgotten),
             ..ShareFetchRequest::default()
         }
@@ -115,14 +120,21 @@ impl Session {
 
     /// Returns a request with all pending acknowledgements, or `None` if there are none that the leader would accept.
     pub fn commit(&mut self, settings: &ShareSettings, member_id: &StrBytes) -> Option<ShareAcknowledgeRequest> {
-        let useful = !self.is_new() && !self.pending.is_empty();
-        useful.then(|| self.acknowledgement(self.epoch, settings, member_id))
+        if self.is_new() || self.pending.is_empty() {
+            return None;
+        }
+
+        Some(self.acknowledgement(self.epoch, settings, member_id))
     }
 
     /// Returns the request that ends the session, with all pending acknowledgements, or `None` if there is no session.
     /// The leader releases all other records of the session.
     pub fn finish(&mut self, settings: &ShareSettings, member_id: &StrBytes) -> Option<ShareAcknowledgeRequest> {
-        (!self.is_new()).then(|| self.acknowledgement(FINAL_EPOCH, settings, member_id))
+        if self.is_new() {
+            return None;
+        }
+
+        Some(self.acknowledgement(FINAL_EPOCH, settings, member_id))
     }
 
     fn acknowledgement(
@@ -143,9 +155,9 @@ impl Session {
     }
 }
 
-fn topics_of(named: BTreeMap<Key, Vec<Acknowledgement>>) -> Vec<FetchTopic> {
+fn topics_of(partitions_to_send: BTreeMap<Key, Vec<Acknowledgement>>) -> Vec<FetchTopic> {
     let mut topics: Vec<FetchTopic> = Vec::new();
-    for ((topic_id, partition_index), mut list) in named {
+    for ((topic_id, partition_index), mut list) in partitions_to_send {
         list.sort_by_key(|(first, ..)| *first);
         let batch = |(first_offset, last_offset, kind): Acknowledgement| AcknowledgementBatch {
             first_offset,
@@ -229,7 +241,7 @@ mod tests {
         session.acknowledge(
             &topic_partition(1),
             &[(3, 5), (8, 8)],
-            Ack::Done(AcknowledgeType::Accept),
+            Ack::Final(AcknowledgeType::Accept),
         );
         session.set_partitions(&[topic_partition(0), topic_partition(2)]);
         let third = ask(&mut session);
@@ -245,17 +257,17 @@ mod tests {
         let member = StrBytes::from_static_str("m");
         let mut session = Session::new();
         session.set_partitions(&[topic_partition(0)]);
-        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Done(AcknowledgeType::Accept));
+        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Final(AcknowledgeType::Accept));
         assert!(session.commit(&settings, &member).is_none(), "there is no session yet");
         assert!(session.finish(&settings, &member).is_none());
         ask(&mut session);
         session.advance_epoch();
-        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Done(AcknowledgeType::Release));
+        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Final(AcknowledgeType::Release));
         session.reset();
         let again = ask(&mut session);
         assert_eq!((again.share_session_epoch, named(&again)), (0, vec![(0, 0)]));
         session.advance_epoch();
-        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Done(AcknowledgeType::Release));
+        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Final(AcknowledgeType::Release));
         let last = session.finish(&settings, &member).expect("a session");
         assert_eq!(last.share_session_epoch, -1);
         assert_eq!(
@@ -275,7 +287,7 @@ mod tests {
             session.commit(&settings, &member).is_none(),
             "there is nothing to acknowledge"
         );
-        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Done(AcknowledgeType::Reject));
+        session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Final(AcknowledgeType::Reject));
         let commit = session.commit(&settings, &member).expect("an acknowledgement");
         assert_eq!((commit.share_session_epoch, commit.topics.len()), (1, 1));
         session.advance_epoch();

@@ -22,7 +22,8 @@ pub struct ShareSettings {
     pub min_bytes: i32,
     /// `fetch.max.bytes`: limit per response.
     pub max_bytes: i32,
-    /// `max.poll.records`: records per fetch. The response may exceed it by up to a batch, unless `strict_limit` is set.
+    /// `max.poll.records`: records per fetch. The response may exceed it by up to a batch, unless `strict_limit` is
+    /// set.
     pub max_records: i32,
     /// `share.acquire.mode` is `record_limit` (KIP-1206).
     pub strict_limit: bool,
@@ -62,8 +63,10 @@ impl ShareSettings {
             let text = format!("{} cannot be set when using a share group.", given.join(", "));
             return Err(ApiError::config(text));
         }
+
         let props = &config_def::effective(&connect.props)?;
         config_def::validate(props, Client::CONSUMER)?;
+
         let failed = |cause| Err(ApiError::kafka("Failed to construct Kafka share consumer").caused_by(cause));
         let group = props.get("group.id").unwrap_or_default().trim();
         if group.is_empty() {
@@ -73,8 +76,9 @@ impl ShareSettings {
         if let Err(e) = ClientConfig::for_admin(&connect.inside_client()) {
             return failed(e.cause().cloned().unwrap_or(e));
         }
+
         let number = |key, default| props.get(key).and_then(|v| v.trim().parse().ok()).unwrap_or(default);
-        let is = |key, word: &str| props.get(key).is_some_and(|v| v.trim().eq_ignore_ascii_case(word));
+        let has_value = |key, word: &str| props.get(key).is_some_and(|v| v.trim().eq_ignore_ascii_case(word));
         Ok(Self {
             group: group.to_owned(),
             rack: props.get("client.rack").filter(|r| !r.is_empty()).map(str::to_owned),
@@ -82,8 +86,8 @@ impl ShareSettings {
             min_bytes: number("fetch.min.bytes", 1),
             max_bytes: number("fetch.max.bytes", 50 << 20),
             max_records: number("max.poll.records", 500),
-            strict_limit: is("share.acquire.mode", "record_limit"),
-            check_crcs: !is("check.crcs", "false"),
+            strict_limit: has_value("share.acquire.mode", "record_limit"),
+            check_crcs: !has_value("check.crcs", "false"),
             fetch_ahead: false,
             results: None,
         })

@@ -1,11 +1,11 @@
-//! Limits the records that librdkafka has not reported yet.
+//! Blocks the sender while too many records or bytes are waiting for their delivery reports.
 
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
 
-/// A blocked sender resumes only when a part of the buffer is free, because threads that wake each other for every
-/// record would do little else.
+/// Counts the unreported records. A blocked sender resumes only when a tenth of the buffer is free, because threads
+/// that wake each other for every record would do little else.
 pub(super) struct Buffer {
     max_records: usize,
     pub max_bytes: usize,
@@ -35,7 +35,7 @@ impl Buffer {
         used.records <= self.max_records / 10 * 9 && used.bytes <= self.max_bytes / 10 * 9
     }
 
-    /// One call may exceed the limits.
+    /// Waits while the buffer is full, and then counts the records. A single call may exceed the limits.
     pub fn acquire(&self, records: usize, bytes: usize) {
         let mut used = self.used.lock();
 
@@ -59,8 +59,8 @@ impl Buffer {
         }
     }
 
-    /// Waits until every record has been reported. librdkafka's own count is too early: it drops a record as soon as
-    /// its event is polled, before the event has been handled.
+    /// Waits until every record has been reported. librdkafka's own count reaches zero too early: it stops counting a
+    /// record as soon as its event is polled, before the event has been handled.
     pub fn wait_until_empty(&self) {
         let mut used = self.used.lock();
         self.freed.wait_while(&mut used, |used| used.records > 0);

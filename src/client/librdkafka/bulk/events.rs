@@ -21,11 +21,11 @@ use crate::librdkafka::statistics::{self, Statistics};
 use crate::producer::burst::{Reports, Run, extend_runs};
 use crate::producer::statistics::Obstacles;
 
-/// Where the events go.
+/// The receivers of the events, shared by the producer and the event thread.
 pub(super) struct Listeners {
     pub buffer: Buffer,
     pub reports: Arc<dyn Reports>,
-    /// Whether purged records were withdrawn. Otherwise they were given up after a signal, which fails them.
+    /// Whether purged records are reported as withdrawn. Otherwise a purge comes from a signal, and fails the records.
     is_withdrawing: AtomicBool,
     latest: Mutex<Latest>,
     has_statistics: Condvar,
@@ -52,6 +52,7 @@ impl Listeners {
         self.is_withdrawing.store(true, Ordering::Release);
     }
 
+    /// Waits for librdkafka's next statistics. After `timeout`, returns the last ones.
     pub fn next_statistics(&self, timeout: Duration) -> Statistics {
         let mut latest = self.latest.lock();
         let before = latest.statistics.reports;
@@ -71,6 +72,7 @@ impl Listeners {
         }
     }
 
+    /// Reports records that share a result, and frees their space in the buffer.
     fn report(&self, runs: &[Run], code: RDKafkaRespErr) {
         match code {
             RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR => self.reports.acknowledged(runs),
@@ -172,6 +174,7 @@ impl NativeEvent {
         }
     }
 
+    /// Groups consecutive messages with the same result into runs, and reports them.
     fn deliveries(&self, listeners: &Listeners) {
         let mut runs = Vec::new();
         let mut code = RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR;
@@ -193,10 +196,10 @@ impl NativeEvent {
         // SAFETY: the event lives as long as `self`, and its text as long as the event.
         let json = unsafe { text(rdkafka_sys::rd_kafka_event_stats(self.0.as_ptr())) };
         // Skip what does not parse: a later librdkafka may change the format.
-        if let Some(Ok(now)) = json.map(|json| serde_json::from_str(&json)) {
+        if let Some(Ok(report)) = json.map(|json| serde_json::from_str(&json)) {
             let mut latest = listeners.latest.lock();
-            latest.statistics.update(&now);
-            latest.retried_records = latest.retried_records.max(statistics::retried_records(&now));
+            latest.statistics.update(&report);
+            latest.retried_records = latest.retried_records.max(statistics::retried_records(&report));
             listeners.has_statistics.notify_all();
         }
     }

@@ -1,3 +1,5 @@
+//! On Unix, librdkafka and its tunnel are connected by a socket pair.
+
 use std::ffi::c_int;
 use std::io;
 use std::net::SocketAddr;
@@ -5,7 +7,7 @@ use std::os::fd::AsRawFd;
 
 pub use libc::{addrinfo as AddrInfo, freeaddrinfo, getaddrinfo};
 
-/// A connection that no runtime knows yet.
+/// A connection that is not registered with a Tokio runtime yet.
 pub type NewStream = std::os::unix::net::UnixStream;
 pub type Stream = tokio::net::UnixStream;
 
@@ -17,7 +19,7 @@ pub fn replace(socket: c_int, _target: SocketAddr) -> io::Result<NewStream> {
     ours.set_nonblocking(true)?;
     // SAFETY: both descriptors are open. librdkafka has not used its own yet.
     let replaced = unsafe { libc::dup2(theirs.as_raw_fd(), socket) };
-    // SAFETY: as above. dup2 clears the flag.
+    // SAFETY: as above. dup2 clears the close-on-exec flag, so it is set again.
     if replaced < 0 || unsafe { libc::fcntl(socket, libc::F_SETFD, libc::FD_CLOEXEC) } < 0 {
         return Err(io::Error::last_os_error());
     }

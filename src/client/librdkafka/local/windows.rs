@@ -1,4 +1,4 @@
-//! The same as `unix.rs`, which explains it.
+//! On Windows, librdkafka and its tunnel are connected over TCP on the loopback interface. The items match `unix.rs`.
 
 use std::ffi::c_int;
 use std::io;
@@ -11,7 +11,8 @@ pub use windows_sys::Win32::Networking::WinSock::{ADDRINFOA as AddrInfo, freeadd
 pub type NewStream = std::net::TcpStream;
 pub type Stream = tokio::net::TcpStream;
 
-/// Windows cannot replace a socket, so this connects it to one of ours. Both must be of the same family.
+/// Windows cannot replace a socket, so this connects librdkafka's socket to a temporary listener, and returns the
+/// accepted end. The listener must have the same address family as `target`.
 pub fn replace(socket: c_int, target: SocketAddr) -> io::Result<NewStream> {
     let listener = match target {
         SocketAddr::V4(_) => TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?,

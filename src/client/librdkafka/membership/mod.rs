@@ -1,5 +1,12 @@
-//! Group membership without reading: librdkafka joins the group, sends heartbeats and commits, while a
-//! [`Fetcher`] reads the records. Feature `librdkafka`.
+//! Group membership without fetching: librdkafka joins the group, sends heartbeats and commits, while a [`Fetcher`]
+//! reads the records. All partitions stay paused in librdkafka. Feature `librdkafka`.
+//!
+//! A position is committed only after its records have been processed. In Java that follows from running rebalances
+//! inside `poll`. Here rebalances run on another thread, so the reader holds a [`Turn`] while it processes records, and
+//! a rebalance waits for the turn to end before it commits.
+//!
+//! This file has the [`Member`] and the rebalance callbacks. `watch` is the thread that polls librdkafka and finds the
+//! start offsets of each assignment. `positions` stores and commits the reader's positions.
 
 mod positions;
 mod watch;
@@ -17,7 +24,7 @@ use rdkafka::{Offset, TopicPartitionList};
 use tokio::sync::mpsc;
 
 use self::positions::{Positions, partition_of};
-use self::watch::Watch;
+use self::watch::PollLoop;
 use crate::admin::OffsetAndMetadata;
 use crate::config::{Address, Bootstrap, ConnectConfig};
 use crate::consumer::background::Shared;
@@ -35,7 +42,7 @@ use kt_formats::TopicPartition;
 
 pub(crate) use self::positions::Position;
 
-/// Timeout for what a member can do without: start offsets, the ids of topics, and the addresses of brokers.
+/// The timeout of lookups that a member can do without: start offsets, topic ids, and broker addresses.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 /// How many brokers a fetcher is told about, besides the bootstrap servers.
 const MAX_KNOWN_BROKERS: usize = 10;
@@ -57,15 +64,15 @@ pub(crate) struct Assigned {
     pub start: Start,
     /// The leader epoch of the record before `start`, if it is known.
     pub leader_epoch: Option<i32>,
-    /// The life of the topic that `start` belongs to.
+    /// The incarnation of the topic that `start` belongs to.
     pub incarnation: Incarnation,
 }
 
 /// An assignment, or the error that ends the member.
 #[derive(Debug)]
-struct News {
+struct AssignmentUpdate {
     assignment: Result<Vec<Assigned>, ApiError>,
-    /// How many rebalances had begun before it.
+    /// How many rebalances had begun when this was sent.
     rebalances: u64,
 }
 
@@ -76,7 +83,7 @@ pub(crate) struct Rules {
     pub fallback: Option<Start>,
     pub policy: Policy,
     pub group: GroupSettings,
-    /// The consumer that reads for it, and knows which topics have been created again.
+    /// The background thread of the consumer that reads for this member. It knows which topics have been recreated.
     pub consumer: Option<Arc<Shared>>,
 }
 
@@ -85,6 +92,7 @@ pub(crate) struct Rules {
 struct Turns {
     /// How many rebalances have begun.
     rebalances: AtomicU64,
+    /// The reader holds this lock during its turn.
     reading: Mutex<()>,
 }
 
@@ -92,14 +100,15 @@ struct Turns {
 #[derive(Debug)]
 pub struct Turn<'a> {
     turns: &'a Turns,
-    assignment: u64,
+    /// How many rebalances had begun when the reader got its assignment.
+    assigned_at_rebalance: u64,
     _reading: MutexGuard<'a, ()>,
 }
 
 impl Turn<'_> {
     /// Whether a rebalance is waiting. The reader should then set its position and drop this.
     pub fn is_over(&self) -> bool {
-        self.turns.rebalances.load(Ordering::SeqCst) != self.assignment
+        self.turns.rebalances.load(Ordering::SeqCst) != self.assigned_at_rebalance
     }
 }
 
@@ -108,6 +117,7 @@ type Context = Callbacks<Membership>;
 /// State shared with the rebalance callbacks.
 #[derive(Clone)]
 struct Membership {
+    /// Set by a rebalance. The poll loop then sends the new assignment.
     changed: Arc<AtomicBool>,
     positions: Arc<Positions>,
     turns: Arc<Turns>,
@@ -116,11 +126,15 @@ struct Membership {
 
 impl ConsumerContext for Context {
     fn pre_rebalance(&self, consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {
-        self.own.turns.rebalances.fetch_add(1, Ordering::SeqCst);
-        drop(self.own.turns.reading.lock());
-        if let (Rebalance::Revoke(_), true) = (rebalance, self.own.commits) {
-            // If the group has already removed us, the next owner reads these records again.
-            let _ = self.own.positions.commit(consumer, CommitMode::Sync);
+        let membership = &self.own;
+
+        // Signal the reader to end its turn, and wait until it has done so.
+        membership.turns.rebalances.fetch_add(1, Ordering::SeqCst);
+        drop(membership.turns.reading.lock());
+
+        if membership.commits && matches!(rebalance, Rebalance::Revoke(_)) {
+            // This fails if the group has already removed the member. The next owner then reads the records again.
+            let _ = membership.positions.commit(consumer, CommitMode::Sync);
         }
     }
 
@@ -130,7 +144,7 @@ impl ConsumerContext for Context {
             let _ = consumer.pause(partitions);
             self.own
                 .positions
-                .reassign(partitions.elements().iter().map(partition_of));
+                .forget_reassigned(partitions.elements().iter().map(partition_of));
         }
         self.own.changed.store(true, Ordering::Release);
     }
@@ -139,9 +153,9 @@ impl ConsumerContext for Context {
 /// A member of a group. Dropping it leaves the group without a commit.
 pub struct Member {
     consumer: Arc<BaseConsumer<Context>>,
-    changes: mpsc::UnboundedReceiver<News>,
+    changes: mpsc::UnboundedReceiver<AssignmentUpdate>,
     /// How many rebalances had begun before the last change that was returned.
-    assignment: u64,
+    assigned_at_rebalance: u64,
     turns: Arc<Turns>,
     stop: Arc<AtomicBool>,
     poller: Option<JoinHandle<()>>,
@@ -150,14 +164,15 @@ pub struct Member {
     props: Properties,
 }
 
-/// A consumer's settings for a group that only hands out work. Its members commit nothing, and soon replace one that is killed.
+/// Returns consumer properties for a group that only distributes work. Its members commit nothing, and a short session
+/// timeout lets them take over quickly from a member that was killed.
 pub fn for_workers(consumer: &Properties, group: &str) -> Properties {
     let mut props = consumer.clone();
     props.set("group.id", group);
     props.set("enable.auto.commit", "false");
     props.set("allow.auto.create.topics", "false");
     if props.has_classic_protocol() {
-        // As for Connect's workers.
+        // The session timeout is that of Kafka Connect's workers.
         props.set_default("session.timeout.ms", "10000");
         props.set_default("heartbeat.interval.ms", "1000");
     }
@@ -193,13 +208,16 @@ impl Member {
         if topics.iter().any(|topic| topic.starts_with('^')) {
             librdkafka::exclude_internal_topics(&mut config);
         }
+
+        // librdkafka fetches nothing, so it has no positions to commit. `Positions::commit` commits the reader's.
         let commits = props
             .get("enable.auto.commit")
             .is_none_or(|v| v.trim().eq_ignore_ascii_case("true"));
-        // We commit explicitly, in `commit`.
         config.rdkafka.set("enable.auto.commit", "false");
         config.rdkafka.set("enable.auto.offset.store", "false");
-        let (positions, turns) = (Arc::new(Positions::new(rules)), Arc::<Turns>::default());
+
+        let positions = Arc::new(Positions::new(rules));
+        let turns = Arc::new(Turns::default());
         let context = Context {
             data: config.context()?,
             own: Membership {
@@ -209,47 +227,40 @@ impl Member {
                 commits,
             },
         };
-        let consumer = config.create(context.clone(), |c: &BaseConsumer<Context>| c.client())?;
+
+        let consumer = config.create(context.clone(), |consumer: &BaseConsumer<Context>| consumer.client())?;
         if !topics.is_empty() {
             consumer.subscribe(topics).map_err(|e| to_api_error(&e))?;
         }
-        props
-            .observer()
-            .need(props.get("group.id").map(|group| Need::Group(group.to_owned())));
         let consumer = Arc::new(consumer);
-        let stop = Arc::new(AtomicBool::new(false));
-        let (out, changes) = mpsc::unbounded_channel();
-        let (refused, properties) = (out.clone(), props.clone());
-        let check = async move {
-            tokio::select! {
-                refusal = too_old::member_refusal(&properties) => drop(refused.send(News { assignment: Err(refusal), rebalances: 0 })),
-                () = refused.closed() => {}
-            }
-        };
+
+        let group = props.get("group.id");
+        props.observer().need(group.map(|group| Need::Group(group.to_owned())));
+
+        let (updates, changes) = mpsc::unbounded_channel();
         if tokio::runtime::Handle::try_current().is_ok() {
-            tokio::spawn(check);
+            tokio::spawn(fail_if_cluster_too_old(props.clone(), updates.clone()));
         }
-        let watch = Watch {
+
+        let commit_interval_ms = props.get("auto.commit.interval.ms").and_then(|v| v.trim().parse().ok());
+        let stop = Arc::new(AtomicBool::new(false));
+        let poll_loop = PollLoop {
             consumer: consumer.clone(),
             context,
-            group: props.get("group.id").unwrap_or_default().to_owned(),
-            out,
+            group: group.unwrap_or_default().to_owned(),
+            updates,
             stop: stop.clone(),
-            commit_interval: Duration::from_millis(
-                props
-                    .get("auto.commit.interval.ms")
-                    .and_then(|v| v.trim().parse().ok())
-                    .unwrap_or(5000),
-            ),
+            commit_interval: Duration::from_millis(commit_interval_ms.unwrap_or(5000)),
         };
         let poller = std::thread::Builder::new()
             .name("kt-group".to_owned())
-            .spawn(move || watch.run())
+            .spawn(move || poll_loop.run())
             .map_err(|e| ApiError::kafka(format!("Cannot start the group's thread: {e}")))?;
+
         Ok(Member {
             consumer,
             changes,
-            assignment: 0,
+            assigned_at_rebalance: 0,
             turns,
             stop,
             poller: Some(poller),
@@ -267,9 +278,11 @@ impl Member {
         subscribe(&self.consumer, topics)
     }
 
-    /// [`Member::subscribe`] for another thread. It does nothing once the member has left.
+    /// Returns a function with which another thread can [`Member::subscribe`]. It does nothing once the member has
+    /// left.
     pub(crate) fn subscriber(&self) -> impl Fn(&[&str]) -> Result<(), ApiError> + Send + Sync + use<> {
-        let (consumer, stop) = (Arc::downgrade(&self.consumer), self.stop.clone());
+        let consumer = Arc::downgrade(&self.consumer);
+        let stop = self.stop.clone();
         move |topics| match consumer.upgrade() {
             Some(consumer) if !stop.load(Ordering::Acquire) => subscribe(&consumer, topics),
             _ => Ok(()),
@@ -297,12 +310,15 @@ impl Member {
         let Some((first, _)) = starts.first() else {
             return Ok(None);
         };
+
         let mut servers = vec![self.props.get("bootstrap.servers").unwrap_or_default().to_owned()];
         let metadata = self.consumer.fetch_metadata(Some(&first.topic), LOOKUP_TIMEOUT);
         for broker in metadata.iter().flat_map(|m| m.brokers()).take(MAX_KNOWN_BROKERS) {
-            let (host, port) = (broker.host().to_owned(), u16::try_from(broker.port()).unwrap_or(0));
+            let host = broker.host().to_owned();
+            let port = u16::try_from(broker.port()).unwrap_or(0);
             servers.push(Address { host, port }.to_string());
         }
+
         let connect = ConnectConfig {
             bootstrap: Bootstrap::Servers(servers.join(",")),
             props: self.props.clone(),
@@ -314,7 +330,12 @@ impl Member {
     pub async fn changed(&mut self) -> Option<Change> {
         let assignment = std::future::poll_fn(|context| self.poll_assignment(context)).await?;
         Some(match assignment {
-            Ok(all) => Change::Assigned(all.into_iter().map(|own| (own.partition, own.start)).collect()),
+            Ok(partitions) => {
+                let starts = partitions
+                    .into_iter()
+                    .map(|assigned| (assigned.partition, assigned.start));
+                Change::Assigned(starts.collect())
+            }
             Err(e) => Change::Failed(e),
         })
     }
@@ -323,14 +344,14 @@ impl Member {
         &mut self,
         context: &mut task::Context<'_>,
     ) -> Poll<Option<Result<Vec<Assigned>, ApiError>>> {
-        let Some(news) = task::ready!(self.changes.poll_recv(context)) else {
+        let Some(update) = task::ready!(self.changes.poll_recv(context)) else {
             return Poll::Ready(None);
         };
-        self.assignment = news.rebalances;
-        if news.assignment.is_err() {
+        self.assigned_at_rebalance = update.rebalances;
+        if update.assignment.is_err() {
             self.changes.close();
         }
-        Poll::Ready(Some(news.assignment))
+        Poll::Ready(Some(update.assignment))
     }
 
     pub(crate) fn is_alive(&self) -> bool {
@@ -342,12 +363,12 @@ impl Member {
         !self.changes.is_empty()
     }
 
-    /// Begins the reader's turn. Returns `None` if the assignment that [`Member::changed`] returned last is outdated, so
-    /// that its records may belong to another member by now.
+    /// Begins the reader's turn. Returns `None` if the assignment that [`Member::changed`] returned last is outdated,
+    /// so that its records may belong to another member by now.
     pub fn turn(&self) -> Option<Turn<'_>> {
         let turn = Turn {
             turns: &self.turns,
-            assignment: self.assignment,
+            assigned_at_rebalance: self.assigned_at_rebalance,
             _reading: self.turns.reading.lock(),
         };
         (!turn.is_over()).then_some(turn)
@@ -385,33 +406,35 @@ impl Member {
     /// Commits these offsets and waits for the coordinator, regardless of `enable.auto.commit`.
     ///
     /// # Errors
-    /// The coordinator refuses the offsets or does not answer in time.
+    /// The coordinator refuses the offsets or does not respond in time.
     pub fn commit_sync(&self, offsets: &[(TopicPartition, i64)]) -> Result<(), ApiError> {
-        self.commit_with_metadata(&Vec::from_iter(
-            offsets
-                .iter()
-                .map(|(partition, offset)| (partition.clone(), OffsetAndMetadata::new(*offset))),
-        ))
+        let offsets: Vec<_> = offsets
+            .iter()
+            .map(|(partition, offset)| (partition.clone(), OffsetAndMetadata::new(*offset)))
+            .collect();
+
+        self.commit_with_metadata(&offsets)
     }
 
     pub(crate) fn commit_with_metadata(&self, offsets: &[(TopicPartition, OffsetAndMetadata)]) -> Result<(), ApiError> {
+        if offsets.is_empty() {
+            return Ok(());
+        }
+
         let mut list = TopicPartitionList::new();
-        for (partition, own) in offsets {
+        for (partition, commit) in offsets {
             let mut entry = list.add_partition(&partition.topic, partition.partition);
             entry
-                .set_offset(Offset::Offset(own.offset))
+                .set_offset(Offset::Offset(commit.offset))
                 .map_err(|e| to_api_error(&e))?;
-            if !own.metadata.is_empty() {
-                entry.set_metadata(&own.metadata);
+            if !commit.metadata.is_empty() {
+                entry.set_metadata(&commit.metadata);
             }
         }
-        match offsets {
-            [] => Ok(()),
-            _ => self
-                .consumer
-                .commit(&list, CommitMode::Sync)
-                .map_err(|e| to_api_error(&e)),
-        }
+
+        self.consumer
+            .commit(&list, CommitMode::Sync)
+            .map_err(|e| to_api_error(&e))
     }
 
     /// Commits the positions, unless `enable.auto.commit` is off, and leaves the group.
@@ -441,7 +464,7 @@ impl Member {
         } else {
             Ok(())
         };
-        // Already committed: do not commit again when leaving revokes the partitions.
+        // Leaving revokes the partitions, which would otherwise commit the same positions again.
         self.positions.clear();
         self.leave();
         committed
@@ -449,7 +472,8 @@ impl Member {
 
     fn leave(&mut self) {
         self.stop.store(true, Ordering::Release);
-        // This wakes the thread. But it would also take a static member out of its group, which closing does not.
+        // Unsubscribing wakes the poll loop. A static member skips it, because it must stay in its group when it
+        // closes.
         if !self.props.contains_key("group.instance.id") {
             self.consumer.unsubscribe();
         }
@@ -463,6 +487,19 @@ impl Member {
 impl Drop for Member {
     fn drop(&mut self) {
         self.leave();
+    }
+}
+
+/// Ends the member with Java's error if the cluster is too old for its properties. librdkafka would not report that.
+async fn fail_if_cluster_too_old(props: Properties, updates: mpsc::UnboundedSender<AssignmentUpdate>) {
+    tokio::select! {
+        refusal = too_old::member_refusal(&props) => {
+            let _ = updates.send(AssignmentUpdate {
+                assignment: Err(refusal),
+                rebalances: 0,
+            });
+        }
+        () = updates.closed() => {}
     }
 }
 

@@ -1,7 +1,8 @@
-//! How far a member's reader has come, and its commits.
+//! Stores the positions that a member's reader has reached, and commits them.
 //!
-//! A coordinator stores offsets by the names of topics. So before each commit, the member has its consumer look at them,
-//! and leaves out the positions in a topic that has been deleted or created again.
+//! An offset of a deleted topic must not be committed for a new topic of the same name, but the coordinator stores
+//! offsets by topic name. So the member refreshes the topics' metadata before each commit, and skips the positions in
+//! topics that have been deleted or created again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
@@ -18,8 +19,8 @@ use crate::consumer::{Policy, Unprocessed};
 use crate::error::ApiError;
 use crate::librdkafka::produce::to_api_error;
 
-pub(super) fn partition_of(p: &TopicPartitionListElem<'_>) -> TopicPartition {
-    TopicPartition::new(p.topic(), p.partition())
+pub(super) fn partition_of(element: &TopicPartitionListElem<'_>) -> TopicPartition {
+    TopicPartition::new(element.topic(), element.partition())
 }
 
 /// The leader epoch of each element, in their order. rdkafka has no method for it.
@@ -37,7 +38,7 @@ pub(super) fn leader_epochs(list: &TopicPartitionList) -> Vec<Option<i32>> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Position {
     pub offset: i64,
-    /// That of the record before the offset.
+    /// The leader epoch of the record before `offset`.
     pub leader_epoch: Option<i32>,
     pub incarnation: Incarnation,
 }
@@ -55,6 +56,7 @@ impl Position {
 #[derive(Debug)]
 pub(super) struct Positions {
     pub rules: Rules,
+    /// If set, periodic commits do not pass these records.
     pub unprocessed: OnceLock<Arc<dyn Unprocessed>>,
     current: Mutex<BTreeMap<TopicPartition, Position>>,
     /// What this member has committed last.
@@ -79,8 +81,8 @@ impl Positions {
         self.current.lock().clear();
     }
 
-    /// Drops the positions of an earlier assignment: another member may have read on since.
-    pub fn reassign(&self, partitions: impl Iterator<Item = TopicPartition>) {
+    /// Drops old positions in newly assigned partitions, because another member may have read further in the meantime.
+    pub fn forget_reassigned(&self, partitions: impl Iterator<Item = TopicPartition>) {
         if !self.rules.group.is_private {
             let mut current = self.current.lock();
             for partition in partitions {
@@ -89,8 +91,8 @@ impl Positions {
         }
     }
 
-    /// The position to go on from, if the member has one.
-    pub fn kept(&self, partition: &TopicPartition) -> Option<Position> {
+    /// The position at which the member resumes after a rebalance, if it still has one.
+    pub fn retained(&self, partition: &TopicPartition) -> Option<Position> {
         let position = self.current.lock().get(partition).copied()?;
         if self.is_alive(partition, position) {
             return Some(position);
@@ -100,14 +102,19 @@ impl Positions {
         (self.rules.policy == Policy::AsKafka).then(|| Position::at(position.offset, position.incarnation))
     }
 
-    /// Whether a partition is to be read from its start, whatever `auto.offset.reset` says. A commit of this member that
-    /// was meant for an earlier topic does not count. It can have slipped through before Kafka 2.8.
-    pub fn is_unread(&self, partition: &TopicPartition, committed: Option<i64>) -> bool {
+    /// Whether a partition is read from its start regardless of `auto.offset.reset`. With [`Policy::SkipNothing`], that
+    /// applies to a partition that was created after the consumer started, and has no valid committed offset.
+    pub fn starts_at_earliest(&self, partition: &TopicPartition, committed: Option<i64>) -> bool {
         let Some(consumer) = &self.rules.consumer else {
             return false;
         };
-        let own = self.committed.lock().get(partition).copied();
-        let is_stale = own.is_some_and(|own| Some(own.offset) == committed && !self.is_alive(partition, own));
+
+        // Before Kafka 2.8, a recreation may be noticed only after this member has committed an offset of the old
+        // topic.
+        let last_commit = self.committed.lock().get(partition).copied();
+        let is_stale =
+            last_commit.is_some_and(|last| Some(last.offset) == committed && !self.is_alive(partition, last));
+
         let is_new = consumer.catalog().is_new(partition);
         self.rules.policy == Policy::SkipNothing && is_new && (committed.is_none() || is_stale)
     }
@@ -119,19 +126,24 @@ impl Positions {
         }
     }
 
+    /// Whether the position belongs to the topic's current incarnation. Without a consumer to tell, it is assumed to.
     fn is_alive(&self, partition: &TopicPartition, position: Position) -> bool {
         let consumer = self.rules.consumer.as_ref();
         consumer.is_none_or(|consumer| consumer.catalog().is_alive(&partition.topic, position.incarnation))
     }
 
-    /// Blocks until the consumer has looked at the topics of these partitions.
-    pub fn look_at<'a>(&self, partitions: impl Iterator<Item = &'a TopicPartition>) {
-        let names = BTreeSet::from_iter(partitions.map(|partition| partition.topic.clone()));
-        if let Some(consumer) = self.rules.consumer.as_ref().filter(|_| !names.is_empty()) {
-            consumer.look_up_blocking(Vec::from_iter(names), LOOKUP_TIMEOUT);
+    /// Blocks until the consumer has refreshed the metadata of these partitions' topics, or the lookup times out.
+    pub fn refresh_topics<'a>(&self, partitions: impl Iterator<Item = &'a TopicPartition>) {
+        let names: BTreeSet<_> = partitions.map(|partition| partition.topic.clone()).collect();
+
+        if let Some(consumer) = &self.rules.consumer
+            && !names.is_empty()
+        {
+            consumer.refresh_blocking(names.into_iter().collect(), LOOKUP_TIMEOUT);
         }
     }
 
+    /// Moves positions back to the first unprocessed record of their partitions.
     fn hold_back(&self, positions: &mut BTreeMap<TopicPartition, Position>) {
         let Some(unprocessed) = self.unprocessed.get() else {
             return;
@@ -149,18 +161,20 @@ impl Positions {
     /// Commits the positions in the partitions that are still assigned.
     pub fn commit(&self, consumer: &BaseConsumer<Context>, mode: CommitMode) -> Result<(), ApiError> {
         let assigned = consumer.assignment().map_err(|e| to_api_error(&e))?;
-        let assigned = BTreeSet::from_iter(assigned.elements().iter().map(partition_of));
+        let assigned: BTreeSet<_> = assigned.elements().iter().map(partition_of).collect();
         let mut positions = self.current.lock().clone();
         positions.retain(|partition, _| assigned.contains(partition));
+        // Only the periodic commits are asynchronous. The commit of a rebalance or a close includes all positions.
         if matches!(mode, CommitMode::Async) {
             self.hold_back(&mut positions);
         }
 
-        self.look_at(positions.keys());
+        self.refresh_topics(positions.keys());
         positions.retain(|partition, position| self.is_alive(partition, *position));
         if positions.is_empty() {
             return Ok(());
         }
+
         let mut list = TopicPartitionList::new();
         for (partition, position) in &positions {
             list.add_partition_offset(&partition.topic, partition.partition, Offset::Offset(position.offset))
@@ -173,6 +187,7 @@ impl Positions {
                 }
             }
         }
+
         self.committed.lock().extend(positions);
         consumer.commit(&list, mode).map_err(|e| to_api_error(&e))
     }

@@ -1,4 +1,5 @@
-//! A member's thread. It serves librdkafka's callbacks, commits, and works out where each assignment starts.
+//! The thread of a group member. It polls librdkafka, which runs the rebalance callbacks, and commits periodically.
+//! After each rebalance, it finds the start offsets of the assigned partitions and sends them to the member.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -14,49 +15,53 @@ use rdkafka::{Offset, TopicPartitionList};
 use tokio::sync::mpsc;
 
 use super::positions::{Position, Positions, leader_epochs, partition_of};
-use super::{Assigned, Context, LOOKUP_TIMEOUT, News};
+use super::{Assigned, AssignmentUpdate, Context, LOOKUP_TIMEOUT};
 use crate::consumer::Start;
 use crate::error::ApiError;
-use crate::librdkafka::consume::to_fatal_error;
+use crate::librdkafka::consume::{subscribed_topics, to_fatal_error};
 use crate::librdkafka::produce::to_api_error;
 
 /// How often the thread checks whether to stop.
-const POLL: Duration = Duration::from_millis(100);
+const POLL_TIMEOUT: Duration = Duration::from_millis(100);
 /// Timeout for fetching committed offsets. Shorter than `default.api.timeout.ms`, as nothing is read in the meantime.
 const COMMITTED_TIMEOUT: Duration = Duration::from_secs(30);
 
-pub(super) struct Watch {
+pub(super) struct PollLoop {
     pub consumer: Arc<BaseConsumer<Context>>,
     pub context: Context,
     pub group: String,
-    pub out: mpsc::UnboundedSender<News>,
+    pub updates: mpsc::UnboundedSender<AssignmentUpdate>,
     pub stop: Arc<AtomicBool>,
     /// `auto.commit.interval.ms`.
     pub commit_interval: Duration,
 }
 
-impl Watch {
+impl PollLoop {
     pub fn run(self) {
-        let (own, mut committed) = (&self.context.own, Instant::now());
+        let membership = &self.context.own;
+        let mut committed_at = Instant::now();
+
         while !self.stop.load(Ordering::Acquire) {
-            if own.commits && committed.elapsed() >= self.commit_interval {
+            if membership.commits && committed_at.elapsed() >= self.commit_interval {
                 // If this fails, the next commit covers these offsets as well.
-                let _ = own.positions.commit(&self.consumer, CommitMode::Async);
-                committed = Instant::now();
+                let _ = membership.positions.commit(&self.consumer, CommitMode::Async);
+                committed_at = Instant::now();
             }
-            // Partitions are paused, so this returns only errors. It also runs the callbacks.
-            let failed = match self.consumer.poll(POLL) {
+
+            // Partitions are paused, so polling returns only errors. It also runs the callbacks.
+            let fatal_error = match self.consumer.poll(POLL_TIMEOUT) {
                 Some(Err(e)) => self.fatal(&e),
                 _ => self.context.data.fatal(),
             };
-            let assignment = match failed {
+            let assignment = match fatal_error {
                 Some(e) => Err(e),
-                None if own.changed.swap(false, Ordering::AcqRel) => self.assignment(),
+                None if membership.changed.swap(false, Ordering::AcqRel) => self.assignment(),
                 None => continue,
             };
+
             let is_fatal = assignment.is_err();
-            let rebalances = own.turns.rebalances.load(Ordering::SeqCst);
-            if self.out.send(News { assignment, rebalances }).is_err() || is_fatal {
+            let rebalances = membership.turns.rebalances.load(Ordering::SeqCst);
+            if self.updates.send(AssignmentUpdate { assignment, rebalances }).is_err() || is_fatal {
                 return;
             }
         }
@@ -70,12 +75,8 @@ impl Watch {
         if let Some(seen) = self.context.data.fatal() {
             return Some(seen);
         }
-        let topics = || {
-            let list = self.consumer.subscription().ok();
-            let names = |l: TopicPartitionList| l.elements().iter().map(|t| t.topic().to_owned()).collect();
-            list.map(names).unwrap_or_default()
-        };
-        to_fatal_error(e, &self.group, topics)
+
+        to_fatal_error(e, &self.group, || subscribed_topics(&*self.consumer))
     }
 
     /// Returns the assigned partitions and where to start in each.
@@ -84,27 +85,34 @@ impl Watch {
         if assigned.count() == 0 {
             return Ok(Vec::new());
         }
+
+        // The incarnations are read before the committed offsets. If a topic is recreated in between, its offsets are
+        // attributed to the old incarnation, and are dropped.
         let positions = self.positions();
-        let partitions = Vec::from_iter(assigned.elements().iter().map(partition_of));
-        // If a topic is created again after this, its offsets are taken for those of the old one, and are dropped.
-        positions.look_at(partitions.iter());
-        let incarnations: HashMap<_, _> = partitions.iter().map(|own| (own, positions.incarnation(own))).collect();
+        let partitions: Vec<_> = assigned.elements().iter().map(partition_of).collect();
+        positions.refresh_topics(partitions.iter());
+        let incarnations: HashMap<_, _> = partitions
+            .iter()
+            .map(|partition| (partition, positions.incarnation(partition)))
+            .collect();
+
         let mut committed = match self.consumer.committed_offsets(assigned, COMMITTED_TIMEOUT) {
             Ok(committed) => committed,
             // Another rebalance is in progress. Its assignment will replace this one.
             Err(e) if e.rdkafka_error_code() == Some(RDKafkaErrorCode::RebalanceInProgress) => return Ok(Vec::new()),
-            // Like Java's consumer, waits for the coordinator however long it is away.
-            Err(e) if is_away(&e) => {
+            // Like Java's consumer, wait for the coordinator without a deadline. The flag makes the loop try again.
+            Err(e) if is_coordinator_unavailable(&e) => {
                 self.context.own.changed.store(true, Ordering::Release);
                 return Ok(Vec::new());
             }
             Err(e) => return Err(to_api_error(&e)),
         };
-        let mut unread = HashSet::new();
+
+        let mut from_earliest = HashSet::new();
         for element in committed.elements() {
             let partition = partition_of(&element);
-            if positions.is_unread(&partition, number(element.offset())) {
-                unread.insert(partition);
+            if positions.starts_at_earliest(&partition, absolute_offset(element.offset())) {
+                from_earliest.insert(partition);
             }
         }
         self.context.data.reset_by_duration(&*self.consumer, &mut committed)?;
@@ -113,9 +121,9 @@ impl Watch {
         for (element, committed_epoch) in committed.elements().into_iter().zip(leader_epochs(&committed)) {
             let partition = partition_of(&element);
             // Partitions retained in a cooperative rebalance keep their positions.
-            let (start, leader_epoch) = match (positions.kept(&partition), number(element.offset())) {
+            let (start, leader_epoch) = match (positions.retained(&partition), absolute_offset(element.offset())) {
                 (Some(kept), _) => (Start::Offset(kept.offset), kept.leader_epoch),
-                _ if unread.contains(&partition) => (Start::Earliest, None),
+                _ if from_earliest.contains(&partition) => (Start::Earliest, None),
                 (None, Some(offset)) => (Start::Offset(offset), committed_epoch),
                 (None, None) => (positions.rules.fallback.ok_or_else(|| no_offset(&partition))?, None),
             };
@@ -132,42 +140,44 @@ impl Watch {
         Ok(assignment)
     }
 
-    /// Turns the starts of partitions without a committed offset into positions. Like Java's consumer, the member commits
-    /// them even if it reads nothing.
+    /// Looks up the start offsets of partitions without a committed offset, and stores them as positions. So the member
+    /// commits them even if it reads nothing, like Java's consumer.
     fn look_up_starts(&self, assignment: &mut [Assigned]) {
         let mut unknown = TopicPartitionList::new();
-        for own in assignment.iter() {
-            // `offsets_for_times` passes these on to ListOffsets, where their numbers mean the same.
-            let time = match own.start {
+        for assigned in assignment.iter() {
+            // `offsets_for_times` sends these two values as ListOffsets' special timestamps for earliest and latest.
+            let time = match assigned.start {
                 Start::Earliest => Offset::Beginning,
                 Start::Latest => Offset::End,
                 Start::Offset(_) => continue,
             };
-            // Fails only for offsets that librdkafka does not have.
-            let _ = unknown.add_partition_offset(&own.partition.topic, own.partition.partition, time);
+            // This fails only for an offset that librdkafka cannot represent.
+            let _ = unknown.add_partition_offset(&assigned.partition.topic, assigned.partition.partition, time);
         }
         if unknown.count() == 0 {
             return;
         }
-        // It fails if one leader is missing. Then the fetcher looks them up, and only partitions that are read get a commit.
+        // The whole lookup fails if one leader is missing. The fetcher then looks up the offsets itself, and only
+        // partitions with records get a commit.
         let Ok(found) = self.consumer.offsets_for_times(unknown, LOOKUP_TIMEOUT) else {
             return;
         };
         let mut offsets = HashMap::new();
         for element in found.elements().iter().filter(|element| element.error().is_ok()) {
-            offsets.insert(partition_of(element), number(element.offset()));
+            offsets.insert(partition_of(element), absolute_offset(element.offset()));
         }
-        for own in assignment {
-            if let Some(Some(offset)) = offsets.get(&own.partition) {
-                own.start = Start::Offset(*offset);
+
+        for assigned in assignment {
+            if let Some(Some(offset)) = offsets.get(&assigned.partition) {
+                assigned.start = Start::Offset(*offset);
                 self.positions()
-                    .set(&own.partition, Position::at(*offset, own.incarnation));
+                    .set(&assigned.partition, Position::at(*offset, assigned.incarnation));
             }
         }
     }
 }
 
-fn number(offset: Offset) -> Option<i64> {
+fn absolute_offset(offset: Offset) -> Option<i64> {
     if let Offset::Offset(n) = offset { Some(n) } else { None }
 }
 
@@ -178,20 +188,19 @@ fn no_offset(partition: &TopicPartition) -> ApiError {
     )
 }
 
-fn is_away(e: &KafkaError) -> bool {
+fn is_coordinator_unavailable(e: &KafkaError) -> bool {
     use RDKafkaErrorCode::{BrokerTransportFailure, OperationTimedOut, TimedOutQueue, WaitingForCoordinator};
-    let is_local = |code| {
-        [
-            BrokerTransportFailure,
-            OperationTimedOut,
-            TimedOutQueue,
-            WaitingForCoordinator,
-        ]
-        .contains(&code)
+
+    let Some(code) = e.rdkafka_error_code() else {
+        return false;
     };
-    e.rdkafka_error_code()
-        .is_some_and(|code| match i16::try_from(code as i32) {
-            Ok(n) if n > 0 => ErrorCode::from(n).is_retriable(),
-            _ => is_local(code),
-        })
+
+    // Positive codes are the broker's. Negative codes are librdkafka's own.
+    match i16::try_from(code as i32) {
+        Ok(broker_code) if broker_code > 0 => ErrorCode::from(broker_code).is_retriable(),
+        _ => matches!(
+            code,
+            BrokerTransportFailure | OperationTimedOut | TimedOutQueue | WaitingForCoordinator
+        ),
+    }
 }

@@ -1,8 +1,9 @@
-//! Enforces `delivery.timeout.ms` in place of librdkafka.
+//! Enforces `delivery.timeout.ms` in place of librdkafka, so that a timeout never writes a record twice.
 //!
-//! When librdkafka expires a record, it bumps the producer epoch and numbers all other records again. Those that the
-//! broker has already written are then written twice. So librdkafka never expires one. Once the oldest record is overdue,
-//! the healthy partitions get a moment to finish, all other records fail, and a new producer takes over.
+//! When librdkafka expires a record, it bumps the producer epoch and gives all other records new sequence numbers.
+//! Records that the broker has already stored are then written again. So kt disables librdkafka's timeout, and a thread
+//! tracks the age of the records. Once the oldest is overdue, the healthy partitions get a moment to finish, all
+//! remaining records fail, and the caller continues with a new producer.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,22 +21,24 @@ use crate::librdkafka::backlog::Backlog;
 use crate::librdkafka::partitioner::Partitioner;
 use crate::props::Properties;
 
+/// How often the deadline is checked. Records that are sent within this time share one [`Cohort`].
 const PRECISION: Duration = Duration::from_millis(100);
+/// How long the healthy partitions may take to finish after a record has expired.
 const DRAIN_LIMIT: Duration = Duration::from_millis(1500);
 
-/// Consecutive lines that were sent at about the same time.
+/// Records with consecutive line numbers that were sent at about the same time.
 struct Cohort {
     sent_at: Instant,
     last_line: u64,
-    /// How many have no outcome yet.
+    /// How many of the records have neither been acknowledged nor failed.
     pending: usize,
 }
 
-/// It is shared by a producer and its successors.
+/// Tracks the age of the pending records. A producer and its successors share one `Deadline`.
 pub(super) struct Deadline {
     cohorts: Mutex<VecDeque<Cohort>>,
     has_expired: AtomicBool,
-    /// That of the current producer.
+    /// The backlog of the current producer.
     backlog: Arc<Mutex<Backlog>>,
 }
 
@@ -68,15 +71,15 @@ impl Deadline {
         }
     }
 
-    /// For the last of the lines that were just added.
-    fn take_back(&self, lines: &[u64]) {
+    /// Undoes [`Deadline::add`] for the last of its lines, which were not sent after all.
+    fn remove_unsent(&self, lines: &[u64]) {
         if let (Some(first), Some(cohort)) = (lines.first(), self.cohorts.lock().back_mut()) {
             cohort.last_line = first.saturating_sub(1);
             cohort.pending = cohort.pending.saturating_sub(lines.len());
         }
     }
 
-    pub fn settle(&self, line: u64) {
+    pub fn note_completed(&self, line: u64) {
         let mut cohorts = self.cohorts.lock();
 
         let index = cohorts.partition_point(|cohort| cohort.last_line < line);
@@ -96,8 +99,8 @@ impl Deadline {
 }
 
 impl Producer {
-    /// A producer that writes no record twice after a timeout. Its records must be sent within [`Producer::timed`], and
-    /// once it [`Producer::has_expired`], by its [`Producer::successor`].
+    /// Creates a producer that writes no record twice after a timeout. Records must be sent inside [`Producer::timed`].
+    /// Once [`Producer::has_expired`] is true, the caller must switch to the [`Producer::successor`].
     #[doc(hidden)]
     pub fn with_own_deadline(props: &Properties) -> Result<Self, ApiError> {
         Self::supervised(props, Arc::default())
@@ -106,15 +109,18 @@ impl Producer {
     fn supervised(props: &Properties, reports: Arc<Reports>) -> Result<Self, ApiError> {
         const TIMEOUT: &str = "delivery.timeout.ms";
 
-        // A timeout aborts a transaction. Without idempotence, any retry can write a record twice.
         let mut config = librdkafka::producer(props)?;
-        let renumbers =
-            config.rdkafka.get("enable.idempotence") == Some("true") && !props.contains_key("transactional.id");
-        let timeout_ms = config.rdkafka.get(TIMEOUT).and_then(|ms| ms.parse().ok());
-        let Some(timeout) = timeout_ms.filter(|_| renumbers).map(Duration::from_millis) else {
-            return Self::create(config, reports);
+
+        // Only an idempotent producer without transactions benefits. A timeout aborts a transaction, and without
+        // idempotence any retry can write a record twice anyway.
+        let is_idempotent = config.rdkafka.get("enable.idempotence") == Some("true");
+        let is_transactional = props.contains_key("transactional.id");
+        let timeout = match config.rdkafka.get(TIMEOUT).and_then(|ms| ms.parse().ok()) {
+            Some(ms) if is_idempotent && !is_transactional => Duration::from_millis(ms),
+            _ => return Self::create(config, reports),
         };
 
+        // For librdkafka, 0 means no timeout.
         config.rdkafka.set(TIMEOUT, "0");
         let producer = Self::create(config, reports.clone())?;
 
@@ -123,6 +129,7 @@ impl Producer {
             has_expired: AtomicBool::new(false),
             backlog: Arc::new(Mutex::new(Backlog::of(&producer.inner))),
         });
+        // A successor inherits the deadline of the expired producer, and has to reset it.
         *deadline.backlog.lock() = Backlog::of(&producer.inner);
         deadline.cohorts.lock().clear();
         deadline.has_expired.store(false, Ordering::Release);
@@ -135,7 +142,8 @@ impl Producer {
         Ok(producer)
     }
 
-    /// Starts the delivery timeout of these lines, which must ascend. `send` returns how many of them it has taken.
+    /// Starts the delivery timeout of these line numbers, which must ascend, and calls `send`. That returns how many of
+    /// the records it has queued.
     #[doc(hidden)]
     pub fn timed(&self, lines: &[u64], send: impl FnOnce() -> usize) -> usize {
         let Some(deadline) = self.reports.deadline.get() else {
@@ -144,7 +152,7 @@ impl Producer {
 
         deadline.add(lines);
         let taken = send();
-        deadline.take_back(&lines[taken..]);
+        deadline.remove_unsent(&lines[taken..]);
         taken
     }
 
@@ -153,7 +161,7 @@ impl Producer {
         self.reports.has_expired()
     }
 
-    /// Waits until all records have their outcomes, and returns a producer with a new id that continues the same counts.
+    /// Waits until all records have completed. Returns a producer with a new producer id that shares these reports.
     #[doc(hidden)]
     pub fn successor(&self, props: &Properties) -> Result<Self, ApiError> {
         self.flush();
@@ -162,7 +170,7 @@ impl Producer {
     }
 }
 
-/// Runs until the producer is dropped.
+/// Fails all pending records once the oldest is overdue. Runs until the producer is dropped.
 fn supervise(producer: &Weak<ThreadedProducer<Context, Partitioner>>, reports: &Reports, timeout: Duration) {
     let Some(deadline) = reports.deadline.get() else { return };
     let mut has_expired = false;
@@ -179,7 +187,8 @@ fn supervise(producer: &Weak<ThreadedProducer<Context, Partitioner>>, reports: &
             flush_until(&producer, || since.elapsed() > DRAIN_LIMIT);
         }
 
-        // Repeatedly, because a sender that was blocked adds the records that it held.
+        // The backlog is discarded again and again, because a sender that was blocked on the full buffer adds more
+        // records.
         if has_expired {
             Backlog::of(&producer).discard();
         }

@@ -1,9 +1,12 @@
-//! Keeps the order of records whose batches may be too large for their topic.
+//! Keeps records in order when their batches may be too large for the topic.
 //!
-//! librdkafka goes on with the next batch when one is refused, so what is sent again would come too late. While the
-//! topic's limit is unknown, records therefore go out in rounds. A round pauses its partitions, takes at most one batch
-//! for each, and then waits for the answers. Refused records make the next round, with batches of half the size. Once a
-//! full round is accepted, its largest batch is the new `batch.size`, and the rounds end.
+//! When a broker refuses a batch, librdkafka continues with the next one, so records that are sent again would arrive
+//! out of order. While the topic's size limit is unknown, records are therefore sent in *rounds*:
+//!
+//! - A round pauses its partitions in librdkafka, and queues at most one batch for each.
+//! - It then resumes them, and waits for all responses.
+//! - Refused records are sent again before any others, in batches of half the size.
+//! - Once a full round is accepted, its largest batch becomes the new `batch.size`, and the rounds end.
 
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -20,10 +23,10 @@ use crate::producer::record::KAFKAS_BATCH_BYTES;
 
 /// librdkafka's `batch.num.messages`.
 const BATCH_RECORDS: usize = 10_000;
-/// About what a record takes in a batch besides its key, value and headers.
+/// Roughly the bytes that a record takes in a batch besides its key, value and headers.
 const RECORD_OVERHEAD: usize = 12;
-/// How long a round waits for a partition. One without a leader must not hold up the others for long.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// How long a round waits for its responses. A partition without a leader must not delay the others for long.
+const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Load {
@@ -31,59 +34,67 @@ struct Load {
     bytes: usize,
 }
 
-/// The records that librdkafka holds back.
+/// Counts the records that are queued in librdkafka's paused partitions.
 #[derive(Debug, Default)]
 pub(super) struct Round {
     topic: String,
     /// How many partitions the topic has, or 0 if each record names its own.
     partitions: i32,
-    /// `None` stands for the records that may go anywhere.
+    /// The load of each partition. The key `None` counts the records whose partition is not known yet.
     loads: HashMap<Option<i32>, Load>,
     total: Load,
 }
 
-/// What a round may hold.
-struct Room {
+/// How much a round may hold.
+struct RoundLimits {
     batch_bytes: usize,
-    /// Well below what makes librdkafka's buffer full.
+    /// Half of librdkafka's buffer, because a full buffer cannot drain while the partitions are paused.
     total: Load,
 }
 
 impl Round {
-    /// The most that one batch may get from the records for `partition`, and from those that may go anywhere.
-    fn fullest(&self, partition: Option<i32>) -> Load {
-        let load = |key| self.loads.get(&key).copied().unwrap_or_default();
-        let (anywhere, own) = match partition {
-            Some(_) => (load(None), load(partition)),
-            None => return self.total,
-        };
+    /// The largest batch that a record for `partition` could join. Records without a partition could end up in any
+    /// batch.
+    fn largest_batch(&self, partition: Option<i32>) -> Load {
+        if partition.is_none() {
+            return self.total;
+        }
+
+        let unassigned = self.loads.get(&None).copied().unwrap_or_default();
+        let assigned = self.loads.get(&partition).copied().unwrap_or_default();
         Load {
-            records: anywhere.records + own.records,
-            bytes: anywhere.bytes + own.bytes,
+            records: unassigned.records + assigned.records,
+            bytes: unassigned.bytes + assigned.bytes,
         }
     }
 
-    fn has_room(&self, room: &Room, partition: Option<i32>, bytes: usize) -> bool {
-        let batch = self.fullest(partition);
-        let fits_batch = batch.records + 1 < BATCH_RECORDS && batch.bytes + bytes <= room.batch_bytes;
-        let fits_buffer = self.total.records < room.total.records && self.total.bytes + bytes <= room.total.bytes;
+    fn has_room(&self, limits: &RoundLimits, partition: Option<i32>, bytes: usize) -> bool {
+        let batch = self.largest_batch(partition);
+        let fits_batch = batch.records + 1 < BATCH_RECORDS && batch.bytes + bytes <= limits.batch_bytes;
+        let fits_buffer = self.total.records < limits.total.records && self.total.bytes + bytes <= limits.total.bytes;
         self.total.records == 0 || (fits_batch && fits_buffer)
     }
 
-    /// Whether later batches will hardly be larger than those of this round.
-    fn is_full(&self, room: &Room) -> bool {
+    /// Whether the round has reached half of a limit. Its batches are then large enough to serve as the new
+    /// `batch.size`.
+    fn is_full(&self, limits: &RoundLimits) -> bool {
         let is_half = |load: &Load, records, bytes| load.records >= records / 2 || load.bytes >= bytes / 2;
         let has_full_batch = self
             .loads
             .values()
-            .any(|load| is_half(load, BATCH_RECORDS, room.batch_bytes));
-        has_full_batch || is_half(&self.total, room.total.records, room.total.bytes)
+            .any(|load| is_half(load, BATCH_RECORDS, limits.batch_bytes));
+        has_full_batch || is_half(&self.total, limits.total.records, limits.total.bytes)
     }
 
+    /// Lists the partitions for these keys of `loads`. `None` stands for all partitions.
     fn partition_list(&self, keys: impl IntoIterator<Item = Option<i32>>) -> TopicPartitionList {
         let mut list = TopicPartitionList::new();
         for key in keys {
-            for partition in key.map_or(0..self.partitions, |one| one..one.saturating_add(1)) {
+            let partitions = match key {
+                Some(partition) => partition..partition.saturating_add(1),
+                None => 0..self.partitions,
+            };
+            for partition in partitions {
                 list.add_partition(&self.topic, partition);
             }
         }
@@ -97,19 +108,21 @@ impl Producer {
     #[doc(hidden)]
     pub fn keep_order(&self, topic: &str, destination: Destination) {
         self.fit_batches(destination);
-        let (sending, client) = (self.sending(), self.inner.client());
         if destination.max_batch_bytes.is_some() {
             return;
         }
-        // librdkafka can only pause the partitions that it knows.
-        if sending.can_resend() && client.fetch_metadata(Some(topic), METADATA_TIMEOUT).is_ok() {
+
+        // librdkafka can only pause the partitions that it knows, so it has to fetch their metadata first.
+        let rules = self.rules();
+        let client = self.inner.client();
+        if rules.can_resend() && client.fetch_metadata(Some(topic), METADATA_TIMEOUT).is_ok() {
             *self.round.lock() = Some(Round {
                 topic: topic.to_owned(),
                 partitions: i32::try_from(destination.partitions()).unwrap_or(i32::MAX).max(1),
                 ..Round::default()
             });
         } else {
-            sending.batch_size.lower_to(client, KAFKAS_BATCH_BYTES);
+            rules.batch_size.lower_to(client, KAFKAS_BATCH_BYTES);
         }
     }
 
@@ -117,9 +130,13 @@ impl Producer {
     #[doc(hidden)]
     pub fn send_held(&self) {
         let mut current = self.round.lock();
-        if let Some(round) = current.as_mut().filter(|round| round.total.records > 0)
-            && !self.finish(round)
-        {
+        let Some(round) = current.as_mut() else { return };
+        if round.total.records == 0 {
+            return;
+        }
+
+        let needs_more_rounds = self.send_round(round);
+        if !needs_more_rounds {
             *current = None;
         }
     }
@@ -128,29 +145,38 @@ impl Producer {
         self.round.lock().is_some()
     }
 
-    /// To be called before librdkafka gets a record.
-    pub(super) fn make_room(&self, record: &OutgoingRecord<'_>, header_bytes: usize) {
+    /// Counts a record in the current round, if there is one. Sends the round first if the record does not fit. Must be
+    /// called before librdkafka gets the record.
+    pub(super) fn add_to_round(&self, record: &OutgoingRecord<'_>, header_bytes: usize) {
         let mut current = self.round.lock();
         let Some(round) = current.as_mut() else { return };
-        let by_key = || {
-            let key = record.key.filter(|_| !self.sending().partitioner.chooses(record.key));
-            key.map(|key| partition_of(key, round.partitions))
+
+        let partition = match (record.partition, record.key) {
+            (Some(partition), _) => Some(partition),
+            (None, Some(key)) if !self.rules().partitioner.may_use_any_partition(record.key) => {
+                Some(partition_of(key, round.partitions))
+            }
+            (None, _) => None,
         };
-        let partition = record.partition.or_else(by_key);
-        let bytes = RECORD_OVERHEAD + fields(record.key, record.value) + header_bytes;
-        if round.has_room(&self.room(), partition, bytes) || self.finish(round) {
-            self.hold(round, partition, bytes);
-        } else {
-            *current = None;
+        let bytes = RECORD_OVERHEAD + key_and_value_bytes(record.key, record.value) + header_bytes;
+
+        if !round.has_room(&self.round_limits(), partition, bytes) {
+            let needs_more_rounds = self.send_round(round);
+            if !needs_more_rounds {
+                *current = None;
+                return;
+            }
         }
+        self.hold(round, partition, bytes);
     }
 
-    fn room(&self) -> Room {
-        let sending = self.sending();
-        let buffer_bytes = sending.limits.buffer_memory() / 2;
-        // librdkafka leaves room for the largest overhead, and ends a batch at `max.request.size` as well.
-        let batch_bytes = sending.batch_size.bytes().min(sending.limits.max_request_size());
-        Room {
+    fn round_limits(&self) -> RoundLimits {
+        let rules = self.rules();
+        let buffer_bytes = rules.limits.buffer_memory() / 2;
+        // librdkafka also ends a batch at `max.request.size`. The margin below is needed because it reserves the
+        // largest possible overhead for each record.
+        let batch_bytes = rules.batch_size.bytes().min(rules.limits.max_request_size());
+        RoundLimits {
             batch_bytes: (batch_bytes - batch_bytes / 16).saturating_sub(128),
             total: Load {
                 records: self.buffer_records / 2,
@@ -159,6 +185,7 @@ impl Producer {
         }
     }
 
+    /// Counts a record in the round, and pauses its partition if it is the first record for it.
     fn hold(&self, round: &mut Round, partition: Option<i32>, bytes: usize) {
         if !round.loads.contains_key(&partition) {
             let list = round.partition_list([partition]);
@@ -171,7 +198,7 @@ impl Producer {
         }
     }
 
-    /// Lets the records of a round go, and empties it.
+    /// Resumes the partitions of a round, so that librdkafka sends their records, and empties the round.
     fn release(&self, round: &mut Round) {
         let list = round.partition_list(round.loads.keys().copied());
         // SAFETY: as in `hold`.
@@ -180,29 +207,36 @@ impl Producer {
         round.total = Load::default();
     }
 
-    /// Sends a round, and again what is refused of it. Returns whether there have to be more rounds.
-    fn finish(&self, round: &mut Round) -> bool {
-        let (is_full, client) = (round.is_full(&self.room()), self.inner.client());
+    /// Sends a round, and resends any records that the broker refuses. Returns whether more rounds are needed.
+    fn send_round(&self, round: &mut Round) -> bool {
+        let is_full = round.is_full(&self.round_limits());
+        let client = self.inner.client();
+
         self.reports.count_accepted();
         self.release(round);
         let started = Instant::now();
-        while self.inner.in_flight_count() > 0 && started.elapsed() < PATIENCE {
+        while self.inner.in_flight_count() > 0 && started.elapsed() < ROUND_TIMEOUT {
             // SAFETY: the client is alive.
             unsafe { rdkafka_sys::rd_kafka_flush(client.native_ptr(), 100) };
         }
-        let largest = self.reports.largest_accepted();
+        let largest_accepted = self.reports.largest_accepted();
+
+        // A partition has not responded in time. More rounds would keep the other partitions waiting for it.
         if self.inner.in_flight_count() > 0 {
             return false;
         }
+
         if self.reports.has_refused() {
             self.resend_refused();
             return true;
         }
-        match largest.filter(|_| is_full) {
-            Some(bytes) => self.sending().batch_size.lower_to(client, bytes),
-            None => return true,
+
+        // Only a full round shows a useful batch size that the topic accepts.
+        if is_full && let Some(bytes) = largest_accepted {
+            self.rules().batch_size.lower_to(client, bytes);
+            return false;
         }
-        false
+        true
     }
 
     /// Sends the records of batches that were too large again, in smaller batches, until none is left.
@@ -211,13 +245,20 @@ impl Producer {
             return;
         }
         flush(&self.inner);
-        let (mut waiting, size) = (VecDeque::new(), &self.sending().batch_size);
+
+        let batch_size = &self.rules().batch_size;
+        let mut waiting = VecDeque::new();
         loop {
             let refused = self.reports.take_refused();
             if !refused.is_empty() {
-                size.lower_to(self.inner.client(), size.bytes() / 2);
+                batch_size.lower_to(self.inner.client(), batch_size.bytes() / 2);
             }
-            refused.into_iter().rev().for_each(|record| waiting.push_front(record));
+
+            // The records that were just refused are older than those that are still waiting.
+            for record in refused.into_iter().rev() {
+                waiting.push_front(record);
+            }
+
             if waiting.is_empty() {
                 return;
             }
@@ -225,20 +266,30 @@ impl Producer {
         }
     }
 
+    /// Sends as many of the waiting records as fit into one round, and waits for their responses.
     fn resend_round(&self, waiting: &mut VecDeque<RefusedRecord>) {
-        let (mut round, room) = (Round::default(), self.room());
-        round.topic = waiting.front().map_or("", |first| first.message.topic()).to_owned();
+        let limits = self.round_limits();
+        let mut round = Round {
+            topic: waiting.front().map_or("", |first| first.message.topic()).to_owned(),
+            ..Round::default()
+        };
+
         while let Some(RefusedRecord { message, tag }) = waiting.front() {
             let partition = Some(message.partition());
-            let bytes = RECORD_OVERHEAD + fields(message.key(), message.payload()) + tag.header_bytes;
-            if message.topic() != round.topic || !round.has_room(&room, partition, bytes) {
+            let bytes = RECORD_OVERHEAD + key_and_value_bytes(message.key(), message.payload()) + tag.header_bytes;
+            if message.topic() != round.topic || !round.has_room(&limits, partition, bytes) {
                 break;
             }
             self.hold(&mut round, partition, bytes);
-            let mut base = BaseRecord::with_opaque_to(message.topic(), tag.pack());
-            (base.partition, base.key, base.payload) = (partition, message.key(), message.payload());
-            (base.timestamp, base.headers) = (message.timestamp().to_millis(), message.headers().cloned());
-            if let Err(e) = queue(&self.inner, base, record_size::of_value(bytes)) {
+
+            let mut native_record = BaseRecord::with_opaque_to(message.topic(), tag.pack());
+            native_record.partition = partition;
+            native_record.key = message.key();
+            native_record.payload = message.payload();
+            native_record.timestamp = message.timestamp().to_millis();
+            native_record.headers = message.headers().cloned();
+
+            if let Err(e) = queue(&self.inner, native_record, record_size::of_value(bytes)) {
                 self.reports.fail(message, *tag, e, false);
             }
             waiting.pop_front();
@@ -248,6 +299,6 @@ impl Producer {
     }
 }
 
-fn fields(key: Option<&[u8]>, value: Option<&[u8]>) -> usize {
+fn key_and_value_bytes(key: Option<&[u8]>, value: Option<&[u8]>) -> usize {
     key.map_or(0, <[u8]>::len) + value.map_or(0, <[u8]>::len)
 }

@@ -1,4 +1,7 @@
-//! What librdkafka's thread has learned about a producer's records.
+//! Collects a producer's delivery reports. librdkafka's thread adds them, and the caller's thread takes them.
+//!
+//! A record is acknowledged, has failed, or was *refused*: its batch was too large for the topic, and
+//! [`super::in_order`] will send it again in a smaller batch.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::OnceLock;
@@ -14,12 +17,14 @@ use super::deadline::Deadline;
 use crate::error::ApiError;
 use crate::producer::record::Receipt;
 
-/// The least that a record takes in a batch besides its key, value and headers.
+/// The fewest bytes that a record takes in a batch besides its key, value and headers.
 const RECORD_OVERHEAD: usize = 7;
 
-/// What travels with a record to its delivery report. It is packed into the opaque pointer, to avoid an allocation.
+/// The data that accompanies a record to its delivery report. It is packed into librdkafka's opaque pointer, to avoid
+/// an allocation.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Tag {
+    /// The number by which the caller identifies the record, usually its line of input.
     pub line: u64,
     /// Only serves to estimate batch sizes, so it may saturate.
     pub header_bytes: usize,
@@ -44,10 +49,11 @@ impl Tag {
 #[derive(Default)]
 pub(super) struct Reports {
     pub failed: Mutex<Vec<Failure>>,
-    pub new_failure: Notify,
-    /// Set if the caller takes them.
+    /// Notified for each failure, refused record and receipt.
+    pub wakeup: Notify,
+    /// Set only if the caller wants a receipt for each acknowledged record.
     pub receipts: OnceLock<Mutex<Vec<Receipt>>>,
-    /// Set if kt expires the records.
+    /// Set only if kt enforces the delivery timeout instead of librdkafka.
     pub deadline: OnceLock<Deadline>,
     pub acknowledged: AtomicU64,
     pub failed_partitions: Mutex<BTreeSet<TopicPartition>>,
@@ -55,6 +61,7 @@ pub(super) struct Reports {
     /// Whether `refused` has records.
     has_refused: AtomicBool,
     refused: Mutex<Refused>,
+    /// Whether acknowledged bytes are added to `accepted_bytes`, by partition.
     is_counting: AtomicBool,
     accepted_bytes: Mutex<HashMap<i32, usize>>,
 }
@@ -68,15 +75,16 @@ pub(super) struct RefusedRecord {
 #[derive(Default)]
 struct Refused {
     records: Vec<RefusedRecord>,
+    /// The partitions of `records`.
     partitions: BTreeSet<TopicPartition>,
-    /// Partitions that took later records in the meantime.
+    /// The partitions that accepted later records while refused ones were waiting.
     reordered: BTreeSet<TopicPartition>,
 }
 
 impl Reports {
-    fn settle(&self, line: u64) {
+    fn note_completed(&self, line: u64) {
         if let Some(deadline) = self.deadline.get() {
-            deadline.settle(line);
+            deadline.note_completed(line);
         }
     }
 
@@ -84,19 +92,19 @@ impl Reports {
         self.deadline.get().is_some_and(Deadline::has_expired)
     }
 
-    pub fn push(&self, failed: Failure) {
-        self.settle(failed.line);
+    pub fn push_failure(&self, failed: Failure) {
+        self.note_completed(failed.line);
         self.failed.lock().push(failed);
         self.has_failed.store(true, Ordering::Release);
-        self.new_failure.notify_one();
+        self.wakeup.notify_one();
     }
 
-    pub fn fail(&self, m: &impl Message, tag: Tag, error: ApiError, may_be_written: bool) {
-        let partition = (m.partition() >= 0).then(|| TopicPartition::new(m.topic(), m.partition()));
+    pub fn fail(&self, message: &impl Message, tag: Tag, error: ApiError, may_be_written: bool) {
+        let partition = (message.partition() >= 0).then(|| TopicPartition::new(message.topic(), message.partition()));
         self.failed_partitions.lock().extend(partition);
-        self.push(Failure {
+        self.push_failure(Failure {
             may_be_written,
-            ..Failure::not_written(m.topic(), (m.key(), m.payload()), tag.line, error)
+            ..Failure::not_written(message.topic(), (message.key(), message.payload()), tag.line, error)
         });
     }
 
@@ -105,13 +113,15 @@ impl Reports {
         self.has_failed.load(Ordering::Acquire)
     }
 
-    pub fn refuse(&self, m: &BorrowedMessage<'_>, tag: Tag) {
+    pub fn queue_for_resend(&self, message: &BorrowedMessage<'_>, tag: Tag) {
         let mut refused = self.refused.lock();
-        refused.partitions.insert(TopicPartition::new(m.topic(), m.partition()));
-        let message = m.detach();
+        refused
+            .partitions
+            .insert(TopicPartition::new(message.topic(), message.partition()));
+        let message = message.detach();
         refused.records.push(RefusedRecord { message, tag });
         self.has_refused.store(true, Ordering::Release);
-        self.new_failure.notify_one();
+        self.wakeup.notify_one();
     }
 
     pub fn has_refused(&self) -> bool {
@@ -129,24 +139,25 @@ impl Reports {
         self.refused.lock().reordered.iter().cloned().collect()
     }
 
-    pub fn acknowledge(&self, m: &BorrowedMessage<'_>, Tag { line, header_bytes }: Tag) {
+    pub fn acknowledge(&self, message: &BorrowedMessage<'_>, Tag { line, header_bytes }: Tag) {
         self.acknowledged.fetch_add(1, Ordering::Relaxed);
-        self.settle(line);
+        self.note_completed(line);
 
         if let Some(receipts) = self.receipts.get() {
             receipts.lock().push(Receipt {
                 line,
-                partition: m.partition(),
-                offset: Some(m.offset()).filter(|offset| *offset >= 0),
+                partition: message.partition(),
+                offset: Some(message.offset()).filter(|offset| *offset >= 0),
             });
-            self.new_failure.notify_one();
+            self.wakeup.notify_one();
         }
         if self.is_counting.load(Ordering::Acquire) {
-            let bytes = RECORD_OVERHEAD + m.key_len() + m.payload_len() + header_bytes;
-            *self.accepted_bytes.lock().entry(m.partition()).or_default() += bytes;
+            let bytes = RECORD_OVERHEAD + message.key_len() + message.payload_len() + header_bytes;
+            *self.accepted_bytes.lock().entry(message.partition()).or_default() += bytes;
         }
         if self.has_refused() {
-            let (mut refused, partition) = (self.refused.lock(), TopicPartition::new(m.topic(), m.partition()));
+            let mut refused = self.refused.lock();
+            let partition = TopicPartition::new(message.topic(), message.partition());
             if refused.partitions.contains(&partition) {
                 refused.reordered.insert(partition);
             }
@@ -158,7 +169,7 @@ impl Reports {
         self.is_counting.store(true, Ordering::Release);
     }
 
-    /// Ends that, and returns the most that one has accepted.
+    /// Stops counting, and returns the most bytes that any one partition has accepted.
     pub fn largest_accepted(&self) -> Option<usize> {
         self.is_counting.store(false, Ordering::Release);
         self.accepted_bytes.lock().drain().map(|(_, bytes)| bytes).max()
