@@ -1,4 +1,4 @@
-//! The oldest record that a group has not read yet: whether there is one, and how old it is.
+//! Looks up the oldest record that a group has not read yet, to learn whether there is one and how old it is.
 
 use std::collections::HashMap;
 
@@ -9,13 +9,13 @@ use super::Group;
 use super::history::Unread;
 use crate::words::count;
 
-/// About how much a round downloads for the ages of records. A broker returns a whole batch for each.
+/// Roughly how much a round may download to find the ages of records. Each lookup costs a whole record batch.
 pub(super) const BUDGET_BYTES: usize = 16 << 20;
 
 /// How far the clock of a producer may be ahead of this machine's before its timestamps count as wrong.
 const CLOCK_SKEW_MS: i64 = 5_000;
 
-/// Says which ages were beyond the budget, if any.
+/// Describes the record ages that were skipped to stay within the download budget, if there are any.
 pub fn skipped_ages(groups: &[Group]) -> Option<String> {
     let skipped: usize = groups.iter().map(|group| group.findings.skipped_ages.len()).sum();
     let offsets = count(skipped, "committed offset");
@@ -28,7 +28,7 @@ pub fn skipped_ages(groups: &[Group]) -> Option<String> {
     })
 }
 
-/// Whether a record can have been written at this time.
+/// Whether a record's timestamp is neither negative nor in the future.
 pub fn is_plausible(time_ms: i64, now_ms: i64) -> bool {
     (0..=now_ms + CLOCK_SKEW_MS).contains(&time_ms)
 }
@@ -45,7 +45,8 @@ pub async fn record_ages(
     found.into_iter().filter_map(age).collect()
 }
 
-/// What lies ahead of each offset. `None` if that cannot be read. Omits those whose lookup times out.
+/// Finds the first record at or after each offset. The value is `None` if the partition cannot be read. A lookup that
+/// ends with a retriable error, such as a timeout, has no entry.
 pub async fn look_ahead(
     admin: &Admin,
     unread: impl IntoIterator<Item = (TopicPartition, i64)>,
@@ -56,14 +57,14 @@ pub async fn look_ahead(
     let found = admin.look_ahead_counting(&lookups, isolation, fetched_bytes).await;
     let now_ms = chrono::Utc::now().timestamp_millis();
 
-    let mut all = HashMap::new();
+    let mut unread_by_offset = HashMap::new();
     for ((partition, from), (_, ahead)) in lookups.into_iter().zip(found) {
         let (next, time_ms) = match ahead {
             Ok(Ahead::Record { offset, time_ms, .. }) => (offset, Some(time_ms)),
             Ok(Ahead::Nothing { until: next } | Ahead::Unseen { from: next }) => (next, None),
             Err(e) if e.is_retriable() => continue,
             Err(_) => {
-                all.insert((partition, from), None);
+                unread_by_offset.insert((partition, from), None);
                 continue;
             }
         };
@@ -74,7 +75,7 @@ pub async fn look_ahead(
             is_record: time_ms.is_some(),
             time_ms: time_ms.filter(|time_ms| is_plausible(*time_ms, now_ms)),
         };
-        all.insert((partition, from), Some(unread));
+        unread_by_offset.insert((partition, from), Some(unread));
     }
-    all
+    unread_by_offset
 }

@@ -1,4 +1,7 @@
-//! Reads commits from `__consumer_offsets`.
+//! Reads the history of offset commits and rebalances from `__consumer_offsets`, which this module calls the log.
+//!
+//! OffsetFetch returns only a group's latest offsets. The log also has the earlier commits and their times, so a single
+//! round can tell whether a group advances. [`CommitLog`] starts near the end of the log, and resumes in each round.
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeSet, HashMap};
@@ -23,8 +26,9 @@ use super::generations::MemberChange;
 use super::{Generation, Topic};
 
 pub const TOPIC: &str = "__consumer_offsets";
-/// How many records before the end reading starts: in all, and at least in a partition. The topic may have gigabytes.
+/// How many records before the end reading starts, summed over the partitions. The whole topic may hold gigabytes.
 const TAIL_RECORDS: i64 = 2_000_000;
+/// The lower bound for one partition's share of [`TAIL_RECORDS`].
 const MIN_TAIL_RECORDS: i64 = 50_000;
 
 /// A service keeps its responses small, to save memory.
@@ -32,22 +36,22 @@ const RESPONSE_BYTES: i32 = 2 << 20;
 /// A quick check reads about 30 MB at most, and does so in two round trips from three brokers.
 const BRIEF_RESPONSE_BYTES: i32 = 8 << 20;
 
-/// The partition of the topic in which Kafka has a group's commits.
+/// The partition of `__consumer_offsets` in which Kafka stores a group's commits.
 pub(crate) fn partition_of(group: &str, partitions: usize) -> i32 {
     group.java_hash().checked_abs().unwrap_or(0) % i32::try_from(partitions).unwrap_or(1).max(1)
 }
 
-/// What has happened to the offset of a group in a partition.
+/// A decoded record of the log. For an event that concerns the whole group, `topic` is empty and `partition` is -1.
 #[derive(Debug)]
-pub struct Logged {
+pub struct LogEntry {
     pub group: StrBytes,
     pub topic: StrBytes,
     pub partition: i32,
-    pub happening: Happening,
+    pub event: GroupEvent,
 }
 
 #[derive(Clone, Debug)]
-pub enum Happening {
+pub enum GroupEvent {
     Commit {
         offset: i64,
         time_ms: i64,
@@ -55,13 +59,13 @@ pub enum Happening {
     /// A commit in a transaction that was aborted.
     Abort,
     Deletion,
-    /// It concerns the whole group. With the subscription of its first member.
+    /// A rebalance of a classic group, with the topics that its first member subscribes to.
     Rebalance(Generation, Vec<String>),
-    /// So does this.
+    /// A member has joined, changed or left in the consumer protocol (KIP-848).
     Member(MemberChange),
 }
 
-/// The topic as a round has found it, and the client that has found it.
+/// The metadata of `__consumer_offsets` in this round, and the client with which to read the topic.
 #[derive(Clone, Copy)]
 pub struct LogSource<'a> {
     pub admin: &'a Admin,
@@ -71,65 +75,74 @@ pub struct LogSource<'a> {
     pub topic_id: Uuid,
 }
 
+/// An incremental reader of the log.
 #[derive(Debug, Default)]
 pub struct CommitLog {
     consumer: Option<Consumer>,
     has_read: bool,
-    positions: HashMap<i32, Read>,
-    /// Whether the cluster places groups in another way than Kafka, as Redpanda does.
-    pub is_placed_otherwise: bool,
+    positions: HashMap<i32, PartitionProgress>,
+    /// Whether the cluster maps groups to partitions differently from Kafka, as Redpanda does. All partitions are then
+    /// read.
+    pub has_unknown_placement: bool,
     /// Whether a tenth of the usual tail is enough.
     pub is_brief: bool,
     /// How many records of each partition are enough, for a caller that only needs the latest commits.
     pub max_tail: Option<i64>,
 }
 
-/// What has been read of a partition.
+/// How far one partition of the log has been read.
 #[derive(Debug, Default)]
-struct Read {
+struct PartitionProgress {
+    /// The next offset to read.
     next: i64,
     /// The time of the first record.
     first_ms: Option<i64>,
     is_from_start: bool,
-    /// The commits of open transactions, by producer. Reading only committed records would stop at the first of them.
-    open: HashMap<i64, Vec<Logged>>,
+    /// The commits of open transactions, by producer id. The log is read with `read_uncommitted`, because
+    /// `read_committed` would stop at the first open transaction.
+    open: HashMap<i64, Vec<LogEntry>>,
 }
 
-impl Read {
-    fn take(&mut self, chunk: &Chunk, each: &mut impl FnMut(Logged)) -> Result<(), ApiError> {
+impl PartitionProgress {
+    /// Passes the entries of a chunk to `each`. Transactional commits are held back until their marker is read.
+    fn take(&mut self, chunk: &Chunk, each: &mut impl FnMut(LogEntry)) -> Result<(), ApiError> {
         let mut parts = chunk.transaction_parts().into_iter().peekable();
         let Self { first_ms, open, .. } = self;
+
         self.next = chunk.visit_raw(&mut |record| {
             first_ms.get_or_insert(record.timestamp);
             while let Some(part) = parts.next_if(|part| part.offsets.end <= record.offset) {
                 end_transaction(open, part.producer_id, part.commits, each);
             }
+
             let transaction = parts.peek().filter(|part| part.offsets.contains(&record.offset));
             match (decode(record.key, record.value, record.timestamp), transaction) {
-                (Some(logged), Some(part)) => open.entry(part.producer_id).or_default().push(logged),
-                (Some(logged), None) => each(logged),
+                (Some(entry), Some(part)) => open.entry(part.producer_id).or_default().push(entry),
+                (Some(entry), None) => each(entry),
                 (None, _) => {}
             }
             ControlFlow::Continue(())
         })?;
+
         parts.for_each(|part| end_transaction(&mut self.open, part.producer_id, part.commits, each));
         Ok(())
     }
 }
 
-/// `commits` is `None` for a batch that is no marker.
+/// Releases a producer's held commits at a transaction marker. `commits` says whether the marker commits or aborts, and
+/// is `None` for a batch that is not a marker.
 fn end_transaction(
-    open: &mut HashMap<i64, Vec<Logged>>,
+    open: &mut HashMap<i64, Vec<LogEntry>>,
     producer: i64,
     commits: Option<bool>,
-    each: &mut impl FnMut(Logged),
+    each: &mut impl FnMut(LogEntry),
 ) {
     let Some(commits) = commits else { return };
-    for mut logged in open.remove(&producer).unwrap_or_default() {
+    for mut entry in open.remove(&producer).unwrap_or_default() {
         if !commits {
-            logged.happening = Happening::Abort;
+            entry.event = GroupEvent::Abort;
         }
-        each(logged);
+        each(entry);
     }
 }
 
@@ -137,29 +150,30 @@ impl CommitLog {
     /// Reads these partitions up to their ends, or until the deadline.
     ///
     /// # Errors
-    /// Above all, the lack of the right to read the topic.
+    /// The topic cannot be read, usually because the user lacks the permission.
     pub async fn catch_up(
         &mut self,
         source: LogSource<'_>,
-        wanted: &BTreeSet<i32>,
+        partitions: &BTreeSet<i32>,
         deadline: Instant,
-        mut each: impl FnMut(Logged),
+        mut each: impl FnMut(LogEntry),
     ) -> Result<(), ApiError> {
         let partition = |number: i32| source.topic.partitions.get(usize::try_from(number).ok()?);
         let end = |number: i32| partition(number)?.end;
-        let tail = (TAIL_RECORDS / wanted.len().max(1) as i64).max(MIN_TAIL_RECORDS);
+        let tail = (TAIL_RECORDS / partitions.len().max(1) as i64).max(MIN_TAIL_RECORDS);
         let tail = if self.is_brief { tail / 10 } else { tail };
         let tail = self.max_tail.map_or(tail, |max| tail.min(max));
 
-        for &number in wanted {
+        // A new partition starts at its tail. Dropping the consumer makes the loop below create one that includes it.
+        for &number in partitions {
             if let Entry::Vacant(entry) = self.positions.entry(number)
                 && let Some((start, end)) = partition(number).and_then(|partition| partition.start.zip(partition.end))
             {
                 let next = start.max(end - tail);
-                entry.insert(Read {
+                entry.insert(PartitionProgress {
                     next,
                     is_from_start: next == start,
-                    ..Read::default()
+                    ..PartitionProgress::default()
                 });
                 self.consumer = None;
             }
@@ -171,30 +185,34 @@ impl CommitLog {
         while self
             .positions
             .iter()
-            .any(|(n, read)| end(*n).is_some_and(|end| read.next < end))
+            .any(|(number, progress)| end(*number).is_some_and(|end| progress.next < end))
         {
             let mut consumer = match self.consumer.take() {
                 Some(consumer) => consumer,
-                None if is_first_round => self.follow(source, end)?,
+                None if is_first_round => self.new_consumer(source, end)?,
                 None => {
-                    // This one stays. A timeout of its lookups must not close the connections of later rounds.
+                    // This consumer is kept between rounds. It gets separate connections, so that a timeout of its
+                    // lookups does not close the connections that later rounds use.
                     let admin = &source.admin.with_separate_connections();
-                    self.follow(LogSource { admin, ..source }, |_| None)?
+                    self.new_consumer(LogSource { admin, ..source }, |_| None)?
                 }
             };
+
             let event = tokio::time::timeout_at(deadline, consumer.next()).await;
             self.consumer = Some(consumer);
             let Ok(event) = event else { break };
+
             match event.inspect_err(|_| self.consumer = None)? {
                 Event::Records(chunk) => {
-                    let read = self.positions.entry(chunk.partition().partition).or_default();
-                    read.take(&chunk, &mut each)?;
+                    let progress = self.positions.entry(chunk.partition().partition).or_default();
+                    progress.take(&chunk, &mut each)?;
                 }
                 // Commits may be missing, so only those from here on are known.
                 Event::Gap(gap) => {
                     for partition in gap.partitions() {
-                        let read = self.positions.entry(partition.partition).or_default();
-                        (read.first_ms, read.is_from_start) = (None, false);
+                        let progress = self.positions.entry(partition.partition).or_default();
+                        progress.first_ms = None;
+                        progress.is_from_start = false;
                     }
                 }
                 Event::Recreated(_) | Event::Deleted(_) => *self = Self::default(),
@@ -208,10 +226,10 @@ impl CommitLog {
         Ok(())
     }
 
-    fn follow(&self, source: LogSource<'_>, end: impl Fn(i32) -> Option<i64>) -> Result<Consumer, ApiError> {
-        let start = |(number, read): (&i32, &Read)| Assignment {
+    fn new_consumer(&self, source: LogSource<'_>, end: impl Fn(i32) -> Option<i64>) -> Result<Consumer, ApiError> {
+        let start = |(number, progress): (&i32, &PartitionProgress)| Assignment {
             partition: TopicPartition::new(source.topic.name.clone(), *number),
-            start: Start::Offset(read.next),
+            start: Start::Offset(progress.next),
             end: end(*number),
         };
         let assignments = self.positions.iter().map(start).collect();
@@ -246,43 +264,45 @@ impl CommitLog {
 
     /// The partitions that may have the commits of a group.
     pub fn partitions_of(&self, group: &str, topic: &Topic) -> Range<i32> {
-        match self.is_placed_otherwise {
-            true => 0..i32::try_from(topic.partitions.len()).unwrap_or(0),
-            false => {
-                let partition = partition_of(group, topic.partitions.len());
-                partition..partition + 1
-            }
+        if self.has_unknown_placement {
+            0..i32::try_from(topic.partitions.len()).unwrap_or(0)
+        } else {
+            let partition = partition_of(group, topic.partitions.len());
+            partition..partition + 1
         }
     }
 
-    /// What has been read of the partitions of a group. `None` unless each was read to its end.
-    fn reads(&self, group: &str, topic: &Topic) -> Option<Vec<&Read>> {
-        let read = |number: i32| {
+    /// The progress in the partitions that may hold a group's commits. `None` unless each was read to its end.
+    fn finished_partitions(&self, group: &str, topic: &Topic) -> Option<Vec<&PartitionProgress>> {
+        let if_finished = |number: i32| {
             let end = topic.partitions.get(usize::try_from(number).ok()?)?.end?;
-            self.positions.get(&number).filter(|read| read.next >= end)
+            self.positions.get(&number).filter(|progress| progress.next >= end)
         };
-        self.partitions_of(group, topic).map(read).collect()
+        self.partitions_of(group, topic).map(if_finished).collect()
     }
 
     /// Whether reading has stopped before the end of a group's partitions.
     pub fn is_cut_short(&self, group: &str, topic: &Topic) -> bool {
-        self.has_read && self.reads(group, topic).is_none()
+        self.has_read && self.finished_partitions(group, topic).is_none()
     }
 
-    /// From when on all commits of a group are known.
+    /// The time since which every commit of a group has been read.
     pub fn known_since_ms(&self, group: &str, topic: &Topic) -> Option<i64> {
-        self.reads(group, topic)?.iter().filter_map(|read| read.first_ms).max()
+        self.finished_partitions(group, topic)?
+            .iter()
+            .filter_map(|progress| progress.first_ms)
+            .max()
     }
 
     /// Whether every commit of a group that the cluster has kept must have been seen.
-    pub fn is_whole(&self, group: &str, topic: &Topic) -> bool {
-        let reads = self.reads(group, topic);
-        reads.is_some_and(|reads| reads.iter().all(|read| read.is_from_start))
+    pub fn is_fully_read(&self, group: &str, topic: &Topic) -> bool {
+        self.finished_partitions(group, topic)
+            .is_some_and(|finished| finished.iter().all(|progress| progress.is_from_start))
     }
 }
 
-/// The topic has other records, too, and later releases may add kinds.
-fn decode(key: Option<&[u8]>, value: Option<&[u8]>, time_ms: i64) -> Option<Logged> {
+/// Decodes a record by the version of its key. Other kinds of records are skipped, as are any that later releases add.
+fn decode(key: Option<&[u8]>, value: Option<&[u8]>, time_ms: i64) -> Option<LogEntry> {
     match split_version(key?).ok()? {
         (0 | 1, _) => decode_commit(key?, value),
         (2, _) => decode_generation(key?, value?, time_ms),
@@ -291,7 +311,7 @@ fn decode(key: Option<&[u8]>, value: Option<&[u8]>, time_ms: i64) -> Option<Logg
     }
 }
 
-fn decode_generation(key: &[u8], value: &[u8], time_ms: i64) -> Option<Logged> {
+fn decode_generation(key: &[u8], value: &[u8], time_ms: i64) -> Option<LogEntry> {
     let key: GroupMetadataKey = read_key(key).ok()?;
     let value: GroupMetadataValue = read_value(value).ok()?;
     let intervals_ms = value.members.iter().map(|member| i64::from(member.rebalance_timeout));
@@ -307,24 +327,24 @@ fn decode_generation(key: &[u8], value: &[u8], time_ms: i64) -> Option<Logged> {
         .first()
         .and_then(|member| decode_subscription(&member.subscription));
 
-    Some(Logged {
+    Some(LogEntry {
         group: key.group,
         topic: StrBytes::default(),
         partition: -1,
-        happening: Happening::Rebalance(generation, topics.unwrap_or_default()),
+        event: GroupEvent::Rebalance(generation, topics.unwrap_or_default()),
     })
 }
 
-fn decode_member(key: &[u8], value: Option<&[u8]>, time_ms: i64) -> Option<Logged> {
+fn decode_member(key: &[u8], value: Option<&[u8]>, time_ms: i64) -> Option<LogEntry> {
     let key: ConsumerGroupMemberMetadataKey = read_key(key).ok()?;
     let value: Option<ConsumerGroupMemberMetadataValue> = value.map(read_value).transpose().ok()?;
     let topics = value.iter().flat_map(|member| &member.subscribed_topic_names);
 
-    Some(Logged {
+    Some(LogEntry {
         group: key.group_id,
         topic: StrBytes::default(),
         partition: -1,
-        happening: Happening::Member(MemberChange {
+        event: GroupEvent::Member(MemberChange {
             time_ms,
             member_id: key.member_id.to_string(),
             topics: topics.map(ToString::to_string).collect(),
@@ -333,14 +353,14 @@ fn decode_member(key: &[u8], value: Option<&[u8]>, time_ms: i64) -> Option<Logge
     })
 }
 
-fn decode_commit(key: &[u8], value: Option<&[u8]>) -> Option<Logged> {
+fn decode_commit(key: &[u8], value: Option<&[u8]>) -> Option<LogEntry> {
     let key: OffsetCommitKey = read_key(key).ok()?;
     let value: Option<OffsetCommitValue> = value.map(read_value).transpose().ok()?;
-    Some(Logged {
+    Some(LogEntry {
         group: key.group,
         topic: key.topic,
         partition: key.partition,
-        happening: value.map_or(Happening::Deletion, |value| Happening::Commit {
+        event: value.map_or(GroupEvent::Deletion, |value| GroupEvent::Commit {
             offset: value.offset,
             time_ms: value.commit_timestamp,
         }),

@@ -1,4 +1,5 @@
-//! Why a lag is not known, and what is wrong beside what Burrow's rules find.
+//! The details behind a group's verdict: why a lag is unknown, and which problems exist beyond those that Burrow's
+//! rules detect.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -8,24 +9,26 @@ use kt_formats::TopicPartition;
 use super::Verdict;
 use crate::time::short_duration;
 
-/// What is known of a [`Group`](super::Group) beyond its released fields.
+/// What is known about a [`Group`](super::Group) in addition to the fields of its stable API.
 #[derive(Clone, Debug, Default)]
 pub struct Findings {
     /// The topics that its members subscribe to or are assigned.
     pub subscribed: BTreeSet<String>,
     /// The last subscription in `__consumer_offsets`, while the group shows none.
     pub last_subscribed: Vec<String>,
-    /// Whether the cluster is known to have had no transactions.
+    /// Whether the cluster is known to have had no transactions, so that no offset is a transaction marker.
     pub has_no_markers: bool,
+    /// The cause that applies to the group as a whole.
     pub of_group: Option<Cause>,
+    /// The causes that apply to single partitions.
     pub causes: BTreeMap<TopicPartition, Cause>,
     /// How many offsets were deleted before the group had read them.
     pub lost: BTreeMap<TopicPartition, i64>,
-    /// For the partitions in which the group has recently stood still for about as long as now, the length of that time.
+    /// The length of a recent standstill, for each partition in which the present standstill is not much longer.
     pub earlier_standstills_ms: BTreeMap<TopicPartition, i64>,
-    /// For the partitions in which the group has not committed.
+    /// The timestamp of the first record, for each partition in which the group has not committed.
     pub first_record_times_ms: BTreeMap<TopicPartition, i64>,
-    /// Those of `subscribed` that are known not to exist.
+    /// The subscribed topics that are known not to exist.
     pub missing_topics: Vec<String>,
     /// Its latest rebalances, the oldest first. Empty if `__consumer_offsets` was not read.
     pub generations: Vec<Generation>,
@@ -49,16 +52,19 @@ pub struct Generation {
     pub(crate) is_first: bool,
 }
 
-/// What has decided a verdict.
+/// The reason for a verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// The coordinator did not tell, for this reason.
+    /// The coordinator did not describe the group, for this reason.
     Untold(String),
-    /// No offset shows, but the user may not describe all topics.
+    /// The group has no visible offsets, but ACLs hide some topics from the user.
     MayBeHidden,
+    /// The user lacks the permission to describe the topic.
     HiddenTopic,
+    /// The partition's end offset is unknown.
     NoEnd,
     NeverCommitted,
+    /// Every commit was part of an aborted transaction.
     OnlyAborted,
     BeyondEnd {
         offset: i64,
@@ -66,12 +72,13 @@ pub enum Cause {
     },
     /// There is a limit on the age, but the age is not known.
     NoAge,
+    /// This many offsets were deleted before the group read them.
     Lost(i64),
     /// The group has members, but none for this topic.
     Left,
     /// Nobody consumes, and records have arrived since the last commit.
     Abandoned,
-    /// The user may not read what the one offset is.
+    /// The lag is one offset, which could not be read. It may be just a transaction marker.
     MayBeMarker,
     TooMany {
         limit: i64,
@@ -79,11 +86,11 @@ pub enum Cause {
     TooOld {
         limit_ms: i64,
     },
-    /// Only markers and aborted records may be left.
+    /// The search for the next record did not finish, so the lag may consist only of markers and aborted records.
     SearchTimedOut,
-    /// It stands still, but its history has a harmless explanation.
+    /// The group stands still, but it is new or has paused as long before.
     MayBePause,
-    /// It stands still in samples that may be closer together than its commits.
+    /// The offset is the same in all samples, but the group may commit less often than it was sampled.
     BetweenSamples,
 }
 
@@ -96,7 +103,7 @@ impl Cause {
         }
     }
 
-    /// Whether it is that the lag in records is not known.
+    /// Whether this cause means that the lag in records is unknown.
     pub fn hides_lag(&self) -> bool {
         matches!(
             self,
@@ -111,7 +118,7 @@ impl Cause {
     }
 }
 
-/// For a partition, `in orders-3` follows.
+/// For a cause in a partition, the caller appends the partition, as in `in orders-3`.
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

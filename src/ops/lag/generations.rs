@@ -15,10 +15,11 @@ pub struct MemberChange {
     pub time_ms: i64,
     pub member_id: String,
     pub topics: Vec<String>,
-    /// `None` if it has left.
+    /// `None` if the member has left.
     pub max_poll_interval_ms: Option<i64>,
 }
 
+/// The recent rebalances of one group.
 #[derive(Debug, Default)]
 pub struct Generations {
     /// The oldest first.
@@ -27,6 +28,7 @@ pub struct Generations {
     pub topics: Vec<String>,
     /// The `max.poll.interval.ms` of each member. Those that joined before the first record that was read are missing.
     members: HashMap<String, i64>,
+    /// Whether the last change of membership was a join. `None` before the first change.
     was_join: Option<bool>,
 }
 
@@ -42,18 +44,19 @@ impl Generations {
         self.latest.push(generation);
     }
 
+    /// Records a join or a leave as a generation, so that both group protocols have the same kind of history.
     pub fn add_member_change(&mut self, change: &MemberChange) {
-        let before = self.members.len();
+        let members_before = self.members.len();
         match change.max_poll_interval_ms {
             Some(interval_ms) => self.members.insert(change.member_id.clone(), interval_ms),
             None => self.members.remove(&change.member_id),
         };
-        if self.members.len() == before {
+        if self.members.len() == members_before {
             return;
         }
 
         // The classic protocol would have had one rebalance for a whole wave of joins, or of leaves.
-        let is_join = self.members.len() > before;
+        let is_join = self.members.len() > members_before;
         if self.was_join.replace(is_join) == Some(is_join) {
             self.latest.pop_if(|last| change.time_ms - last.time_ms < WAVE_MS);
         }

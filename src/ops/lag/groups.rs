@@ -1,5 +1,7 @@
-//! The members and offsets of consumer groups, streams groups and share groups. A group of which a broker does not tell
-//! stays in the report.
+//! Reads the members and offsets of consumer groups, streams groups and share groups.
+//!
+//! [`fetch`] sends the requests, and [`add`] turns the responses into the groups of a [`Report`]. A group whose
+//! coordinator fails or refuses stays in the report, with the reason.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -20,8 +22,8 @@ use super::{Cause, Findings, Group, Member, PartitionLag, Policy, Report};
 /// The names of groups, each with its type if a broker has listed that.
 pub type GroupTypes = BTreeMap<String, Option<GroupType>>;
 
-/// The groups that may have offsets, and whether that is all of them.
-pub fn readers(listed: GroupListings, report: &mut Report) -> (GroupTypes, bool) {
+/// Selects the listed groups whose protocol can have offsets. Also returns whether every broker has listed its groups.
+pub fn consuming_groups(listed: GroupListings, report: &mut Report) -> (GroupTypes, bool) {
     if let Some(e) = listed.errors.first() {
         let gap = format!(
             "groups may be missing, because a broker did not list its own: {}",
@@ -29,15 +31,15 @@ pub fn readers(listed: GroupListings, report: &mut Report) -> (GroupTypes, bool)
         );
         report.add_gap(gap, e);
     }
-    let readers = listed.groups.into_iter();
-    let readers = readers.filter(|group| ["", "consumer", "streams", SHARE].contains(&group.protocol.as_str()));
+    let groups = listed.groups.into_iter();
+    let consuming = groups.filter(|group| ["", "consumer", "streams", SHARE].contains(&group.protocol.as_str()));
 
-    let types = readers.map(|group| (group.group_id, group.group_type));
+    let types = consuming.map(|group| (group.group_id, group.group_type));
     (types.collect(), listed.errors.is_empty())
 }
 
-fn of_type(groups: &GroupTypes, wanted: GroupType) -> Vec<String> {
-    let matching = groups.iter().filter(|(_, group_type)| **group_type == Some(wanted));
+fn of_type(groups: &GroupTypes, requested: GroupType) -> Vec<String> {
+    let matching = groups.iter().filter(|(_, group_type)| **group_type == Some(requested));
 
     matching.map(|(name, _)| name.clone()).collect()
 }
@@ -46,7 +48,8 @@ fn of_type(groups: &GroupTypes, wanted: GroupType) -> Vec<String> {
 #[derive(Clone, Copy)]
 struct Position {
     offset: i64,
-    /// Only the brokers know that of a share group, which has gaps behind its offset.
+    /// The lag of a share group, as the broker reports it. The offset does not give the lag, because some records after
+    /// it may already be acknowledged.
     lag: Option<i64>,
 }
 
@@ -59,7 +62,7 @@ impl Position {
 
 type Positions = BTreeMap<TopicPartition, Position>;
 
-/// `Ok(None)` for a group that is not of the kind that was asked for.
+/// The description of a group. `Ok(None)` if the group is not of the requested type.
 type Described = Result<Option<Group>, ApiError>;
 
 fn is_of_other_kind(admin: &Admin, e: &ApiError) -> bool {
@@ -67,13 +70,13 @@ fn is_of_other_kind(admin: &Admin, e: &ApiError) -> bool {
 }
 
 fn by_name<D>(admin: &Admin, items: Items<String, D>, group: fn(D) -> Option<Group>) -> HashMap<String, Described> {
-    let one = |described: Result<D, ApiError>| match described {
+    let convert = |described: Result<D, ApiError>| match described {
         Err(e) if is_of_other_kind(admin, &e) => Ok(None),
         described => described.map(group),
     };
     items
         .into_iter()
-        .map(|(name, described)| (name, one(described)))
+        .map(|(name, described)| (name, convert(described)))
         .collect()
 }
 
@@ -91,10 +94,10 @@ fn group_of((described, mut subscribed): (GroupDescription, BTreeSet<String>)) -
         subscribed.extend(partitions.map(|partition| partition.topic.to_string()));
     }
 
-    let member = |m: kt_client::admin::MemberDescription| Member {
-        host: m.host,
-        client_id: m.client_id,
-        assignment: m.assignment,
+    let member = |described: kt_client::admin::MemberDescription| Member {
+        host: described.host,
+        client_id: described.client_id,
+        assignment: described.assignment,
     };
     (described.state != GroupState::Dead).then(|| Group {
         name: described.group_id,
@@ -119,20 +122,25 @@ fn streams_group_of(described: StreamsGroupDescription) -> Option<Group> {
         }
     }
 
-    let member = |m: &StreamsMember| {
+    let member = |member: &StreamsMember| {
         let mut assignment = BTreeSet::new();
-        for tasks in &m.tasks.active {
+        for tasks in &member.tasks.active {
             let parts = described
                 .subtopologies
                 .iter()
                 .filter(|part| part.id == tasks.subtopology_id);
             for topic in parts.flat_map(|part| part.source_topics.iter().chain(&part.repartition_topics)) {
-                assignment.extend(tasks.partitions.iter().map(|n| TopicPartition::new(topic.as_str(), *n)));
+                assignment.extend(
+                    tasks
+                        .partitions
+                        .iter()
+                        .map(|number| TopicPartition::new(topic.as_str(), *number)),
+                );
             }
         }
         Member {
-            host: m.host.clone(),
-            client_id: m.client_id.clone(),
+            host: member.host.clone(),
+            client_id: member.client_id.clone(),
             assignment: assignment.into_iter().collect(),
         }
     };
@@ -150,24 +158,25 @@ fn streams_group_of(described: StreamsGroupDescription) -> Option<Group> {
     })
 }
 
-/// Each type of group has a request of its own.
+/// Describes groups of all types. Each type has a different API.
 async fn describe(admin: &Admin, groups: &GroupTypes) -> HashMap<String, Described> {
     use GroupType::{Classic, Consumer, Share, Streams};
 
     let as_listed =
         [Classic, Consumer, Share, Streams].map(|listed| describe_as(admin, listed, of_type(groups, listed)));
-    let mut all: HashMap<String, Described> = join_all(as_listed).await.into_iter().flatten().collect();
+    let mut described: HashMap<String, Described> = join_all(as_listed).await.into_iter().flatten().collect();
 
-    // The others were not listed with a type, or have changed it. The request for consumer groups also finds classic ones.
+    // The remaining groups were listed without a type, or have changed it, so each API is tried in turn. The request
+    // for consumer groups also finds classic groups.
     for candidate in [Consumer, Share, Streams] {
-        let open = groups
+        let undescribed = groups
             .keys()
-            .filter(|name| matches!(all.get(*name), None | Some(Ok(None))));
-        let names = open.cloned().collect();
+            .filter(|name| matches!(described.get(*name), None | Some(Ok(None))));
+        let names = undescribed.cloned().collect();
 
-        all.extend(describe_as(admin, candidate, names).await);
+        described.extend(describe_as(admin, candidate, names).await);
     }
-    all
+    described
 }
 
 /// Sends no request for an empty list.
@@ -176,24 +185,24 @@ async fn describe_as(admin: &Admin, group_type: GroupType, names: Vec<String>) -
         GroupType::Classic => by_name(admin, admin.describe_classic_subscriptions(&names).await, group_of),
         GroupType::Share => by_name(admin, admin.describe_share_groups(&names).await, share_group_of),
         GroupType::Streams => {
-            let mut all = by_name(admin, admin.describe_streams_groups(&names).await, streams_group_of);
+            let mut described = by_name(admin, admin.describe_streams_groups(&names).await, streams_group_of);
 
-            // One whose members have not yet sent a topology cannot be described, but has its offsets.
-            all.retain(|_, group| {
+            // A streams group whose members have not yet sent a topology cannot be described, but it still has offsets.
+            described.retain(|_, group| {
                 group
                     .as_ref()
                     .err()
                     .is_none_or(|e| e.is_retriable() || e.is_authorization())
             });
-            all
+            described
         }
         _ => by_name(admin, admin.describe_subscriptions(&names).await, group_of),
     }
 }
 
-async fn committed(admin: &Admin, names: &[String]) -> HashMap<String, Result<Positions, ApiError>> {
-    let requests = Vec::from_iter(names.iter().map(|name| (name.clone(), None)));
-    let mut all = HashMap::new();
+async fn committed_offsets(admin: &Admin, names: &[String]) -> HashMap<String, Result<Positions, ApiError>> {
+    let requests: Vec<_> = names.iter().map(|name| (name.clone(), None)).collect();
+    let mut by_group = HashMap::new();
     for (name, offsets) in admin.list_group_offsets(&requests, false).await {
         let positions = match offsets {
             Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => Ok(Positions::new()),
@@ -206,13 +215,13 @@ async fn committed(admin: &Admin, names: &[String]) -> HashMap<String, Result<Po
                 Ok(known.map(|(tp, offset)| (tp, Position { offset, lag: None })).collect())
             }
         };
-        all.insert(name, positions);
+        by_group.insert(name, positions);
     }
-    all
+    by_group
 }
 
-/// Reads the commits again that are below the log start. Kafka Streams deletes records as soon as it has committed them, so
-/// the start can overtake a commit that was read a moment earlier.
+/// Fetches committed offsets again if they are below the log start offset. Kafka Streams deletes records as soon as it
+/// has committed them, so the log start can overtake an offset that was fetched a moment earlier.
 pub(super) async fn recheck_overtaken(admin: &Admin, report: &mut Report) {
     let mut groups = std::mem::take(&mut report.groups);
     let is_overtaken = |row: &PartitionLag| {
@@ -227,7 +236,7 @@ pub(super) async fn recheck_overtaken(admin: &Admin, report: &mut Report) {
     let names: Vec<String> = suspects.map(|group| group.name.clone()).collect();
 
     if !names.is_empty() {
-        let latest = committed(admin, &names).await;
+        let latest = committed_offsets(admin, &names).await;
         for group in &mut groups {
             let Some(Ok(positions)) = latest.get(&group.name) else {
                 continue;
@@ -244,7 +253,8 @@ pub(super) async fn recheck_overtaken(admin: &Admin, report: &mut Report) {
     report.groups = groups;
 }
 
-async fn started(admin: &Admin, share_groups: &[String]) -> HashMap<String, Result<Positions, ApiError>> {
+/// Reads the start offsets of share groups, which take the place of committed offsets.
+async fn share_start_offsets(admin: &Admin, share_groups: &[String]) -> HashMap<String, Result<Positions, ApiError>> {
     if share_groups.is_empty() {
         return HashMap::new();
     }
@@ -253,15 +263,16 @@ async fn started(admin: &Admin, share_groups: &[String]) -> HashMap<String, Resu
         lag: found.lag,
     };
     let positions = |offsets: kt_client::admin::ShareOffsets| {
-        let all = offsets.into_iter();
-        all.map(|(tp, found)| (tp, found.map_or(Position::NONE, position)))
+        let entries = offsets.into_iter();
+        entries
+            .map(|(tp, found)| (tp, found.map_or(Position::NONE, position)))
             .collect()
     };
-    let all = admin.list_share_group_offsets(share_groups).await.into_iter();
-    all.map(|(name, offsets)| (name, offsets.map(positions))).collect()
+    let entries = admin.list_share_group_offsets(share_groups).await.into_iter();
+    entries.map(|(name, offsets)| (name, offsets.map(positions))).collect()
 }
 
-/// The commits and the subscription of a group of any type. One that does not exist has neither.
+/// Reads the commits and the subscription of a group of any type. A group that does not exist has neither.
 ///
 /// # Errors
 /// Its coordinator refuses or does not respond.
@@ -270,7 +281,7 @@ pub async fn group_facts(admin: &Admin, name: &str) -> Result<GroupFacts, ApiErr
     let names = [name.to_owned()];
 
     // The offsets come first: a group that joins and commits between the two requests must not lack its subscription.
-    let mut offsets = committed(admin, &names).await;
+    let mut offsets = committed_offsets(admin, &names).await;
     let group = describe(admin, &[(name.to_owned(), None)].into())
         .await
         .remove(name)
@@ -278,7 +289,7 @@ pub async fn group_facts(admin: &Admin, name: &str) -> Result<GroupFacts, ApiErr
         .flatten()
         .unwrap_or_default();
     if group.is_share() {
-        offsets = started(admin, &names).await;
+        offsets = share_start_offsets(admin, &names).await;
     }
 
     let mut positions = offsets.remove(name).transpose()?.unwrap_or_default();
@@ -327,7 +338,7 @@ pub(super) fn add_unclaimed_rows(report: &mut Report, policy: &Policy) {
     report.groups = groups;
 }
 
-/// What the coordinators have said about some groups.
+/// The coordinators' responses for a set of groups.
 pub(super) struct Fetched {
     names: Vec<String>,
     offsets: HashMap<String, Result<Positions, ApiError>>,
@@ -357,12 +368,13 @@ impl Fetched {
     }
 }
 
+/// Requests the offsets and the descriptions of groups concurrently.
 pub(super) async fn fetch(admin: &Admin, groups: GroupTypes) -> Fetched {
     let names: Vec<String> = groups.keys().cloned().collect();
     let listed_as_share = of_type(&groups, GroupType::Share);
     let (mut offsets, share_offsets, described) = tokio::join!(
-        committed(admin, &names),
-        started(admin, &listed_as_share),
+        committed_offsets(admin, &names),
+        share_start_offsets(admin, &listed_as_share),
         describe(admin, &groups)
     );
 
@@ -374,7 +386,7 @@ pub(super) async fn fetch(admin: &Admin, groups: GroupTypes) -> Fetched {
             None => other_share_groups.push(group.name.clone()),
         }
     }
-    offsets.extend(started(admin, &other_share_groups).await);
+    offsets.extend(share_start_offsets(admin, &other_share_groups).await);
 
     Fetched {
         names,
@@ -383,9 +395,10 @@ pub(super) async fn fetch(admin: &Admin, groups: GroupTypes) -> Fetched {
     }
 }
 
-/// Adds those of the groups that exist, with a row for each partition that they have an offset in or are assigned.
+/// Adds each group that exists to the report, with a row for each partition that it has an offset in or is assigned.
 pub(super) async fn add(admin: &Admin, fetched: Fetched, policy: &Policy, report: &mut Report) {
-    // A topic that the brokers do not list is missing, or an ACL hides it. If they do not say which, it counts as hidden.
+    // A topic that the brokers do not list is missing, or an ACL hides it. If they do not say which, it counts as
+    // hidden.
     let unlisted = fetched.subscribed().filter(|topic| report.topic(topic).is_none());
     let unlisted: BTreeSet<String> = unlisted.cloned().collect();
     let hidden = hidden_topics(admin, &unlisted)
@@ -398,11 +411,14 @@ pub(super) async fn add(admin: &Admin, fetched: Fetched, policy: &Policy, report
         mut offsets,
         mut described,
     } = fetched;
-    let mut untold = Vec::new();
+
+    let mut undescribed = Vec::new();
     let mut failure = None::<ApiError>;
+
     for name in names {
-        let both = offsets.remove(&name).zip(described.remove(&name));
-        let (mut group, positions) = match both.unwrap_or((Ok(Positions::new()), Ok(None))) {
+        let responses = offsets.remove(&name).zip(described.remove(&name));
+        let (mut group, positions) = match responses.unwrap_or((Ok(Positions::new()), Ok(None))) {
+            // The group stays in the report, with the reason why nothing is known about it.
             (Err(e), _) | (_, Err(e)) => {
                 let mut group = Group {
                     name: name.clone(),
@@ -410,12 +426,15 @@ pub(super) async fn add(admin: &Admin, fetched: Fetched, policy: &Policy, report
                 };
                 group.findings.of_group = Some(Cause::Untold(why(&e)));
                 report.groups.push(group);
-                untold.push(name);
-                // A lack of rights must not hide a failure.
-                failure = failure.filter(|first| !first.is_authorization()).or(Some(e));
+                undescribed.push(name);
+                // An authorization error must not mask another kind of failure.
+                if failure.as_ref().is_none_or(ApiError::is_authorization) {
+                    failure = Some(e);
+                }
                 continue;
             }
             (Ok(positions), Ok(Some(group))) => (group, positions),
+            // A group that no API describes exists only if it has offsets.
             (Ok(positions), Ok(None)) if positions.is_empty() => continue,
             (Ok(positions), Ok(None)) => {
                 let group = Group {
@@ -429,22 +448,28 @@ pub(super) async fn add(admin: &Admin, fetched: Fetched, policy: &Policy, report
 
         group.findings.missing_topics = group.findings.subscribed.intersection(&missing).cloned().collect();
         add_rows(&mut group, positions, &hidden, report);
-        group.partitions.retain(|p| policy.has_topic(&p.partition.topic));
+        group.partitions.retain(|row| policy.has_topic(&row.partition.topic));
         report.groups.push(group);
     }
+
     if let Some(e) = failure {
-        report.add_gap(format!("cannot describe {}: {}", list("group", &untold), why(&e)), &e);
+        report.add_gap(
+            format!("cannot describe {}: {}", list("group", &undescribed), why(&e)),
+            &e,
+        );
     }
 }
 
+/// Gives a group a row for each of its positions and assigned partitions. `hidden` has the topics that ACLs hide.
 fn add_rows(group: &mut Group, mut positions: Positions, hidden: &BTreeSet<String>, report: &Report) {
     let mut owners = HashMap::new();
-    for (n, member) in group.members.iter().enumerate() {
+    for (index, member) in group.members.iter().enumerate() {
         for tp in &member.assignment {
-            owners.entry(tp).or_insert(n);
+            owners.entry(tp).or_insert(index);
             positions.entry(tp.clone()).or_insert(Position::NONE);
         }
     }
+
     for (tp, Position { offset, lag }) in positions {
         let member = owners.get(&tp).copied();
         let partition = match report.topic(&tp.topic) {

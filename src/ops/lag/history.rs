@@ -1,4 +1,5 @@
-//! What is remembered between rounds: the last commits, and the last end offsets.
+//! What the tracker remembers between rounds: the recent commits of each group ([`Window`]), and the recent end offsets
+//! of each partition ([`Ends`]).
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ struct Standstill {
     ended_ms: i64,
 }
 
-/// What lies ahead of a group in a partition.
+/// The result of a search for the first record that a group has not read in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unread {
     /// Where the search began.
@@ -23,42 +24,44 @@ pub struct Unread {
     pub next: i64,
     /// Whether there is a record at `next`.
     pub is_record: bool,
-    /// The time of that record, if it can be true.
+    /// The timestamp of the record at `next`, if it is plausible.
     pub time_ms: Option<i64>,
 }
 
-/// Of one partition of one group.
+/// The recent commits of one group in one partition.
 #[derive(Debug, Default)]
 pub struct Window {
-    /// The oldest first. Reports share them.
+    /// The commits, oldest first. Reports share this list.
     pub commits: Arc<Vec<Commit>>,
     /// What was found at the committed offset.
     pub unread: Option<Unread>,
-    /// Whether the last search for that has run out of time.
+    /// Whether the last search for the next unread record timed out.
     pub has_search_timed_out: bool,
     /// Whether the last round's verdict was WARN.
     pub was_warned: bool,
-    /// Hidden until the next commit.
+    /// Whether the partition is left out of reports until its next commit.
     pub is_forgotten: bool,
-    /// The offset that the coordinator has told in this round.
+    /// The committed offset that OffsetFetch returned in this round.
     fetched: Option<i64>,
-    /// Offsets and times from the log that may be newer than that.
+    /// Commits from `__consumer_offsets`, as offset and time, that are held back because they may be newer than
+    /// `fetched`.
     held: Vec<(i64, i64)>,
     /// When the present offset was first committed. That commit may have left the window.
     arrived_ms: i64,
-    /// The latest of the long ones.
+    /// The most recent long standstill. A later one replaces it only if it is at least three quarters as long.
     standstill: Standstill,
 }
 
 impl Window {
-    /// Begins a round. What the last one has held back is older than its offset.
+    /// Begins a round. The commits that the previous round held back are older than the new offset, so they are added.
     pub fn begin_round(&mut self, fetched: i64, rules: &Rules) {
         self.release(rules);
         self.fetched = Some(fetched);
     }
 
-    /// Adds a commit from the log. The log is read after the offsets were fetched, and a verdict must not know a commit that
-    /// the lag does not. So those after the fetched offset wait for the next round.
+    /// Adds a commit from `__consumer_offsets`. That topic is read after the offsets were fetched, and the verdict must
+    /// not depend on a commit that the lag does not reflect. So commits after the fetched offset wait for the next
+    /// round.
     pub fn add_logged(&mut self, offset: i64, time_ms: i64, rules: &Rules) {
         self.held.push((offset, time_ms));
         if self.fetched == Some(offset) {
@@ -66,7 +69,8 @@ impl Window {
         }
     }
 
-    /// Ends the reading of the log. If that has not come to the fetched offset, all that it has brought is older.
+    /// Ends this round's reading of `__consumer_offsets`. If it has not reached the fetched offset, every held commit
+    /// is older than that offset and can be added.
     pub fn end_of_log(&mut self, rules: &Rules) {
         if self.commits.last().map(|last| last.offset) != self.fetched {
             self.release(rules);
@@ -87,6 +91,7 @@ impl Window {
         (waiting_ms < length_ms * 3 / 2).then_some(length_ms)
     }
 
+    /// Notes when the offset changes, and remembers the standstill that this ends if it was a long one.
     fn note_arrival(&mut self, offset: i64, time_ms: i64) {
         let last_offset = self.commits.last().map(|last| last.offset);
         if last_offset == Some(offset) {
@@ -107,6 +112,8 @@ impl Window {
         }
     }
 
+    /// Appends a commit, and drops the oldest if the window is full. A commit within `min_distance_ms` of the previous
+    /// one replaces it, and takes over its time.
     pub fn add(&mut self, offset: i64, mut time_ms: i64, rules: &Rules) {
         self.note_arrival(offset, time_ms);
 
@@ -127,13 +134,13 @@ impl Window {
     }
 }
 
-/// Times in milliseconds and the end offsets of a partition then, the oldest first.
+/// The recent end offsets of a partition, as pairs of a time in milliseconds and an offset, oldest first.
 #[derive(Debug, Default)]
 pub struct Ends(Vec<(i64, i64)>);
 
 impl Ends {
     pub fn add(&mut self, time_ms: i64, end: i64, rules: &Rules) {
-        // The topic was created again, or has lost records.
+        // An earlier end above this one means that the topic was recreated or truncated.
         self.0.retain(|(_, earlier)| *earlier <= end);
         if self.0.len() >= rules.window.max(2) {
             self.0.remove(0);
@@ -148,23 +155,28 @@ impl Ends {
 
     /// The end at a time, as if records had come evenly between two rounds. `None` before the first round.
     pub fn at(&self, time_ms: i64) -> Option<i64> {
-        let n = self.0.iter().rposition(|(time, _)| *time <= time_ms)?;
+        let index = self.0.iter().rposition(|(time, _)| *time <= time_ms)?;
         Some(
             self.0
-                .get(n + 1)
-                .map_or(self.0[n].1, |next| between(self.0[n], *next, time_ms)),
+                .get(index + 1)
+                .map_or(self.0[index].1, |next| interpolate(self.0[index], *next, time_ms)),
         )
     }
 
-    /// When the record at an offset came, in the same way. `None` if it was there in the first round.
+    /// When the record at an offset arrived, interpolated like [`Self::at`]. `None` if it was there in the first round.
     pub fn arrival_ms(&self, offset: i64) -> Option<i64> {
-        let n = self.0.iter().rposition(|(_, end)| *end <= offset)?;
-        let turned = |(time_ms, end): (i64, i64)| (end, time_ms);
-        Some(between(turned(self.0[n]), turned(*self.0.get(n + 1)?), offset + 1))
+        let index = self.0.iter().rposition(|(_, end)| *end <= offset)?;
+        let swapped = |(time_ms, end): (i64, i64)| (end, time_ms);
+        Some(interpolate(
+            swapped(self.0[index]),
+            swapped(*self.0.get(index + 1)?),
+            offset + 1,
+        ))
     }
 }
 
-fn between((x0, y0): (i64, i64), (x1, y1): (i64, i64), x: i64) -> i64 {
+/// The value at `x` on the straight line through two points.
+fn interpolate((x0, y0): (i64, i64), (x1, y1): (i64, i64), x: i64) -> i64 {
     y0 + ((y1 - y0) as f64 * (x - x0) as f64 / (x1 - x0).max(1) as f64) as i64
 }
 

@@ -1,4 +1,8 @@
-//! The lag and the verdict of a partition, from all that is known of it. It only computes.
+//! Computes the lag and the verdict of a partition from the evidence that the tracker has gathered. It sends no
+//! requests.
+//!
+//! Start at [`Judge::partition`]. A partition that is behind first gets a verdict from its commit history (Burrow's
+//! rules). Lost records, the user's thresholds and missing evidence can then override that verdict.
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -10,9 +14,10 @@ use kt_formats::check::caught_up::{PartitionFacts, UnknownPosition};
 use super::history::{Ends, Unread};
 use super::{Cause, Commit, Group, PartitionLag, Policy, Rules, Verdict, trend};
 
-/// How long a group with members may be silent, and one that commits without any. A few commits in quick succession
-/// span less time than any pause, which the rules alone would take for a stop.
+/// How long a group with members may go without a commit before it can count as stopped. Without this allowance, a few
+/// commits in quick succession would make Burrow's rules take any pause for a stop.
 const MEMBERS_PAUSE_MS: i64 = 10_000;
+/// The same allowance for a group that commits without having members.
 const PAUSE_MS: i64 = 2_000;
 
 /// How the partitions of one group are judged in one round.
@@ -26,28 +31,29 @@ pub struct Judge {
     has_members: bool,
     /// Whether its consumers assign their own partitions, as Flink's do, so that it never has members.
     is_simple: bool,
-    /// The topics that its members read. `None` unless it has settled on some.
+    /// The topics that are assigned to the members. `None` unless the group is stable and has an assignment.
     assigned: Option<HashSet<Arc<str>>>,
     /// Whether an offset may be a marker or an aborted record.
     may_have_transactions: bool,
 }
 
-/// What is known of a partition beside its row.
+/// What is known about a partition in addition to its [`PartitionLag`] row.
 pub struct Evidence<'a> {
-    /// `None` if the leader did not tell.
+    /// The start and end offsets of the log. `None` if the leader did not report them.
     pub bounds: Option<Range<i64>>,
-    /// What the broker says of a share group.
-    pub told_lag: Option<i64>,
+    /// The lag that the broker reports for a share group.
+    pub reported_lag: Option<i64>,
     /// `None` if no record was looked for, or none may be read.
     pub unread: Option<Unread>,
     pub has_search_timed_out: bool,
-    /// The least of the recent ends.
+    /// The lowest of the recent end offsets.
     pub least_end: Option<i64>,
     pub was_warned: bool,
-    /// Where the age is to be estimated, if no record tells it.
+    /// The recent end offsets, from which the age is estimated if no record was read. Only a monitor provides them.
     pub ends: Option<&'a Ends>,
 }
 
+/// The result for one partition.
 pub struct Ruling {
     pub lag: Option<i64>,
     pub lag_ms: Option<i64>,
@@ -103,15 +109,16 @@ impl Judge {
         }
     }
 
-    fn has_left(&self, p: &PartitionLag) -> bool {
+    /// Whether the group is stable, and none of its members is assigned the row's topic any more.
+    fn has_left_topic(&self, row: &PartitionLag) -> bool {
         self.assigned
             .as_ref()
-            .is_some_and(|topics| !topics.contains(&p.partition.topic))
+            .is_some_and(|topics| !topics.contains(&row.partition.topic))
     }
 
-    pub fn partition(&self, p: &PartitionLag, evidence: &Evidence<'_>) -> Ruling {
+    pub fn partition(&self, row: &PartitionLag, evidence: &Evidence<'_>) -> Ruling {
         let facts = PartitionFacts {
-            committed: p.committed(),
+            committed: row.committed(),
             log: evidence.bounds.clone(),
             empty_until: evidence.unread.map(|unread| unread.next),
             goal: None,
@@ -127,20 +134,20 @@ impl Judge {
             (Truth::Yes, committed) if committed.is_none_or(|offset| offset >= log.start) => Ruling::CAUGHT_UP,
             // Only a member knows where it has started without an offset.
             (_, None) => return Ruling::unknown(Cause::NeverCommitted),
-            (_, Some(_)) => self.behind(p, evidence, log, facts.next_unread()),
+            (_, Some(_)) => self.judge_backlog(row, evidence, log, facts.next_unread()),
         };
 
-        match self.has_left(p) && ruling.verdict != Verdict::Ok {
-            // Not OK: the members that read this topic may have died, while those of others live.
-            true => ruling.because(Verdict::Warn, Cause::Left),
-            false => ruling,
+        // This is worth a warning: the members that read this topic may have died, while those of other topics live.
+        if self.has_left_topic(row) && ruling.verdict != Verdict::Ok {
+            return ruling.because(Verdict::Warn, Cause::Left);
         }
+        ruling
     }
 
     /// Judges a partition with unread or deleted records. `next` is the first offset that may hold an unread one.
-    fn behind(&self, p: &PartitionLag, evidence: &Evidence<'_>, log: Range<i64>, next: i64) -> Ruling {
-        let lost = (log.start - p.offset).max(0);
-        let readable = evidence.told_lag.unwrap_or(i64::MAX).min(log.end - next).max(0);
+    fn judge_backlog(&self, row: &PartitionLag, evidence: &Evidence<'_>, log: Range<i64>, next: i64) -> Ruling {
+        let lost = (log.start - row.offset).max(0);
+        let readable = evidence.reported_lag.unwrap_or(i64::MAX).min(log.end - next).max(0);
         if readable == 0 && lost == 0 {
             return Ruling::CAUGHT_UP;
         }
@@ -151,41 +158,48 @@ impl Judge {
             _ => read_ms.or_else(|| evidence.ends?.arrival_ms(next)),
         };
         let mut ruling = Ruling {
-            lag: Some(evidence.told_lag.unwrap_or(log.end - p.offset).max(lost)),
+            lag: Some(evidence.reported_lag.unwrap_or(log.end - row.offset).max(lost)),
             lag_ms: time_ms.map(|time_ms| (self.now_ms - time_ms).max(0)),
             lost,
-            verdict: self.by_commits(p, evidence, next - p.offset, readable),
+            verdict: self.verdict_by_commits(row, evidence, next - row.offset, readable),
             cause: None,
         };
 
-        if ruling.verdict == Verdict::Ok && self.is_abandoned(p, readable) {
+        if ruling.verdict == Verdict::Ok && self.is_abandoned(row, readable) {
             ruling = ruling.because(Verdict::Warn, Cause::Abandoned);
         }
-        self.weigh(ruling, readable, evidence)
+        self.apply_overrides(ruling, readable, evidence)
     }
 
-    /// Burrow's rules notice a stop only after as much time as the window spans, which can be days.
-    fn is_abandoned(&self, p: &PartitionLag, lag: i64) -> bool {
-        let Some(last) = p.commits.last() else {
+    /// Whether a group without members has stopped committing while its lag grows. Burrow's rules notice a stop only
+    /// after as much time as the window spans, which can be days.
+    fn is_abandoned(&self, row: &PartitionLag, lag: i64) -> bool {
+        let Some(last) = row.commits.last() else {
             return false;
         };
         let has_grown = lag > self.rules.allowed_lag && last.lag.is_none_or(|then| lag > then);
 
-        let longest_pause_ms = p.commits.windows(2).map(|pair| pair[1].time_ms - pair[0].time_ms).max();
+        let longest_pause_ms = row
+            .commits
+            .windows(2)
+            .map(|pair| pair[1].time_ms - pair[0].time_ms)
+            .max();
         let is_overdue =
             longest_pause_ms.is_none_or(|pause_ms| self.now_ms - last.time_ms > (2 * pause_ms).max(PAUSE_MS));
 
         !self.has_members && has_grown && (is_overdue || !self.is_simple)
     }
 
-    /// Burrow's rules, without the `skipped` offsets that are no records, and without what they conclude from too little.
-    fn by_commits(&self, p: &PartitionLag, evidence: &Evidence<'_>, skipped: i64, lag: i64) -> Verdict {
-        if self.is_share && p.member.is_none() && lag > self.rules.allowed_lag {
+    /// Applies Burrow's rules, but ignores a stall or a warning that rests on a single commit. `skipped` counts the
+    /// offsets after the committed one that hold no readable record, such as transaction markers.
+    fn verdict_by_commits(&self, row: &PartitionLag, evidence: &Evidence<'_>, skipped: i64, lag: i64) -> Verdict {
+        if self.is_share && row.member.is_none() && lag > self.rules.allowed_lag {
             return Verdict::Stop;
         }
+
         // A consumer that stays before a marker now has done so at its earlier commits, too.
         let without_skipped = |commit: &Commit| {
-            let skipped = if commit.offset == p.offset {
+            let skipped = if commit.offset == row.offset {
                 skipped
             } else {
                 skipped.min(1)
@@ -195,12 +209,14 @@ impl Judge {
                 ..*commit
             }
         };
-        let commits = Vec::from_iter(p.commits.iter().map(without_skipped));
+        let commits: Vec<Commit> = row.commits.iter().map(without_skipped).collect();
+
+        // During a short pause, the rules are evaluated as of the last commit, so that they do not see a stop.
         let last_ms = commits.last().map_or(self.now_ms, |last| last.time_ms);
-        let pause_ms = match (p.member, commits.len()) {
+        let pause_ms = match (row.member, commits.len()) {
             (Some(_), _) => MEMBERS_PAUSE_MS,
             // The partition may be on its way from one member to another.
-            (None, _) if self.has_members && !self.has_left(p) => MEMBERS_PAUSE_MS,
+            (None, _) if self.has_members && !self.has_left_topic(row) => MEMBERS_PAUSE_MS,
             (None, 2..) => PAUSE_MS,
             (None, _) => 0,
         };
@@ -209,6 +225,7 @@ impl Judge {
         } else {
             self.now_ms
         };
+
         let least_end = evidence.least_end.map_or(i64::MAX, |end| end - skipped);
         let is_judged =
             lag > self.rules.allowed_lag && self.rules.completeness(&commits) >= self.rules.minimum_complete;
@@ -223,25 +240,31 @@ impl Judge {
         }
     }
 
-    /// Sets a verdict by the commits against losses and the user's limits.
-    fn weigh(&self, mut ruling: Ruling, readable: i64, evidence: &Evidence<'_>) -> Ruling {
+    /// Overrides the verdict from the commit history with the user's age thresholds, lost records and missing evidence.
+    fn apply_overrides(&self, mut ruling: Ruling, readable: i64, evidence: &Evidence<'_>) -> Ruling {
         let is_older = |limit_ms: Option<i64>| ruling.lag_ms.zip(limit_ms).map(|(age_ms, limit_ms)| age_ms > limit_ms);
         let is_too_old = is_older(self.max_lag_ms);
+
         if is_older(self.allowed_lag_ms) == Some(false) {
             ruling.verdict = Verdict::Ok;
             ruling.cause = None;
         }
-        if let Some(limit_ms) = self.max_lag_ms.filter(|_| is_too_old == Some(true) && ruling.lost == 0) {
+        if let Some(limit_ms) = self.max_lag_ms
+            && is_too_old == Some(true)
+            && ruling.lost == 0
+        {
             let verdict = ruling.verdict.max(Verdict::Err);
             return ruling.because(verdict, Cause::TooOld { limit_ms });
         }
+
         if ruling.lost > 0 {
-            // Nobody can tell any more whether they were records, or markers and aborted ones.
+            // With transactions, the deleted offsets may have been only markers and aborted records.
             let is_sure = !self.may_have_transactions || is_too_old == Some(true);
             let verdict = ruling.verdict.max(if is_sure { Verdict::Err } else { Verdict::Warn });
             let cause = Cause::Lost(ruling.lost);
             return ruling.because(verdict, cause);
         }
+
         let may_be_marker = readable == 1 && evidence.unread.is_none() && self.may_have_transactions;
         if may_be_marker && ruling.verdict >= Verdict::Err {
             return ruling.because(Verdict::Warn, Cause::MayBeMarker);
@@ -259,12 +282,12 @@ impl Judge {
         ruling
     }
 
-    /// What is wrong with a group whose partitions have been judged.
+    /// Checks the total lag of a group against `max_lag`. Its partitions must have been judged.
     pub fn group(&self, group: &Group) -> Option<Cause> {
         let limit = self.max_lag?;
-        let read = group.partitions.iter().filter(|p| !self.has_left(p));
-        // What is not known can only add to it.
-        let at_least = read.filter_map(|p| p.lag).fold(0, i64::saturating_add);
+        let read = group.partitions.iter().filter(|row| !self.has_left_topic(row));
+        // Partitions with an unknown lag can only add to the sum.
+        let at_least = read.filter_map(|row| row.lag).fold(0, i64::saturating_add);
         (at_least > limit).then_some(Cause::TooMany { limit })
     }
 }

@@ -1,8 +1,18 @@
-//! How far groups are behind, and whether that is a problem. `kt lag`, the monitor, `kt status` and the console all ask
-//! here. A value is known, or unknown with a reason.
+//! Measures how far consumer groups are behind, and judges whether that is a problem. `kt lag`, the monitor, `kt
+//! status` and the console all use this module. An unknown value is never reported as zero: it is `None`, with a
+//! reason.
 //!
-//! A [`Tracker`] asks a cluster in rounds, and keeps a window of commits for each partition of each group. Where it may
-//! read `__consumer_offsets`, the first round has the windows already. Elsewhere, each round adds one sample.
+//! A [`Tracker`] polls a cluster in rounds, and keeps a window of recent commits for each partition of each group. If
+//! it may read `__consumer_offsets`, the first round already fills the windows. Otherwise each round adds one sample.
+//!
+//! Read the files in this order:
+//!
+//! - `report` and `findings` define the result of a round, and `policy` has the user's filters and thresholds.
+//! - `tracker` runs a round and gathers the evidence. It gets topics from `survey`, groups from `groups`, past commits
+//!   from `commits`, unread records from `ages`, and the effect of ACLs from `visibility`.
+//! - `history` and `generations` hold what the tracker remembers between rounds.
+//! - `judge` alone turns the evidence into a lag and a verdict, with the rules in `verdict` and `trend`.
+//! - `standalone` is separate from the tracker. It detects consumers that commit without joining their group.
 
 mod ages;
 mod commits;

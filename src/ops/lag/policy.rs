@@ -1,19 +1,20 @@
-//! What the user wants watched, and how much lag is too much.
+//! The user's choice of groups and topics to watch, and the thresholds for their lag.
 
 use crate::Names;
 
 #[derive(Default)]
 pub struct Policy {
-    /// `None` for all.
+    /// Selects the groups to watch. `None` selects all groups.
     pub groups: Option<Names>,
+    /// Selects the topics to watch. `None` selects all topics.
     pub topics: Option<Names>,
-    /// So many records in a partition count as no lag.
+    /// Up to this many unread records in a partition count as no lag.
     pub allowed_lag: PerGroup,
-    /// So do unread records that are no older.
+    /// Unread records up to this age count as no lag.
     pub allowed_lag_ms: PerGroup,
-    /// A group with more unread records in all is in error.
+    /// A group with more unread records in total is in error.
     pub max_lag: PerGroup,
-    /// So is one with an older unread record.
+    /// A group with an older unread record is in error.
     pub max_lag_ms: PerGroup,
 }
 
@@ -25,18 +26,18 @@ impl std::fmt::Debug for Policy {
 
 impl Policy {
     pub(super) fn has_group(&self, name: &str) -> bool {
-        self.groups.as_ref().is_none_or(|has| has(name))
+        self.groups.as_ref().is_none_or(|matches| matches(name))
     }
 
     pub(super) fn has_topic(&self, name: &str) -> bool {
-        self.topics.as_ref().is_none_or(|has| has(name))
+        self.topics.as_ref().is_none_or(|matches| matches(name))
     }
 }
 
 /// A number that may differ from group to group.
 #[derive(Default)]
 pub struct PerGroup {
-    /// The first that matches counts.
+    /// Values for the groups whose names match. The first match wins.
     pub named: Vec<(Names, i64)>,
     pub otherwise: Option<i64>,
 }
@@ -49,7 +50,7 @@ impl std::fmt::Debug for PerGroup {
 
 impl PerGroup {
     pub(crate) fn of(&self, group: &str) -> Option<i64> {
-        let found = self.named.iter().find(|(has, _)| has(group));
+        let found = self.named.iter().find(|(matches, _)| matches(group));
         found.map(|(_, value)| *value).or(self.otherwise)
     }
 }

@@ -1,4 +1,5 @@
-//! What a round has found. What is not known is `None`, never 0.
+//! The result of one round: the brokers, the topics, and the groups with their lag. An unknown value is `None`, never
+//! 0.
 
 use std::sync::Arc;
 
@@ -26,14 +27,14 @@ pub struct Report {
     pub groups: Vec<Group>,
     /// Whether the commits are samples, because `__consumer_offsets` cannot be read.
     pub is_sampled: bool,
-    /// What the cluster did not tell, in a sentence each.
+    /// One sentence for each part of the report that could not be read.
     pub gaps: Vec<String>,
-    /// The error behind the first gap that is no lack of rights.
+    /// The error behind the first gap that is not caused by a missing permission.
     #[doc(hidden)]
     pub failure: Option<ApiError>,
     #[doc(hidden)]
     pub visibility: Visibility,
-    /// Whether a group is behind of which it takes another round to tell whether it moves.
+    /// Whether another round is needed to tell if a lagging group advances.
     #[doc(hidden)]
     pub needs_sample: bool,
 }
@@ -41,7 +42,7 @@ pub struct Report {
 #[derive(Clone, Debug)]
 pub struct Topic {
     pub name: Arc<str>,
-    /// By their number.
+    /// Indexed by partition number.
     pub partitions: Vec<Partition>,
 }
 
@@ -66,7 +67,7 @@ pub struct Member {
 #[derive(Clone, Debug, Default)]
 pub struct Group {
     pub name: String,
-    /// `None` if its coordinator did not answer. It then has no members or partitions here.
+    /// `None` if the coordinator did not describe the group. `members` and `partitions` are then empty.
     pub state: Option<&'static str>,
     pub protocol_type: String,
     pub assignor: String,
@@ -74,7 +75,7 @@ pub struct Group {
     pub members: Vec<Member>,
     /// How many commits the tracker has seen.
     pub commits: u64,
-    /// Those of its topics that have a committed offset, a member or unread records, sorted.
+    /// The partitions of its topics that have a committed offset, a member or unread records, sorted.
     pub partitions: Vec<PartitionLag>,
     #[doc(hidden)]
     pub findings: Findings,
@@ -83,7 +84,7 @@ pub struct Group {
 #[derive(Clone, Debug)]
 pub struct PartitionLag {
     pub partition: TopicPartition,
-    /// -1 if none is committed, or none shows.
+    /// The committed offset, or -1 if none is committed or visible.
     pub offset: i64,
     pub lag: Option<i64>,
     /// The age of the oldest unread record.
@@ -91,7 +92,7 @@ pub struct PartitionLag {
     pub verdict: Verdict,
     /// The oldest first.
     pub commits: Arc<Vec<Commit>>,
-    /// Its place among the group's members.
+    /// The index in [`Group::members`] of the member that is assigned the partition.
     pub member: Option<usize>,
 }
 
@@ -100,7 +101,7 @@ impl Report {
         self.topics
             .binary_search_by(|topic| (*topic.name).cmp(name))
             .ok()
-            .map(|n| &self.topics[n])
+            .map(|index| &self.topics[index])
     }
 
     pub fn partition(&self, tp: &TopicPartition) -> Option<&Partition> {
@@ -116,7 +117,7 @@ impl Report {
         }
     }
 
-    /// Whether no group is missing, and each has told what it reads.
+    /// Whether no group is missing from the report, and every group was described.
     #[doc(hidden)]
     pub fn knows_all_groups(&self) -> bool {
         !self.visibility.lacks_groups && self.failure.is_none() && self.groups.iter().all(|group| group.state.is_some())
@@ -133,23 +134,27 @@ impl Report {
         self.groups
             .binary_search_by(|group| group.name.as_str().cmp(name))
             .ok()
-            .map(|n| &self.groups[n])
+            .map(|index| &self.groups[index])
     }
 }
 
 impl Report {
     /// The groups, the worst first.
     pub fn by_urgency(&self) -> Vec<&Group> {
-        let mut groups = Vec::from_iter(&self.groups);
+        let mut groups: Vec<&Group> = self.groups.iter().collect();
         groups.sort_by_cached_key(|group| std::cmp::Reverse(group.verdict()));
         groups
     }
 
-    /// For each topic, the offsets that it has gained in a second since an earlier report.
+    /// For each topic, how many offsets per second it has gained since an earlier report.
     pub fn rates_since(&self, earlier: &Self) -> Vec<Option<f64>> {
         let span_ms = self.time_ms - earlier.time_ms;
         let rate = |topic: &Topic| {
-            let before = &earlier.topic(&topic.name).filter(|_| span_ms > 0)?.partitions;
+            if span_ms <= 0 {
+                return None;
+            }
+
+            let before = &earlier.topic(&topic.name)?.partitions;
             let gains = topic
                 .partitions
                 .iter()
@@ -169,32 +174,38 @@ impl Topic {
 
     /// How many offsets its logs span. Compaction and transactions leave fewer records.
     pub fn offsets(&self) -> Option<i64> {
-        self.partitions.iter().map(|p| Some(p.end? - p.start?)).sum()
+        self.partitions
+            .iter()
+            .map(|partition| Some(partition.end? - partition.start?))
+            .sum()
     }
 
     pub fn offline(&self) -> usize {
-        self.partitions.iter().filter(|p| p.leader.is_none()).count()
+        self.partitions
+            .iter()
+            .filter(|partition| partition.leader.is_none())
+            .count()
     }
 
     pub fn under_replicated(&self) -> usize {
         self.partitions
             .iter()
-            .filter(|p| p.leader.is_some() && p.in_sync < p.replicas)
+            .filter(|partition| partition.leader.is_some() && partition.in_sync < partition.replicas)
             .count()
     }
 }
 
 impl Group {
     pub fn verdict(&self) -> Verdict {
-        let of_partitions = Verdict::of_all(self.partitions.iter().map(|p| p.verdict));
+        let of_partitions = Verdict::of_all(self.partitions.iter().map(|row| row.verdict));
         match self.findings.of_group {
             Some(Cause::TooMany { .. }) => Verdict::Err,
-            _ if !self.shows_offsets() => Verdict::Unknown,
+            _ if !self.has_visible_offsets() => Verdict::Unknown,
             _ => of_partitions,
         }
     }
 
-    fn shows_offsets(&self) -> bool {
+    fn has_visible_offsets(&self) -> bool {
         self.state.is_some() && !self.findings.of_group.as_ref().is_some_and(Cause::hides_lag)
     }
 
@@ -209,7 +220,7 @@ impl Group {
         self.protocol_type == SHARE
     }
 
-    /// `consumer`, `share` or `streams`. `None` if its coordinator did not tell.
+    /// `consumer`, `share` or `streams`. `None` if the coordinator did not describe the group.
     #[doc(hidden)]
     pub fn kind(&self) -> Option<&str> {
         self.state?;
@@ -223,11 +234,11 @@ impl Group {
     #[doc(hidden)]
     pub fn lost(&self) -> Option<i64> {
         self.lag()?;
-        self.partitions.iter().map(|p| self.lost_in(p)).sum()
+        self.partitions.iter().map(|row| self.lost_in(row)).sum()
     }
 
-    /// Like [`Self::lost`], but also if a part of the lag is unknown, and without doubtful cases: a single offset may have
-    /// been the marker of a transaction, and the group may have left a topic on purpose.
+    /// Like [`Self::lost`], but also if a part of the lag is unknown, and without doubtful cases: a single offset may
+    /// have been the marker of a transaction, and the group may have left a topic on purpose.
     #[doc(hidden)]
     pub fn certainly_lost(&self) -> i64 {
         let records = |cause: &Cause| match cause {
@@ -237,12 +248,12 @@ impl Group {
         self.findings.causes.values().map(records).sum()
     }
 
-    /// Whether so many deleted offsets of a partition must have included a record.
+    /// Whether this many deleted offsets in one partition must have included a record, and not just a marker.
     pub(crate) fn is_certain_loss(&self, offsets: i64) -> bool {
         offsets > 1 || self.findings.has_no_markers
     }
 
-    /// Whether the group passes a check. A warning does.
+    /// Whether the group passes a health check. A warning passes, unless records were certainly lost.
     #[doc(hidden)]
     pub fn is_healthy(&self) -> Truth {
         match self.verdict() {
@@ -254,26 +265,28 @@ impl Group {
     }
 
     #[doc(hidden)]
-    pub fn lost_in(&self, p: &PartitionLag) -> Option<i64> {
-        p.lag?;
-        Some(self.findings.lost.get(&p.partition).copied().unwrap_or(0))
+    pub fn lost_in(&self, row: &PartitionLag) -> Option<i64> {
+        row.lag?;
+        Some(self.findings.lost.get(&row.partition).copied().unwrap_or(0))
     }
 
-    /// `None` unless that of every partition is known.
+    /// The total lag in records. `None` unless the lag of every partition is known.
     pub fn lag(&self) -> Option<i64> {
-        let sum = self.partitions.iter().map(|p| p.lag).sum::<Option<i64>>();
-        sum.filter(|_| self.shows_offsets())
+        if !self.has_visible_offsets() {
+            return None;
+        }
+        self.partitions.iter().map(|row| row.lag).sum()
     }
 
-    /// The greatest that is known, if the lag in records is.
+    /// The greatest known age of an unread record. `None` if the lag in records is unknown.
     pub fn lag_ms(&self) -> Option<i64> {
         match self.lag()? {
             0 => Some(0),
             _ => self
                 .partitions
                 .iter()
-                .filter(|p| p.lag > Some(0))
-                .filter_map(|p| p.lag_ms)
+                .filter(|row| row.lag > Some(0))
+                .filter_map(|row| row.lag_ms)
                 .max(),
         }
     }
@@ -282,16 +295,16 @@ impl Group {
     pub fn rate(&self, now_ms: i64) -> Option<f64> {
         self.partitions
             .iter()
-            .filter_map(|p| p.rate(now_ms))
+            .filter_map(|row| row.rate(now_ms))
             .reduce(|a, b| a + b)
     }
 
-    /// When its last partition will have caught up. `None` if one does not.
+    /// How long the slowest partition needs to catch up. `None` if any partition is not catching up.
     pub fn catch_up_ms(&self, now_ms: i64) -> Option<i64> {
         self.lag()?;
         self.partitions
             .iter()
-            .try_fold(0, |longest, p| Some(p.catch_up_ms(now_ms)?.max(longest)))
+            .try_fold(0, |longest, row| Some(row.catch_up_ms(now_ms)?.max(longest)))
     }
 
     /// What is wrong with a group's worst partition.
@@ -308,11 +321,11 @@ impl Group {
 
     /// What is wrong with one of its partitions.
     #[doc(hidden)]
-    pub fn reason_in(&self, p: &PartitionLag) -> Option<String> {
-        if let Some(cause) = self.findings.causes.get(&p.partition) {
-            return Some(format!("{}: {cause} in {}", cause.label(p.verdict), p.partition));
+    pub fn reason_in(&self, row: &PartitionLag) -> Option<String> {
+        if let Some(cause) = self.findings.causes.get(&row.partition) {
+            return Some(format!("{}: {cause} in {}", cause.label(row.verdict), row.partition));
         }
-        let what = match p.verdict {
+        let what = match row.verdict {
             Verdict::Ok | Verdict::Err => return None,
             Verdict::Warn => "the lag does not fall",
             Verdict::Unknown => "the end is not known",
@@ -320,12 +333,12 @@ impl Group {
             Verdict::Stall => "the offset stands still",
             Verdict::Rewind => "the offset has gone back",
         };
-        Some(format!("{}: {what} in {}", p.verdict.name(), p.partition))
+        Some(format!("{}: {what} in {}", row.verdict.name(), row.partition))
     }
 
     /// The partition with the worst verdict, and of those the greatest lag.
     pub fn worst(&self) -> Option<&PartitionLag> {
-        self.partitions.iter().max_by_key(|p| (p.verdict, p.lag))
+        self.partitions.iter().max_by_key(|row| (row.verdict, row.lag))
     }
 }
 
@@ -349,18 +362,22 @@ impl PartitionLag {
     }
 
     /// The commits since the group last went back.
-    fn run(&self) -> &[Commit] {
-        let fall = self
+    fn commits_since_rewind(&self) -> &[Commit] {
+        let rewind = self
             .commits
             .windows(2)
             .rposition(|pair| pair[1].offset < pair[0].offset);
-        &self.commits[fall.map_or(0, |n| n + 1)..]
+        &self.commits[rewind.map_or(0, |index| index + 1)..]
     }
 
     /// The records that are read in a second.
     pub fn rate(&self, now_ms: i64) -> Option<f64> {
-        let (first, last) = (self.run().first()?, self.run().last()?);
-        let (span, silence) = (last.time_ms - first.time_ms, now_ms - last.time_ms);
+        let commits = self.commits_since_rewind();
+        let first = commits.first()?;
+        let last = commits.last()?;
+        let span = last.time_ms - first.time_ms;
+        let silence = now_ms - last.time_ms;
+
         match span {
             _ if self.verdict == Verdict::Stop => Some(0.0),
             ..=0 => None,
@@ -375,13 +392,16 @@ impl PartitionLag {
         if lag == 0 {
             return Some(0);
         }
-        let known = || {
-            self.run()
-                .iter()
-                .filter_map(|commit| Some((commit.time_ms, commit.lag?)))
-        };
-        let ((began, first), (ended, last)) = (known().next()?, known().next_back()?);
-        let span = (ended - began).max(now_ms - ended);
-        (last < first && self.verdict < Verdict::Err).then(|| (lag as f64 * span as f64 / (first - last) as f64) as i64)
+
+        let commits = self.commits_since_rewind().iter();
+        let mut known_lags = commits.filter_map(|commit| Some((commit.time_ms, commit.lag?)));
+        let (first_ms, first_lag) = known_lags.clone().next()?;
+        let (last_ms, last_lag) = known_lags.next_back()?;
+        if last_lag >= first_lag || self.verdict >= Verdict::Err {
+            return None;
+        }
+
+        let span_ms = (last_ms - first_ms).max(now_ms - last_ms);
+        Some((lag as f64 * span_ms as f64 / (first_lag - last_lag) as f64) as i64)
     }
 }

@@ -1,7 +1,7 @@
 //! Finds standalone consumers: those that use `assign()`, as Flink does, and commit for a group without joining it.
 //!
-//! Their group is Empty, so Kafka accepts a reset, and their next commit overwrites it. Only commits reveal them. A reset
-//! is a commit without a member, too, so past commits only decide how long it is worth watching for another one.
+//! Their group is Empty, so Kafka accepts a reset, and their next commit overwrites it. Only commits reveal them. A
+//! reset is a commit without a member, too, so past commits only decide how long it is worth watching for another one.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
@@ -10,14 +10,14 @@ use kt_client::admin::{Admin, GroupDescription, GroupOffsets, GroupState, parse_
 use kt_formats::{TopicPartition, boxed};
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::commits::{CommitLog, Happening, LogSource, Logged, TOPIC, partition_of};
+use super::commits::{CommitLog, GroupEvent, LogEntry, LogSource, TOPIC, partition_of};
 use super::survey;
 
 /// The default of `auto.commit.interval.ms`, and a margin.
 const AUTO_COMMIT_MS: i64 = 6_000;
 /// A consumer that commits after each batch of records does so within this time.
 const BUSY_MS: i64 = 1_000;
-/// How long a reset that was not asked to wait watches for a commit that is due.
+/// How long an offset reset watches for a commit that is due, unless the user has asked it to wait.
 const WATCH_LIMIT: Duration = Duration::from_secs(8);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -28,14 +28,15 @@ const KEPT_COMMITS: usize = 5;
 /// What points to a running standalone consumer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Evidence {
-    /// It has committed while it was watched.
+    /// The consumer committed while the group was watched.
     Committing,
-    /// It commits at this interval, and its next commit is not overdue.
+    /// The consumer commits at this interval, and its next commit is not overdue.
     Periodic { interval_ms: i64 },
     /// Such a consumer has made the last commit, but `__consumer_offsets` cannot be read to find out when.
     Undated,
 }
 
+/// When [`watch`] stops watching a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Until {
     /// Stops at the first evidence, and does not wait for a group without any signs of a consumer.
@@ -47,7 +48,7 @@ pub enum Until {
 /// The commits of a group since its last member has left.
 #[derive(Debug, Default)]
 struct History {
-    /// The latest last.
+    /// The times of the latest commits in each partition, oldest first.
     times_ms: HashMap<TopicPartition, Vec<i64>>,
     offsets: Option<GroupOffsets>,
     never_had_members: bool,
@@ -64,7 +65,7 @@ impl History {
         times.push(time_ms);
     }
 
-    /// Those of the partition with the latest commit.
+    /// The commit times of the partition that has the most recent commit.
     fn latest_ms(&self) -> &[i64] {
         self.times_ms
             .values()
@@ -72,14 +73,15 @@ impl History {
             .map_or(&[], Vec::as_slice)
     }
 
-    /// The time between commits, if it is as regular as only a timer makes it. One of them may have been a reset.
+    /// The time between commits, if they are so regular that a timer must drive them. With a full history, any one
+    /// commit may be ignored, because it may have been a reset.
     fn interval_ms(&self) -> Option<i64> {
         let times = self.latest_ms();
         if times.len() < KEPT_COMMITS {
             return regular_gap_ms(times);
         }
 
-        (0..times.len()).find_map(|odd| regular_gap_ms(&[&times[..odd], &times[odd + 1..]].concat()))
+        (0..times.len()).find_map(|outlier| regular_gap_ms(&[&times[..outlier], &times[outlier + 1..]].concat()))
     }
 
     /// Most consumers commit the leader epoch of their last record, and tools do not.
@@ -113,6 +115,7 @@ fn gaps_ms(times_ms: &[i64]) -> Vec<i64> {
     times_ms.windows(2).map(|pair| pair[1] - pair[0]).collect()
 }
 
+/// The longest gap between these times, if there are several gaps and all are within 10% of it.
 fn regular_gap_ms(times_ms: &[i64]) -> Option<i64> {
     let gaps = gaps_ms(times_ms);
     let longest = *gaps.iter().max()?;
@@ -122,13 +125,13 @@ fn regular_gap_ms(times_ms: &[i64]) -> Option<i64> {
 
 struct Watcher<'a> {
     admin: &'a Admin,
-    /// `None` if it cannot be read. Then only offsets that change reveal a commit.
+    /// `None` if `__consumer_offsets` cannot be read. Then only a changed offset reveals a commit.
     log: Option<CommitLog>,
     groups: HashMap<String, History>,
     has_polled: bool,
 }
 
-/// Returns those of the groups that a standalone consumer may still commit for.
+/// Polls the groups, and returns those for which a standalone consumer may still be committing.
 #[boxed]
 pub async fn watch(admin: &Admin, groups: &[&GroupDescription], until: Until) -> Vec<(String, Evidence)> {
     let mut watcher = Watcher::new(admin, groups);
@@ -141,21 +144,23 @@ pub async fn watch(admin: &Admin, groups: &[&GroupDescription], until: Until) ->
     let mut found = Vec::new();
     while !watcher.groups.is_empty() {
         let now_ms = chrono::Utc::now().timestamp_millis();
-        let left = deadline.saturating_duration_since(Instant::now());
+        let time_left = deadline.saturating_duration_since(Instant::now());
         watcher.poll(now_ms).await;
 
         let has_log = watcher.log.is_some();
         for (group, history) in std::mem::take(&mut watcher.groups) {
             let due_ms = history.due_ms(until, started_ms, has_log).unwrap_or(now_ms);
             let due_in = Duration::from_millis((due_ms - now_ms).max(0).unsigned_abs());
-            let is_evident = until == Until::Evident && (history.noticed_ms.is_some() || due_in > left);
+            let is_evident = until == Until::Evident && (history.noticed_ms.is_some() || due_in > time_left);
 
+            // A group is dropped once no commit is due, and is watched further while there is time. Otherwise it is
+            // reported with the evidence so far.
             if !is_evident && due_in.is_zero() {
                 // An idle consumer commits the same offsets again, which only the log shows.
                 if !has_log && history.never_had_members && history.has_leader_epoch() {
                     found.push((group, Evidence::Undated));
                 }
-            } else if !is_evident && !left.is_zero() {
+            } else if !is_evident && !time_left.is_zero() {
                 watcher.groups.insert(group, history);
             } else if history.noticed_ms.is_some() {
                 found.push((group, Evidence::Committing));
@@ -220,6 +225,7 @@ impl<'a> Watcher<'a> {
         self.has_polled = true;
     }
 
+    /// Adds the new commits in `__consumer_offsets` to the histories. `None` if the topic cannot be read to its end.
     async fn read_log(&mut self, now_ms: i64, deadline: Instant) -> Option<()> {
         let log = self.log.as_mut()?;
         let (mut report, identity) = survey::with_topics(self.admin, Some(&BTreeSet::from([TOPIC.to_owned()])))
@@ -244,19 +250,19 @@ impl<'a> Watcher<'a> {
                 .and_then(|id| parse_topic_id(id))
                 .unwrap_or_default(),
         };
-        let note = |logged: Logged| {
-            let Some(history) = self.groups.get_mut(logged.group.as_str()) else {
+        let note = |entry: LogEntry| {
+            let Some(history) = self.groups.get_mut(entry.group.as_str()) else {
                 return;
             };
 
-            match logged.happening {
-                Happening::Commit { time_ms, .. } => {
-                    history.add(TopicPartition::new(logged.topic.as_str(), logged.partition), time_ms);
+            match entry.event {
+                GroupEvent::Commit { time_ms, .. } => {
+                    history.add(TopicPartition::new(entry.topic.as_str(), entry.partition), time_ms);
                     history.noticed_ms = self.has_polled.then_some(now_ms);
                 }
                 // The commits so far were those of members.
-                Happening::Rebalance(..) | Happening::Member(_) => history.times_ms.clear(),
-                Happening::Abort | Happening::Deletion => {}
+                GroupEvent::Rebalance(..) | GroupEvent::Member(_) => history.times_ms.clear(),
+                GroupEvent::Abort | GroupEvent::Deletion => {}
             }
         };
         log.catch_up(source, &numbers, deadline, note).await.ok()?;

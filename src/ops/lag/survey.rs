@@ -1,4 +1,5 @@
-//! The questions of a round. A broker that does not answer costs the time limit once, and leaves its part unknown.
+//! Reads the brokers, the topics and their start and end offsets for a round. A broker that does not respond costs one
+//! timeout, and its part of the report stays unknown.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use super::{Partition, Policy, Report, Topic, Visibility, groups};
 use crate::health::lookups_at_once;
 use crate::identity::{self, Identity};
 
-/// While it is asked about, a partition takes more than a kilobyte.
+/// Each partition takes more than a kilobyte of memory while its request is in flight.
 const PARTITIONS_PER_REQUEST: usize = 2000;
 
 /// The brokers and topics, without offsets.
@@ -30,17 +31,18 @@ pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report
 
     report.visibility = Visibility::of(admin).await?;
     let chosen = report.topics.iter().filter(|topic| topics.contains(&*topic.name));
-    let wanted: HashSet<TopicPartition> = chosen.flat_map(Topic::topic_partitions).collect();
+    let selected: HashSet<TopicPartition> = chosen.flat_map(Topic::topic_partitions).collect();
     let policy = Policy {
         topics: Some(Box::new(move |topic| topics.contains(topic))),
         ..Policy::default()
     };
+
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
-    let (readers, _) = groups::readers(listed, &mut report);
-    let fetched = groups::fetch(admin, readers).await;
+    let (consuming, _) = groups::consuming_groups(listed, &mut report);
+    let fetched = groups::fetch(admin, consuming).await;
     groups::add(admin, fetched, &policy, &mut report).await;
 
-    add_offsets(admin, Some(&wanted), &mut report).await;
+    add_offsets(admin, Some(&selected), &mut report).await;
     Ok(report)
 }
 
@@ -49,19 +51,19 @@ pub(super) async fn with_topics(
     admin: &Admin,
     names: Option<&BTreeSet<String>>,
 ) -> Result<(Report, Identity), ApiError> {
-    // Brokers without topic ids create an internal topic that they are asked about by name.
+    // Brokers without topic ids create an internal topic when a Metadata request names it.
     let has_internal = names.into_iter().flatten().any(|name| topic_name::is_internal(name));
     let must_list_all = has_internal && admin.lacks_topic_ids().await;
-    let names = names.filter(|_| !must_list_all);
+    let names = if must_list_all { None } else { names };
 
-    let mut answer = identity::metadata(admin, names).await?;
-    admin.update_cache(&answer);
+    let mut response = identity::metadata(admin, names).await?;
+    admin.update_cache(&response);
     if names.is_some() {
-        answer.topics.retain(|topic| !topic.partitions.is_empty());
+        response.topics.retain(|topic| !topic.partitions.is_empty());
     }
 
-    let identity = Identity::of(&answer);
-    let brokers = answer.brokers.iter().map(|broker| NodeInfo {
+    let identity = Identity::of(&response);
+    let brokers = response.brokers.iter().map(|broker| NodeInfo {
         id: broker.node_id.0,
         host: broker.host.to_string(),
         port: u16::try_from(broker.port).unwrap_or(0),
@@ -69,22 +71,24 @@ pub(super) async fn with_topics(
         is_fenced: false,
     });
     let mut report = Report {
-        cluster_id: answer.cluster_id.as_ref().map(ToString::to_string),
-        controller: Some(answer.controller_id.0).filter(|id| *id >= 0),
+        cluster_id: response.cluster_id.as_ref().map(ToString::to_string),
+        controller: Some(response.controller_id.0).filter(|id| *id >= 0),
         brokers: brokers.collect(),
         ..Report::default()
     };
-    for topic in answer.topics {
+
+    for topic in response.topics {
         let Some(name) = &topic.name else { continue };
         let mut partitions = vec![Partition::default(); topic.partitions.len()];
-        for p in &topic.partitions {
-            if let Some(partition) = usize::try_from(p.partition_index)
+        for described in &topic.partitions {
+            if let Some(partition) = usize::try_from(described.partition_index)
                 .ok()
-                .and_then(|n| partitions.get_mut(n))
+                .and_then(|index| partitions.get_mut(index))
             {
-                partition.leader = Some(p.leader_id.0).filter(|id| *id >= 0);
-                partition.is_led_by_preferred = p.replica_nodes.first() == Some(&p.leader_id);
-                (partition.replicas, partition.in_sync) = (p.replica_nodes.len(), p.isr_nodes.len());
+                partition.leader = Some(described.leader_id.0).filter(|id| *id >= 0);
+                partition.is_led_by_preferred = described.replica_nodes.first() == Some(&described.leader_id);
+                partition.replicas = described.replica_nodes.len();
+                partition.in_sync = described.isr_nodes.len();
             }
         }
         report.topics.push(Topic {
@@ -92,11 +96,13 @@ pub(super) async fn with_topics(
             partitions,
         });
     }
+
     report.brokers.sort_by_key(|broker| broker.id);
     report.topics.sort_by(|a, b| a.name.cmp(&b.name));
     Ok((report, identity))
 }
 
+/// Words an error as the reason for a gap in the report.
 pub fn why(e: &ApiError) -> String {
     if e.is_retriable() {
         obstacle(e)
@@ -107,51 +113,61 @@ pub fn why(e: &ApiError) -> String {
     }
 }
 
-/// The offsets in a partition.
+/// The start and end offsets of a partition.
 type Bounds = Result<std::ops::Range<i64>, ApiError>;
 
-/// Asks one leader, in parts. Once it has not answered, it is not asked again.
+/// Looks up the bounds of one leader's partitions, in chunks. If a whole chunk fails with retriable errors, the
+/// remaining partitions get the same error without another request.
 async fn bounds(admin: &Admin, partitions: &[TopicPartition]) -> Vec<Bounds> {
-    let mut all = Vec::with_capacity(partitions.len());
-    for part in partitions.chunks(lookups_at_once(admin, PARTITIONS_PER_REQUEST)) {
-        let ask = async |spec| {
-            let lookups = Vec::from_iter(part.iter().map(|tp| (tp.clone(), spec)));
-            let answers = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
-            answers.into_iter().map(|(_, found)| found.map(|found| found.offset))
+    let mut results = Vec::with_capacity(partitions.len());
+    for chunk in partitions.chunks(lookups_at_once(admin, PARTITIONS_PER_REQUEST)) {
+        let list_offsets = async |spec| {
+            let lookups: Vec<_> = chunk.iter().map(|tp| (tp.clone(), spec)).collect();
+            let responses = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+            responses.into_iter().map(|(_, found)| found.map(|found| found.offset))
         };
-        let (ends, starts) = tokio::join!(ask(OffsetSpec::Latest), ask(OffsetSpec::Earliest));
-        let first = all.len();
-        all.extend(starts.zip(ends).map(|(start, end)| {
-            let (start, end) = (start?, end?);
+        let (ends, starts) = tokio::join!(list_offsets(OffsetSpec::Latest), list_offsets(OffsetSpec::Earliest));
+
+        let first = results.len();
+        results.extend(starts.zip(ends).map(|(start, end)| {
+            let start = start?;
+            let end = end?;
             Ok(start.min(end)..end)
         }));
+
         let is_silent = |bounds: &Bounds| bounds.as_ref().is_err_and(ApiError::is_retriable);
-        if all[first..].iter().all(is_silent) {
-            all.resize(partitions.len(), all[first].clone());
+        if results[first..].iter().all(is_silent) {
+            results.resize(partitions.len(), results[first].clone());
             break;
         }
     }
-    all
+    results
 }
 
-/// Looks up the starts and ends of the partitions that are `wanted`, or of all.
-pub async fn add_offsets(admin: &Admin, wanted: Option<&HashSet<TopicPartition>>, report: &mut Report) {
-    let (mut led, mut offline) = (BTreeMap::<i32, Vec<TopicPartition>>::new(), Vec::new());
+/// Adds the start and end offsets of the `selected` partitions to the report. `None` selects all partitions.
+pub async fn add_offsets(admin: &Admin, selected: Option<&HashSet<TopicPartition>>, report: &mut Report) {
+    let mut by_leader = BTreeMap::<i32, Vec<TopicPartition>>::new();
+    let mut offline = Vec::new();
     for topic in &report.topics {
         for (number, partition) in (0..).zip(&topic.partitions) {
             let tp = TopicPartition::new(topic.name.clone(), number);
             match partition.leader {
-                _ if wanted.is_some_and(|wanted| !wanted.contains(&tp)) => {}
-                Some(leader) => led.entry(leader).or_default().push(tp),
+                _ if selected.is_some_and(|selected| !selected.contains(&tp)) => {}
+                Some(leader) => by_leader.entry(leader).or_default().push(tp),
                 None => offline.push(tp),
             }
         }
     }
-    let answers = join_all(led.values().map(|partitions| bounds(admin, partitions))).await;
-    let (mut failed, mut cause) = (Vec::new(), None);
-    for (tp, bounds) in led.values().flatten().zip(answers.into_iter().flatten()) {
+
+    let responses = join_all(by_leader.values().map(|partitions| bounds(admin, partitions))).await;
+    let mut failed = Vec::new();
+    let mut cause = None;
+    for (tp, bounds) in by_leader.values().flatten().zip(responses.into_iter().flatten()) {
         match (bounds, report.partition_mut(tp)) {
-            (Ok(bounds), Some(partition)) => (partition.start, partition.end) = (Some(bounds.start), Some(bounds.end)),
+            (Ok(bounds), Some(partition)) => {
+                partition.start = Some(bounds.start);
+                partition.end = Some(bounds.end);
+            }
             (Ok(_), None) => {}
             (Err(e), _) => {
                 failed.push(tp);
@@ -159,6 +175,7 @@ pub async fn add_offsets(admin: &Admin, wanted: Option<&HashSet<TopicPartition>>
             }
         }
     }
+
     failed.sort();
     if let Some(e) = cause {
         report.add_gap(

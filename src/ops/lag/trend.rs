@@ -1,7 +1,7 @@
-//! Whether a consumer stays behind.
+//! Detects a consumer that advances, but stays far behind.
 //!
-//! Burrow warns only if the lag has not fallen once in the window. Records arrive unevenly, so a lag that grows slowly falls
-//! now and then, and that verdict flaps. This rule looks at the window as a whole.
+//! Burrow warns only if the lag has not fallen once in the window. Records arrive unevenly, so a lag that grows slowly
+//! falls now and then, and that verdict flaps. This rule looks at the window as a whole.
 
 use super::Commit;
 

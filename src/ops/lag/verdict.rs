@@ -1,20 +1,22 @@
-//! Burrow's rules. They look at how offsets and lags develop, so they need no threshold.
+//! The rules of Burrow, LinkedIn's lag monitor. They look at how offsets and lags develop over a window of commits, so
+//! they need no threshold.
 
-/// From the best to the worst.
+/// The health of a partition or a group, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verdict {
     Ok,
-    /// It moves on, but its lag never falls.
+    /// The consumer advances, but its lag does not fall.
     Warn,
-    /// The lag cannot be told. Burrow lacks this one.
+    /// The lag is unknown. Burrow has no such verdict.
     Unknown,
-    /// It has lost records, or is above a limit. Also that of a group with a partition that has one of the next three.
+    /// Records were lost, or the lag is above a threshold. A group also gets this verdict if one of its partitions has
+    /// `Stop`, `Stall` or `Rewind`.
     Err,
-    /// It has stopped committing.
+    /// The consumer has stopped committing.
     Stop,
-    /// It commits, but always the same offset.
+    /// The consumer commits, but always the same offset.
     Stall,
-    /// It has gone back, and not caught up since.
+    /// The offset has moved backwards, and has not yet returned to where it was.
     Rewind,
 }
 
@@ -31,7 +33,7 @@ impl Verdict {
         }
     }
 
-    /// That of a group.
+    /// The verdict of a group: the worst of its partitions, but at most `Err`.
     pub fn of_all(partitions: impl IntoIterator<Item = Self>) -> Self {
         partitions.into_iter().max().unwrap_or(Self::Ok).min(Self::Err)
     }
@@ -41,11 +43,11 @@ impl Verdict {
 pub struct Commit {
     pub offset: i64,
     pub time_ms: i64,
-    /// At that time, if it is known.
+    /// The lag at the time of the commit, if it is known.
     pub lag: Option<i64>,
 }
 
-/// The defaults are Burrow's.
+/// The parameters of the rules. The defaults are Burrow's.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Rules {
     /// How many commits and end offsets are kept.
@@ -54,7 +56,7 @@ pub struct Rules {
     pub allowed_lag: i64,
     /// A window that is less full than this fraction is not judged.
     pub minimum_complete: f64,
-    /// A commit that follows the last one sooner replaces it.
+    /// A commit that follows the previous one within this time replaces it.
     pub min_distance_ms: i64,
 }
 
@@ -80,13 +82,20 @@ impl Rules {
         let (Some(first), Some(last)) = (commits.first(), commits.last()) else {
             return Verdict::Ok;
         };
-        let lags = || commits.iter().filter_map(|commit| commit.lag);
-        let fall = commits.windows(2).position(|pair| pair[1].offset < pair[0].offset);
         if lag <= self.allowed_lag || self.completeness(commits) < self.minimum_complete {
-            Verdict::Ok
-        } else if now_ms - last.time_ms > last.time_ms - first.time_ms && least_end > last.offset {
+            return Verdict::Ok;
+        }
+
+        let lags = || commits.iter().filter_map(|commit| commit.lag);
+        let silence_ms = now_ms - last.time_ms;
+        let window_ms = last.time_ms - first.time_ms;
+        let rewind = commits.windows(2).position(|pair| pair[1].offset < pair[0].offset);
+        let is_rewound =
+            rewind.is_some_and(|at| commits[at + 1..].iter().all(|later| later.offset < commits[at].offset));
+
+        if silence_ms > window_ms && least_end > last.offset {
             Verdict::Stop
-        } else if fall.is_some_and(|n| commits[n + 1..].iter().all(|later| later.offset < commits[n].offset)) {
+        } else if is_rewound {
             Verdict::Rewind
         } else if lags().any(|lag| lag <= self.allowed_lag) {
             Verdict::Ok

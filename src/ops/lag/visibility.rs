@@ -1,4 +1,5 @@
-//! How much of a cluster the user may see. Brokers leave the rest out of their lists without a word.
+//! Finds out whether ACLs hide topics or groups from the user. Brokers silently omit those from their listings, so an
+//! empty list alone proves nothing.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +13,10 @@ use kt_formats::wire::ErrorCode;
 
 use crate::identity;
 
-/// Only a permission on all topics, or on all groups, covers this name.
+/// A name to probe with. Only a permission on all topics, or on all groups, covers it.
 pub(crate) const UNLIKELY_NAME: &str = "-.asked.by.kt.-";
 
-/// The default is all of it.
+/// What ACLs hide from the user. The default is that nothing is hidden.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Visibility {
     pub lacks_topics: bool,
@@ -33,12 +34,12 @@ impl Visibility {
         };
         let unlikely = BTreeSet::from([UNLIKELY_NAME.to_owned()]);
         let (hidden, cluster) = tokio::join!(hidden_topics(admin, &unlikely), admin.describe_cluster(options));
-        // Clusters before Kafka 2.3 do not tell.
-        let told = cluster.ok().map(|cluster| cluster.authorized_operations);
-        let rights = told.filter(|rights| *rights != i32::MIN);
+        // Clusters before Kafka 2.3 do not report authorized operations, which leaves the field at `i32::MIN`.
+        let reported = cluster.ok().map(|cluster| cluster.authorized_operations);
+        let operations = reported.filter(|operations| *operations != i32::MIN);
         Ok(Self {
             lacks_topics: !hidden?.is_empty(),
-            lacks_groups: rights.is_some_and(|rights| !allows(rights, AclOperation::Describe)),
+            lacks_groups: operations.is_some_and(|operations| !allows(operations, AclOperation::Describe)),
         })
     }
 
@@ -93,7 +94,7 @@ impl Visibility {
     }
 }
 
-/// Those of these topics that the user may not describe.
+/// Returns the topics among `names` that the user is not authorized to describe.
 pub(crate) async fn hidden_topics(admin: &Admin, names: &BTreeSet<String>) -> Result<BTreeSet<String>, ApiError> {
     if names.is_empty() {
         return Ok(BTreeSet::new());

@@ -1,4 +1,8 @@
-//! A round: what the cluster has now, what happened since the last one, and the verdicts.
+//! Runs the rounds of lag tracking. [`Tracker::round`] reads the current state of the cluster, adds what has happened
+//! since the previous round, and has each partition judged.
+//!
+//! The submodules are the later steps of a round: `commits` fills the commit windows, `verdicts` gathers the remaining
+//! evidence and calls the judge, and `unread` searches for the oldest unread records on its behalf.
 
 mod commits;
 mod unread;
@@ -24,7 +28,7 @@ use super::{Cause, Group, Policy, Report, Rules, Visibility, groups, survey};
 use crate::Names;
 use crate::identity::Identity;
 
-/// How long it takes until the user's rights are looked at again.
+/// How long the tracker waits before it checks the user's permissions again.
 const RETRY_AFTER: Duration = Duration::from_secs(600);
 /// Each round starts with fresh metadata, and uses its leaders throughout.
 const LEADER_MAX_AGE: Duration = Duration::from_secs(60);
@@ -33,12 +37,12 @@ const LOOKUPS_AT_ONCE: usize = 10_000;
 
 pub struct Options {
     pub rules: Rules,
-    /// `None` for all. With names, a report may have only the topics of these groups.
+    /// The groups to track, or `None` for all. With names, a report may contain only the topics of these groups.
     pub groups: Option<BTreeSet<String>>,
     pub filter: Option<Names>,
     /// Whether to report the offsets of all topics, and to estimate ages between rounds instead of reading records.
     pub is_monitor: bool,
-    /// How long each question may take.
+    /// The timeout of each request.
     pub limit: Duration,
 }
 
@@ -62,16 +66,16 @@ impl Default for Options {
     }
 }
 
-/// What is remembered of a group.
+/// What the tracker remembers about a group between rounds.
 #[derive(Debug, Default)]
-struct Known {
+struct TrackedGroup {
     windows: HashMap<TopicPartition, Window>,
     commits: u64,
-    /// Whether the log has told of it.
+    /// Whether `__consumer_offsets` has had any offset record for the group.
     is_logged: bool,
-    /// Where its last commit was aborted.
+    /// The partitions in which the group's last commit was aborted.
     aborted: BTreeSet<TopicPartition>,
-    /// Where it has commits in topics that the report lacks.
+    /// The partitions with commits whose topics are not in the report.
     unlisted: BTreeSet<TopicPartition>,
     generations: Generations,
 }
@@ -86,16 +90,16 @@ struct History {
 
 pub struct Tracker {
     admin: Admin,
-    /// `None` if commits are not read, so that only the amounts count.
+    /// The settings for reading `__consumer_offsets`. `None` if only the current lag is needed, without its history.
     connect: Option<ConnectConfig>,
     is_quick_check: bool,
     options: Options,
     policy: Arc<Policy>,
-    groups: HashMap<String, Known>,
+    groups: HashMap<String, TrackedGroup>,
     ends: HashMap<TopicPartition, Ends>,
-    /// Or when it was refused.
+    /// The reader of `__consumer_offsets`, or the time at which the topic turned out to be unreadable.
     log: Result<CommitLog, Instant>,
-    /// As of the last round.
+    /// The cluster id and the topic ids of the last round.
     identity: Identity,
     visibility: Option<(Instant, Visibility)>,
 }
@@ -107,7 +111,7 @@ impl std::fmt::Debug for Tracker {
 }
 
 impl Tracker {
-    /// `connect` is that of the client.
+    /// Creates a tracker. `connect` must be the configuration that `admin` was created with.
     pub fn new(admin: &Admin, connect: &ConnectConfig, options: Options) -> Self {
         Self {
             connect: Some(connect.clone()),
@@ -115,7 +119,7 @@ impl Tracker {
         }
     }
 
-    /// One for a quick check. It reads recent commits only of the groups that have lag.
+    /// Creates a tracker for a quick check. It reads recent commits only for the groups that have lag.
     pub(crate) fn for_quick_check(admin: &Admin, connect: &ConnectConfig, options: Options) -> Self {
         Self {
             is_quick_check: true,
@@ -123,7 +127,7 @@ impl Tracker {
         }
     }
 
-    /// One that finds lags and losses, but not how they develop.
+    /// Creates a tracker that finds the current lags and losses, but not how they develop.
     pub(crate) fn of_amounts(admin: &Admin, options: Options) -> Self {
         Self {
             admin: admin
@@ -154,14 +158,16 @@ impl Tracker {
             .groups
             .get_mut(group)
             .into_iter()
-            .flat_map(|known| &mut known.windows);
+            .flat_map(|state| &mut state.windows);
         windows
             .filter(|(tp, _)| topic.is_none_or(|topic| *tp.topic == *topic))
             .for_each(|(_, window)| window.is_forgotten = true);
     }
 
+    /// Polls the cluster once, and reports the lag and the verdict of each group.
+    ///
     /// # Errors
-    /// No broker answers. If only some do not, the report has gaps.
+    /// No broker responds. If only some brokers fail, the report has gaps.
     #[boxed]
     pub async fn round(&mut self) -> Result<Report, ApiError> {
         let (mut report, fetched) = match &self.options.groups {
@@ -172,20 +178,17 @@ impl Tracker {
         groups::add(&self.admin, fetched, &self.policy, &mut report).await;
         groups::add_unclaimed_rows(&mut report, &self.policy);
 
-        // The ends come after the commits, so that an offset is beyond its end only if something is wrong.
-        let wanted = (!self.options.is_monitor).then(|| {
-            let rows = report.groups.iter().flat_map(|group| &group.partitions);
-            let of_log = self
-                .log_partitions(&report)
-                .into_iter()
-                .map(|n| TopicPartition::new(TOPIC, n));
-            HashSet::from_iter(rows.map(|p| p.partition.clone()).chain(of_log))
-        });
+        // The end offsets are read after the commits, so that a commit is beyond the end only if something is wrong.
+        let needed_partitions = if self.options.is_monitor {
+            None
+        } else {
+            Some(self.partitions_to_look_up(&report))
+        };
         report.time_ms = chrono::Utc::now().timestamp_millis();
-        survey::add_offsets(&self.admin, wanted.as_ref(), &mut report).await;
+        survey::add_offsets(&self.admin, needed_partitions.as_ref(), &mut report).await;
 
         groups::recheck_overtaken(&self.admin, &mut report).await;
-        self.remember(&report);
+        self.begin_windows(&report);
 
         let History {
             mut groups,
@@ -205,9 +208,20 @@ impl Tracker {
         report.needs_sample = sampled.iter().filter_map(|name| report.group(name)).any(|group| {
             let allowed = self.allowed_lag(group);
             let may_move = !group.is_share() || !group.members.is_empty();
-            may_move && group.partitions.iter().any(|p| p.lag > Some(allowed))
+            may_move && group.partitions.iter().any(|row| row.lag > Some(allowed))
         });
         Ok(report)
+    }
+
+    /// The partitions whose offsets a round needs: those of the rows, and those of `__consumer_offsets` that it reads.
+    fn partitions_to_look_up(&self, report: &Report) -> HashSet<TopicPartition> {
+        let rows = report.groups.iter().flat_map(|group| &group.partitions);
+        let of_log = self
+            .log_partitions(report)
+            .into_iter()
+            .map(|number| TopicPartition::new(TOPIC, number));
+
+        rows.map(|row| row.partition.clone()).chain(of_log).collect()
     }
 
     async fn fetch_all_groups(&mut self) -> Result<(Report, Fetched), ApiError> {
@@ -219,18 +233,19 @@ impl Tracker {
         );
 
         let (mut report, identity) = metadata?;
-        let (names, is_complete) = groups::readers(listing?, &mut report);
+        let (names, is_complete) = groups::consuming_groups(listing?, &mut report);
         report.visibility = self.visibility.insert(visibility?).1;
         self.forget_replaced(identity);
 
-        let fetched = groups::fetch(&self.admin, self.wanted_groups(names, is_complete)).await;
+        let fetched = groups::fetch(&self.admin, self.select_groups(names, is_complete)).await;
         Ok((report, fetched))
     }
 
-    /// Reads only the topics of these groups, and Kafka's own. A monitor reports the offsets of all topics.
+    /// Fetches the named groups, and then only their topics and Kafka's internal ones. A monitor still reads all
+    /// topics.
     async fn fetch_named_groups(&mut self, names: BTreeSet<String>) -> Result<(Report, Fetched), ApiError> {
         let names = names.into_iter().map(|name| (name, None)).collect();
-        let names = self.wanted_groups(names, true);
+        let names = self.select_groups(names, true);
         let (visibility, fetched) = tokio::join!(self.visibility(), groups::fetch(&self.admin, names));
         let visibility = visibility?;
 
@@ -258,7 +273,7 @@ impl Tracker {
                 sampled.push(group.name.clone());
             }
         }
-        groups.retain_mut(|group| self.keeps(group, report));
+        groups.retain_mut(|group| self.belongs_in_report(group, report));
 
         let earlier_ends = match self.connect {
             Some(_) => self.earlier_ends(&groups, report).await,
@@ -277,18 +292,22 @@ impl Tracker {
         of_group.unwrap_or(self.options.rules.allowed_lag)
     }
 
-    /// The history of a topic does not count for a new one of its name, nor that of a cluster for another.
+    /// Drops the history of topics that were recreated, and all history if the cluster or its offsets topic was
+    /// replaced.
     fn forget_replaced(&mut self, now: Identity) {
-        let then = std::mem::replace(&mut self.identity, now);
-        if then.cluster_id != self.identity.cluster_id || then.is_replaced(TOPIC, &self.identity) {
-            (self.groups, self.ends) = Default::default();
-            (self.log, self.visibility) = (Ok(CommitLog::default()), None);
+        let previous = std::mem::replace(&mut self.identity, now);
+        if previous.cluster_id != self.identity.cluster_id || previous.is_replaced(TOPIC, &self.identity) {
+            self.groups = HashMap::new();
+            self.ends = HashMap::new();
+            self.log = Ok(CommitLog::default());
+            self.visibility = None;
         }
-        let is_same = |tp: &TopicPartition| !then.is_replaced(&tp.topic, &self.identity);
+
+        let is_same = |tp: &TopicPartition| !previous.is_replaced(&tp.topic, &self.identity);
         self.ends.retain(|tp, _| is_same(tp));
-        for known in self.groups.values_mut() {
-            known.windows.retain(|tp, _| is_same(tp));
-            known.aborted.retain(is_same);
+        for state in self.groups.values_mut() {
+            state.windows.retain(|tp, _| is_same(tp));
+            state.aborted.retain(is_same);
         }
     }
 
@@ -300,8 +319,9 @@ impl Tracker {
         }
     }
 
-    fn wanted_groups(&self, mut groups: GroupTypes, is_complete: bool) -> GroupTypes {
-        // A group must not vanish with its coordinator.
+    fn select_groups(&self, mut groups: GroupTypes, is_complete: bool) -> GroupTypes {
+        // If a broker did not list its groups, the groups of earlier rounds are kept, so that they do not silently
+        // vanish.
         if !is_complete {
             for name in self.groups.keys() {
                 groups.entry(name.clone()).or_default();
@@ -313,20 +333,22 @@ impl Tracker {
         groups
     }
 
-    /// Keeps a window for each partition of a group, and its ends, and drops all others.
-    fn remember(&mut self, report: &Report) {
+    /// Begins the round in the window of each row, and records the end offsets. Drops the state that no row needs any
+    /// more.
+    fn begin_windows(&mut self, report: &Report) {
         self.groups.retain(|name, _| report.group(name).is_some());
         for group in &report.groups {
             let windows = &mut self.groups.entry(group.name.clone()).or_default().windows;
             if group.state.is_some() {
-                windows.retain(|tp, _| group.partitions.binary_search_by(|p| p.partition.cmp(tp)).is_ok());
+                windows.retain(|tp, _| group.partitions.binary_search_by(|row| row.partition.cmp(tp)).is_ok());
             }
-            for p in &group.partitions {
-                let window = windows.entry(p.partition.clone()).or_default();
-                window.begin_round(p.offset, &self.options.rules);
+            for row in &group.partitions {
+                let window = windows.entry(row.partition.clone()).or_default();
+                window.begin_round(row.offset, &self.options.rules);
             }
         }
-        let read: HashSet<&TopicPartition> = self.groups.values().flat_map(|known| known.windows.keys()).collect();
+
+        let read: HashSet<&TopicPartition> = self.groups.values().flat_map(|state| state.windows.keys()).collect();
         self.ends.retain(|tp, _| read.contains(tp));
         for (tp, end) in read.into_iter().filter_map(|tp| Some((tp, report.partition(tp)?.end?))) {
             self.ends
@@ -336,11 +358,12 @@ impl Tracker {
         }
     }
 
-    /// Whether a group belongs in the report. One without any partition gets its cause here.
-    fn keeps(&self, group: &mut Group, report: &Report) -> bool {
+    /// Whether a group belongs in the report. For a group without partitions, this also sets the cause.
+    fn belongs_in_report(&self, group: &mut Group, report: &Report) -> bool {
         if !group.partitions.is_empty() || group.state.is_none() {
             return true;
         }
+
         let is_forgotten = self.groups[&group.name]
             .windows
             .values()

@@ -1,4 +1,5 @@
-//! Searches for the oldest record that each group has not read.
+//! Searches for the oldest record that each group has not read. Each search downloads a record batch, so the searches
+//! that are not essential must fit a budget.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -16,23 +17,23 @@ use crate::lag::{Group, PartitionLag, Report};
 /// A group that has advanced within this time is not stuck, however old its next record is.
 const PROGRESS_MS: i64 = 60_000;
 
-/// So many searches fit the budget even if each gets a batch of Kafka's largest default size.
+/// This many searches fit the budget even if each downloads 1 MiB, Kafka's default limit for a batch.
 const FIRST_SEARCHES: usize = BUDGET_BYTES >> 20;
 
 /// A partition, and the offset at which a search begins.
-type Place = (TopicPartition, i64);
+type SearchStart = (TopicPartition, i64);
 
-/// `None` where the records cannot be read. Omits the searches that have run out of time.
-type Found = HashMap<Place, Option<Unread>>;
+/// The results of searches. A value is `None` if the records cannot be read. A search that timed out has no entry.
+type Found = HashMap<SearchStart, Option<Unread>>;
 
 pub(super) struct Search {
     group: String,
     committed: i64,
-    place: Place,
+    place: SearchStart,
 }
 
 impl Tracker {
-    /// A search goes on where the last one has found nothing.
+    /// Prepares the search for a row. It resumes where the previous search ended without finding a record.
     pub(super) fn search_for(&self, group: &Group, row: &PartitionLag, report: &Report) -> Search {
         let searched = self.unread(&group.name, row, report).map(|unread| unread.next);
         let start = report.partition(&row.partition).and_then(|partition| partition.start);
@@ -48,12 +49,13 @@ impl Tracker {
         let window = self
             .groups
             .get(group)
-            .and_then(|known| known.windows.get(&row.partition));
+            .and_then(|state| state.windows.get(&row.partition));
 
         window.is_some_and(|window| window.has_search_timed_out)
     }
 
-    /// Whether a search has failed where the group stands still. A refusal counts only where it has a member.
+    /// Whether the next record is unknown in a partition in which the group lags and does not advance. Without a member
+    /// on the partition, only a timeout counts, and a refused fetch does not.
     pub(super) fn has_failed_search(&self, group: &Group, report: &Report) -> bool {
         let is_advancing = |row: &PartitionLag| {
             let mut steps = row.commits.windows(2).filter(|pair| pair[0].offset < pair[1].offset);
@@ -69,12 +71,13 @@ impl Tracker {
             .any(|row| self.unread(&group.name, row, report).is_none())
     }
 
+    /// Stores the results of the searches in the windows.
     pub(super) fn note_unread(&mut self, searches: Vec<Search>, found: &Found) {
         for search in searches {
             let outcome = found.get(&search.place);
 
-            let known = self.groups.entry(search.group).or_default();
-            let window = known.windows.entry(search.place.0).or_default();
+            let state = self.groups.entry(search.group).or_default();
+            let window = state.windows.entry(search.place.0).or_default();
             window.has_search_timed_out = outcome.is_none();
 
             if let Some(Some(unread)) = outcome {
@@ -106,7 +109,7 @@ pub(super) async fn run(admin: &Admin, searches: &[Search], required: usize, lim
     found.extend(of_first);
 
     // Groups at the same offset share a fetch.
-    let mut places: HashSet<&Place> = first.iter().map(|search| &search.place).collect();
+    let mut places: HashSet<&SearchStart> = first.iter().map(|search| &search.place).collect();
     let max_places = (BUDGET_BYTES * places.len() / first_bytes.max(1)).max(places.len());
     let more = others
         .iter()
@@ -120,18 +123,18 @@ pub(super) async fn run(admin: &Admin, searches: &[Search], required: usize, lim
     }
 }
 
-/// Also returns the bytes that it has downloaded.
+/// Runs searches until the deadline. Returns their results and the number of bytes downloaded.
 async fn fetch(admin: &Admin, searches: &[Search], deadline: Instant) -> (Found, usize) {
     let mut found = Found::new();
     let mut fetched_bytes = 0;
 
-    for some in searches.chunks(lookups_at_once(admin, LOOKUPS_AT_ONCE)) {
+    for chunk in searches.chunks(lookups_at_once(admin, LOOKUPS_AT_ONCE)) {
         let Some(time_left) = deadline.checked_duration_since(Instant::now()) else {
             break;
         };
 
         let admin = admin.with_timeout(time_left);
-        let places: Vec<Place> = some.iter().map(|search| search.place.clone()).collect();
+        let places: Vec<SearchStart> = chunk.iter().map(|search| search.place.clone()).collect();
         found.extend(look_ahead(&admin, places, IsolationLevel::ReadCommitted, &mut fetched_bytes).await);
     }
     (found, fetched_bytes)

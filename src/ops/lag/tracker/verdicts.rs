@@ -1,4 +1,5 @@
-//! Gathers what a verdict needs beside the commits: the ends at their times, and the oldest unread record.
+//! Gathers the evidence that a verdict needs besides the commits, and passes it to the [`Judge`]: the end offset at the
+//! time of each commit, and the oldest unread record.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -21,18 +22,19 @@ const RECENT_MS: i64 = 100_000;
 const MAX_READS: usize = 1000;
 const MAX_IN_FLIGHT: usize = 2000;
 
-/// By partition and time. `None` if no record has come since.
+/// The end offset of a partition at an earlier time in milliseconds. `None` if no record has arrived since.
 pub(super) type EarlierEnds = HashMap<(TopicPartition, i64), Option<i64>>;
 
-/// A partition of a group, by their places in the report.
-struct Row {
+/// A row of the report, as the indexes of its group and of its partition within that group.
+struct RowRef {
     group: usize,
     partition: usize,
-    told_lag: Option<i64>,
+    reported_lag: Option<i64>,
     least_end: Option<i64>,
 }
 
 impl Tracker {
+    /// Sets the lag and the verdict of every row.
     pub(super) async fn judge(&mut self, groups: &mut [Group], earlier_ends: &EarlierEnds, report: &Report) {
         let may_have_transactions = report.visibility.lacks_topics || report.topic(TRANSACTION_STATE).is_some();
         let judge = |group| {
@@ -44,28 +46,30 @@ impl Tracker {
                 may_have_transactions,
             )
         };
-        let judges = Vec::from_iter(groups.iter().map(judge));
+        let judges: Vec<Judge> = groups.iter().map(judge).collect();
 
         let mut rows = Vec::new();
-        for (g, group) in groups.iter_mut().enumerate() {
-            for (n, p) in group.partitions.iter_mut().enumerate() {
-                // Its lag is not known, for a reason that is.
-                if !group.findings.causes.contains_key(&p.partition) {
-                    rows.push(Row {
-                        group: g,
-                        partition: n,
-                        told_lag: p.lag,
-                        least_end: self.add_lags_of_commits(&group.name, p, earlier_ends, report),
+        for (group_index, group) in groups.iter_mut().enumerate() {
+            for (row_index, row) in group.partitions.iter_mut().enumerate() {
+                // A row that already has a cause, such as a hidden topic, keeps its unknown lag.
+                if !group.findings.causes.contains_key(&row.partition) {
+                    rows.push(RowRef {
+                        group: group_index,
+                        partition: row_index,
+                        reported_lag: row.lag,
+                        least_end: self.add_lags_of_commits(&group.name, row, earlier_ends, report),
                     });
                 }
             }
         }
+
+        // The first pass shows which rows need their next record. Those rows are judged again after the search.
         for row in &rows {
-            self.rule(row, &mut groups[row.group], &judges[row.group], report);
+            self.judge_row(row, &mut groups[row.group], &judges[row.group], report);
         }
 
         for row in self.read_ahead(&rows, groups, report, may_have_transactions).await {
-            self.rule(row, &mut groups[row.group], &judges[row.group], report);
+            self.judge_row(row, &mut groups[row.group], &judges[row.group], report);
         }
 
         for (group, judge) in groups.iter_mut().zip(&judges) {
@@ -76,69 +80,85 @@ impl Tracker {
             group.findings.has_no_markers = !may_have_transactions;
             group.findings.lacks_next_record = self.is_quick_check && self.has_failed_search(group, report);
 
-            let known = self.groups.entry(group.name.clone()).or_default();
-            for row in &group.partitions {
-                if let Some(window) = known.windows.get_mut(&row.partition) {
-                    window.was_warned = row.verdict == Verdict::Warn;
+            self.update_windows(group, report);
+        }
+    }
 
-                    if row.lag > Some(0)
-                        && let Some(length_ms) = window.similar_standstill_ms(report.time_ms, row.lag_ms)
-                    {
-                        group
-                            .findings
-                            .earlier_standstills_ms
-                            .insert(row.partition.clone(), length_ms);
-                    }
-                }
+    /// Remembers the verdicts for the next round, and reports each standstill that resembles an earlier one.
+    fn update_windows(&mut self, group: &mut Group, report: &Report) {
+        let state = self.groups.entry(group.name.clone()).or_default();
+
+        for row in &group.partitions {
+            let Some(window) = state.windows.get_mut(&row.partition) else {
+                continue;
+            };
+            window.was_warned = row.verdict == Verdict::Warn;
+
+            if row.lag > Some(0)
+                && let Some(length_ms) = window.similar_standstill_ms(report.time_ms, row.lag_ms)
+            {
+                group
+                    .findings
+                    .earlier_standstills_ms
+                    .insert(row.partition.clone(), length_ms);
             }
         }
     }
 
-    /// What was found ahead of a row's offset, unless that has moved or been deleted since.
-    pub(super) fn unread(&self, group: &str, p: &PartitionLag, report: &Report) -> Option<Unread> {
-        let start = report.partition(&p.partition)?.start?;
-        let unread = self.groups.get(group)?.windows.get(&p.partition)?.unread?;
+    /// The result of an earlier search for a row's next record, unless the offset has moved on or the record was
+    /// deleted.
+    pub(super) fn unread(&self, group: &str, row: &PartitionLag, report: &Report) -> Option<Unread> {
+        let start = report.partition(&row.partition)?.start?;
+        let unread = self.groups.get(group)?.windows.get(&row.partition)?.unread?;
         let is_left = unread.next >= start || !unread.is_record;
-        ((unread.from..=unread.next).contains(&p.offset.max(0)) && is_left).then_some(unread)
+        ((unread.from..=unread.next).contains(&row.offset.max(0)) && is_left).then_some(unread)
     }
 
-    fn rule(&self, row: &Row, group: &mut Group, judge: &Judge, report: &Report) {
-        let p = &mut group.partitions[row.partition];
+    fn judge_row(&self, row: &RowRef, group: &mut Group, judge: &Judge, report: &Report) {
+        let partition_lag = &mut group.partitions[row.partition];
         let window = self
             .groups
             .get(&group.name)
-            .and_then(|known| known.windows.get(&p.partition));
+            .and_then(|state| state.windows.get(&partition_lag.partition));
         let evidence = Evidence {
             bounds: report
-                .partition(&p.partition)
+                .partition(&partition_lag.partition)
                 .and_then(|now| Some(now.start?..now.end?)),
-            told_lag: row.told_lag,
-            unread: self.unread(&group.name, p, report),
+            reported_lag: row.reported_lag,
+            unread: self.unread(&group.name, partition_lag, report),
             has_search_timed_out: window.is_some_and(|window| window.has_search_timed_out),
             least_end: row.least_end,
             was_warned: window.is_some_and(|window| window.was_warned),
-            ends: self.ends.get(&p.partition).filter(|_| self.options.is_monitor),
+            ends: if self.options.is_monitor {
+                self.ends.get(&partition_lag.partition)
+            } else {
+                None
+            },
         };
-        let ruling = judge.partition(p, &evidence);
-        (p.lag, p.lag_ms, p.verdict) = (ruling.lag, ruling.lag_ms, ruling.verdict);
+
+        let ruling = judge.partition(partition_lag, &evidence);
+        partition_lag.lag = ruling.lag;
+        partition_lag.lag_ms = ruling.lag_ms;
+        partition_lag.verdict = ruling.verdict;
+
         match ruling.cause {
-            Some(cause) => group.findings.causes.insert(p.partition.clone(), cause),
-            None => group.findings.causes.remove(&p.partition),
+            Some(cause) => group.findings.causes.insert(partition_lag.partition.clone(), cause),
+            None => group.findings.causes.remove(&partition_lag.partition),
         };
-        if p.committed().is_none()
+        if partition_lag.committed().is_none()
             && let Some(time_ms) = evidence.unread.and_then(|unread| unread.time_ms)
         {
             group
                 .findings
                 .first_record_times_ms
-                .insert(p.partition.clone(), time_ms);
+                .insert(partition_lag.partition.clone(), time_ms);
         }
         if ruling.lost > 0 {
-            group.findings.lost.insert(p.partition.clone(), ruling.lost);
+            group.findings.lost.insert(partition_lag.partition.clone(), ruling.lost);
         }
     }
 
-    /// The ends of lagging partitions at times before the first round, by the timestamps of their records.
+    /// Looks up, by record timestamps, where lagging partitions ended at times before the first round.
     pub(super) async fn earlier_ends(&self, groups: &[Group], report: &Report) -> EarlierEnds {
         let now_ms = report.time_ms;
         let mut times = BTreeMap::<&TopicPartition, BTreeSet<i64>>::new();
@@ -146,40 +166,50 @@ impl Tracker {
         for group in groups {
             let allowed_lag = self.allowed_lag(group);
 
-            for p in &group.partitions {
-                let end = report.partition(&p.partition).and_then(|partition| partition.end);
-                let lag = end.zip(p.committed()).map(|(end, offset)| end - offset);
-                let ends = match self.ends.get(&p.partition) {
+            for row in &group.partitions {
+                let end = report.partition(&row.partition).and_then(|partition| partition.end);
+                let lag = end.zip(row.committed()).map(|(end, offset)| end - offset);
+                let ends = match self.ends.get(&row.partition) {
                     Some(ends) if lag > Some(allowed_lag) => ends,
                     _ => continue,
                 };
-                let commits = &self.groups[&group.name].windows[&p.partition].commits;
+                let commits = &self.groups[&group.name].windows[&row.partition].commits;
 
                 // A quick check looks only for stalls and stops. Other verdicts would take a request for each commit.
-                let may_be_stalled = commits.len() > 1 && commits.iter().all(|commit| commit.offset == p.offset);
-                let commits = match self.is_quick_check {
-                    false => &commits[..],
-                    // At one offset, the first commit had the least lag.
-                    true if may_be_stalled => &commits[..1],
-                    true => &[],
+                let may_be_stalled = commits.len() > 1 && commits.iter().all(|commit| commit.offset == row.offset);
+                let commits: &[_] = if !self.is_quick_check {
+                    commits
+                } else if may_be_stalled {
+                    // All commits have the same offset, so the first one had the least lag.
+                    &commits[..1]
+                } else {
+                    &[]
                 };
 
-                let unknown = commits.iter().filter(|commit| commit.lag.is_none());
-                let wanted = unknown
-                    .map(|commit| commit.time_ms)
-                    .chain(p.member.map(|_| now_ms - RECENT_MS));
-                let is_full = ends
+                // The lag of a commit needs the end at its time. A partition with a member also needs a recent end,
+                // unless the earlier rounds reach back nearly that far.
+                let recent_ms = now_ms - RECENT_MS;
+                let covers_recent = ends
                     .oldest()
                     .is_some_and(|(time_ms, _)| time_ms <= now_ms - RECENT_MS * 4 / 5);
-                let is_needed =
-                    |time_ms: &i64| ends.at(*time_ms).is_none() && !(is_full && *time_ms == now_ms - RECENT_MS);
-                times.entry(&p.partition).or_default().extend(wanted.filter(is_needed));
+                let without_lag = commits.iter().filter(|commit| commit.lag.is_none());
+
+                let needed = times.entry(&row.partition).or_default();
+                for time_ms in without_lag
+                    .map(|commit| commit.time_ms)
+                    .chain(row.member.map(|_| recent_ms))
+                {
+                    let is_known = ends.at(time_ms).is_some() || (covers_recent && time_ms == recent_ms);
+                    if !is_known {
+                        needed.insert(time_ms);
+                    }
+                }
             }
         }
 
         let in_flight = (LOOKUPS_AT_ONCE / times.len().max(1)).clamp(1, MAX_IN_FLIGHT);
 
-        // A request takes one time for each partition.
+        // A ListOffsets request takes only one timestamp per partition, so the times are spread over several requests.
         let mut requests = Vec::<Vec<(TopicPartition, i64)>>::new();
         for (partition, times) in times {
             requests.resize_with(requests.len().max(times.len()), Vec::new);
@@ -197,6 +227,7 @@ impl Tracker {
         found.into_iter().flatten().collect()
     }
 
+    /// Sends one lookup. The end offset at a time is the offset of the first record after that time.
     async fn ends_at(&self, times: Vec<(TopicPartition, i64)>) -> EarlierEnds {
         let lookup = |(partition, time_ms): &(TopicPartition, i64)| {
             (
@@ -205,14 +236,14 @@ impl Tracker {
             )
         };
         let lookups: Vec<_> = times.iter().map(lookup).collect();
-        let answers = self.admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
-        let answered_ms = chrono::Utc::now().timestamp_millis();
+        let responses = self.admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+        let received_ms = chrono::Utc::now().timestamp_millis();
 
         let mut found = EarlierEnds::new();
-        for (key, (_, answer)) in times.into_iter().zip(answers) {
-            found.extend(match answer {
+        for (key, (_, response)) in times.into_iter().zip(responses) {
+            found.extend(match response {
                 Ok(none) if none.offset < 0 => Some((key, None)),
-                Ok(first) if is_plausible(first.timestamp, answered_ms) => Some((key, Some(first.offset))),
+                Ok(first) if is_plausible(first.timestamp, received_ms) => Some((key, Some(first.offset))),
                 // A record from the future is found for every time, however early it came.
                 _ => None,
             });
@@ -220,51 +251,54 @@ impl Tracker {
         found
     }
 
-    /// Gives a row its commits, each with the lag at its time if that is known. Returns the least of the recent ends.
+    /// Copies the window's commits into a row, each with the lag at its time if that is known. Returns the lowest of
+    /// the recent end offsets.
     fn add_lags_of_commits(
         &mut self,
         group: &str,
-        p: &mut PartitionLag,
+        row: &mut PartitionLag,
         earlier: &EarlierEnds,
         report: &Report,
     ) -> Option<i64> {
-        let window = self.groups.get_mut(group)?.windows.get_mut(&p.partition)?;
-        let end = report.partition(&p.partition).and_then(|partition| partition.end);
-        let Some((end, ends)) = end.zip(self.ends.get(&p.partition)) else {
-            p.commits = window.commits.clone();
+        let window = self.groups.get_mut(group)?.windows.get_mut(&row.partition)?;
+        let end = report.partition(&row.partition).and_then(|partition| partition.end);
+        let Some((end, ends)) = end.zip(self.ends.get(&row.partition)) else {
+            row.commits = window.commits.clone();
             return None;
         };
-        let by_timestamps = |time_ms| Some(earlier.get(&(p.partition.clone(), time_ms))?.unwrap_or(end));
-        for n in 0..window.commits.len() {
-            let commit = window.commits[n];
+        let by_timestamps = |time_ms| Some(earlier.get(&(row.partition.clone(), time_ms))?.unwrap_or(end));
+
+        for index in 0..window.commits.len() {
+            let commit = window.commits[index];
             if commit.lag.is_some() {
                 continue;
             }
-            // An end before the offset that was committed then shows that timestamps are wrong.
-            let estimate = || by_timestamps(commit.time_ms).filter(|then| *then >= commit.offset);
+            // An end offset below the offset that was committed at that time shows that the timestamps are wrong.
+            let estimate = || by_timestamps(commit.time_ms).filter(|end_then| *end_then >= commit.offset);
             // A commit at the present end had no lag, whenever it was made.
             let at_end = (commit.offset >= end).then_some(commit.offset);
-            if let Some(then) = ends.at(commit.time_ms).or_else(estimate).or(at_end) {
-                Arc::make_mut(&mut window.commits)[n].lag = Some((then - commit.offset).max(0));
+            if let Some(end_then) = ends.at(commit.time_ms).or_else(estimate).or(at_end) {
+                Arc::make_mut(&mut window.commits)[index].lag = Some((end_then - commit.offset).max(0));
             }
         }
-        let recent = p.member.and_then(|_| by_timestamps(report.time_ms - RECENT_MS));
-        p.commits = window.commits.clone();
+
+        let recent = row.member.and_then(|_| by_timestamps(report.time_ms - RECENT_MS));
+        row.commits = window.commits.clone();
         ends.oldest().map(|(_, end)| end).into_iter().chain(recent).min()
     }
 
-    /// Looks for the oldest unread record where it decides a verdict, or where its age is not known. Returns those rows.
+    /// Searches for the oldest unread record in each row whose verdict or age depends on it. Returns those rows.
     async fn read_ahead<'r>(
         &mut self,
-        rows: &'r [Row],
+        rows: &'r [RowRef],
         groups: &mut [Group],
         report: &Report,
         may_have_transactions: bool,
-    ) -> Vec<&'r Row> {
+    ) -> Vec<&'r RowRef> {
         let mut ranked = Vec::new();
         for of_group in rows.chunk_by(|a, b| a.group == b.group) {
             let group = &groups[of_group[0].group];
-            let mut open: Vec<_> = of_group
+            let mut candidates: Vec<_> = of_group
                 .iter()
                 .filter_map(|row| {
                     Some((
@@ -274,31 +308,33 @@ impl Tracker {
                 })
                 .collect();
 
-            open.sort_by_key(|(urgency, row)| (*urgency, Reverse(group.partitions[row.partition].lag)));
-            require_backlog_ages(group, &mut open);
-            ranked.extend(open.into_iter().enumerate());
+            candidates.sort_by_key(|(urgency, row)| (*urgency, Reverse(group.partitions[row.partition].lag)));
+            require_backlog_ages(group, &mut candidates);
+            ranked.extend(candidates.into_iter().enumerate());
         }
 
         // The worst partition of each group comes before the second worst of any.
         ranked.sort_by_key(|(rank, (urgency, _))| (*urgency != Urgency::Required, *rank, *urgency));
-        let mut open: Vec<(Urgency, &Row)> = ranked.into_iter().map(|(_, entry)| entry).collect();
+        let mut candidates: Vec<(Urgency, &RowRef)> = ranked.into_iter().map(|(_, entry)| entry).collect();
+
+        // A monitor limits how many records it reads only to learn their age.
         if self.options.is_monitor {
             let mut reads = 0;
-            open.retain(|(_, row)| {
+            candidates.retain(|(_, row)| {
                 let is_only_for_age = groups[row.group].partitions[row.partition].verdict == Verdict::Ok;
                 reads += usize::from(is_only_for_age);
                 !is_only_for_age || reads <= MAX_READS
             });
         }
 
-        let searches: Vec<_> = open
+        let searches: Vec<_> = candidates
             .iter()
             .map(|(_, row)| self.search_for(&groups[row.group], &groups[row.group].partitions[row.partition], report))
             .collect();
-        let required = open.partition_point(|(urgency, _)| *urgency == Urgency::Required);
+        let required = candidates.partition_point(|(urgency, _)| *urgency == Urgency::Required);
         let outcome = unread::run(&self.admin, &searches, required, self.options.limit).await;
 
-        for (_, row) in &open[outcome.affordable..] {
+        for (_, row) in &candidates[outcome.affordable..] {
             let group = &mut groups[row.group];
             group
                 .findings
@@ -307,10 +343,10 @@ impl Tracker {
         }
 
         self.note_unread(searches, &outcome.found);
-        open.into_iter().map(|(_, row)| row).collect()
+        candidates.into_iter().map(|(_, row)| row).collect()
     }
 
-    /// `None` if the row needs no search.
+    /// How much a row needs a search for its next record. `None` if it needs none.
     fn urgency(
         &self,
         group: &Group,
@@ -345,12 +381,13 @@ impl Tracker {
 }
 
 /// Whether a member is stuck in one partition depends on the age of the backlog that it works on in another. So the
-/// largest backlog of each member that stands still somewhere is read, whatever the budget. `open` is sorted by lag.
-fn require_backlog_ages(group: &Group, open: &mut [(Urgency, &Row)]) {
+/// largest backlog of each member that stands still somewhere is read, whatever the budget. `candidates` is sorted by
+/// lag.
+fn require_backlog_ages(group: &Group, candidates: &mut [(Urgency, &RowRef)]) {
     let standing = group.partitions.iter().filter(|row| row.verdict > Verdict::Err);
     let mut members: BTreeSet<usize> = standing.filter_map(|row| row.member).collect();
 
-    for (urgency, row) in open {
+    for (urgency, row) in candidates {
         let row = &group.partitions[row.partition];
         let has_advanced = row.commits.windows(2).any(|pair| pair[0].offset < pair[1].offset);
 
@@ -365,6 +402,7 @@ fn require_backlog_ages(group: &Group, open: &mut [(Urgency, &Row)]) {
 enum Urgency {
     /// A threshold needs its age, or a verdict needs to know that it is no marker and not aborted. No budget applies.
     Required,
+    /// The verdict is not OK.
     InTrouble,
     OnlyForAge,
 }
