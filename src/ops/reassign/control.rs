@@ -22,8 +22,8 @@ pub const LAST_COPY: &str =
 pub(super) const MOVE_COMMAND: &str =
     "'kt reassign-partitions move TOPIC -p N --replicas IDS --allow-replication-factor-change'";
 
-/// The partitions that could lose their last live in-sync replica if they got these targets. An empty target stands for
-/// a cancellation.
+/// The partitions that could lose their last live in-sync replica if they were reassigned to these targets. An empty
+/// target stands for a cancellation.
 #[boxed]
 pub async fn endangered(admin: &Admin, targets: &Assignment) -> Result<Vec<TopicPartition>, ApiError> {
     let topics = targets.keys().map(|partition| partition.topic.to_string()).collect();
@@ -35,6 +35,7 @@ pub async fn endangered(admin: &Admin, targets: &Assignment) -> Result<Vec<Topic
     Ok(refused.map(|(partition, _)| partition.clone()).collect())
 }
 
+/// The error for partitions that [`endangered`] has returned.
 pub fn refusal(partitions: &[TopicPartition]) -> ApiError {
     ApiError::kafka(format!(
         "the running move of {} was not changed: {LAST_COPY}. Start the original brokers. If they are gone, choose live \
@@ -43,22 +44,23 @@ pub fn refusal(partitions: &[TopicPartition]) -> ApiError {
     ))
 }
 
-/// Makes those of `moves` that only lead back from a running move, by cancelling that. Returns their number, and leaves
-/// the others in `moves`. Cancels nothing unless all of them are safe.
+/// Finds the moves that merely return a moving partition to its original brokers, and performs them by cancelling the
+/// running move. Removes them from `moves`, and returns their number. Cancels nothing unless all cancellations are
+/// safe.
 #[boxed]
 pub(super) async fn turn_back(admin: &Admin, moves: &mut Vec<Move>) -> Result<usize, ApiError> {
     if moves.is_empty() {
         return Ok(0);
     }
 
-    let topics = moves.iter().map(|m| m.topic.clone()).collect();
+    let topics = moves.iter().map(|planned| planned.topic.clone()).collect();
     let state = ClusterState::read(admin, Some(&topics), Liveness::Probed).await?;
 
     let mut origins = Assignment::new();
-    for m in moves.iter() {
-        let running = state.moving.get(&m.topic_partition()).map(Placement::during);
-        if running.is_some_and(|running| have_same_brokers(&running.source, &m.to)) {
-            origins.insert(m.topic_partition(), m.to.clone());
+    for planned in moves.iter() {
+        let running = state.moving.get(&planned.topic_partition()).map(Placement::during);
+        if running.is_some_and(|running| have_same_brokers(&running.source, &planned.to)) {
+            origins.insert(planned.topic_partition(), planned.to.clone());
         }
     }
 
@@ -72,11 +74,12 @@ pub(super) async fn turn_back(admin: &Admin, moves: &mut Vec<Move>) -> Result<us
     }
 
     let cancelled = cancel(admin, &state, &origins).await?;
-    moves.retain(|m| !cancelled.contains(&m.topic_partition()));
+    moves.retain(|planned| !cancelled.contains(&planned.topic_partition()));
     Ok(cancelled.len())
 }
 
-/// Cancels moves that `state` has shown to be safe to cancel. Returns those that had not finished meanwhile.
+/// Cancels moves that `state` has shown to be safe to cancel. `origins` has the replicas that each partition returns
+/// to. Returns the cancelled partitions, without any whose move had finished in the meantime.
 #[boxed]
 pub(super) async fn cancel(
     admin: &Admin,
@@ -99,7 +102,8 @@ pub(super) async fn cancel(
     }
 
     // A cancellation leaves the replicas in the order of the move, which may have another preferred leader. With
-    // ZooKeeper, even a new order is a move that waits for all replicas, so it takes all their brokers.
+    // ZooKeeper, even a reordering is a move that waits for all replicas, so it is sent only if all their brokers are
+    // live.
     let mut reorderings = Vec::new();
     for partition in &cancelled {
         let origin = &origins[partition];
@@ -126,6 +130,7 @@ pub async fn throttle(admin: &Admin, rate: i64) -> Result<usize, ApiError> {
         return Ok(0);
     }
 
+    // The moving replicas are added to each topic's lists of throttled replicas. Existing entries stay.
     let mut marks = throttles::on_topics(&throttles::moves(&moving, &[], &BTreeMap::new()))
         .changes()
         .to_vec();
@@ -133,7 +138,7 @@ pub async fn throttle(admin: &Admin, rate: i64) -> Result<usize, ApiError> {
     for (change, found) in marks.iter_mut().zip(present) {
         for (op, found) in change.ops.iter_mut().zip(found?) {
             let before = found.setting.value().unwrap_or_default();
-            op.value = op.value.as_deref().map(|ours| with_marks(before, ours));
+            op.value = op.value.as_deref().map(|added| with_marks(before, added));
         }
     }
     Plan::of(marks).apply_all(admin).await?;
@@ -144,15 +149,17 @@ pub async fn throttle(admin: &Admin, rate: i64) -> Result<usize, ApiError> {
     Ok(moving.len())
 }
 
-/// The replicas that were marked as throttled before, and further ones.
-pub(super) fn with_marks(before: &str, ours: &str) -> String {
-    let all = before
+/// Merges two comma-separated lists of throttled replicas. The wildcard `*` absorbs all other entries.
+pub(super) fn with_marks(before: &str, added: &str) -> String {
+    let marks: BTreeSet<&str> = before
         .split(',')
-        .chain(ours.split(','))
+        .chain(added.split(','))
         .map(str::trim)
-        .filter(|mark| !mark.is_empty());
-    match BTreeSet::from_iter(all) {
-        all if all.contains("*") => "*".to_owned(),
-        all => Vec::from_iter(all).join(","),
+        .filter(|mark| !mark.is_empty())
+        .collect();
+    if marks.contains("*") {
+        return "*".to_owned();
     }
+
+    marks.into_iter().collect::<Vec<_>>().join(",")
 }

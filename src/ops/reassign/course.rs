@@ -1,4 +1,7 @@
-//! Moves that wait for somebody's consent, with the topics that they were planned for.
+//! Holds planned moves while they wait for the user's confirmation.
+//!
+//! A [`Course`] records the cluster id and the topic ids that the moves were planned for. It can therefore report a
+//! topic that was recreated or reassigned in the meantime.
 
 use std::collections::BTreeSet;
 
@@ -17,10 +20,10 @@ pub struct Course {
 }
 
 impl Course {
-    /// The moves must just have been planned.
+    /// Records the current ids of the moves' topics. Call this right after planning.
     ///
     /// # Errors
-    /// No broker answers.
+    /// No broker responds.
     #[boxed]
     pub async fn of(admin: &Admin, moves: Vec<Move>) -> Result<Self, ApiError> {
         let mut course = Self {
@@ -34,7 +37,7 @@ impl Course {
     }
 
     fn topics(&self) -> BTreeSet<String> {
-        self.moves.iter().map(|m| m.topic.clone()).collect()
+        self.moves.iter().map(|planned| planned.topic.clone()).collect()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -49,8 +52,8 @@ impl Course {
         self.moves
     }
 
-    /// Makes the moves that only take a cancellation, and returns their number. An undo does this before it removes the
-    /// throttles of those moves.
+    /// Performs the moves that only require cancelling a running move, and returns their number. An undo does this
+    /// before it removes the throttles of those moves.
     ///
     /// # Errors
     /// A cancellation could delete the last live in-sync replica, or fails.
@@ -66,17 +69,19 @@ impl Course {
     /// What has changed since the moves were planned, in a sentence each.
     ///
     /// # Errors
-    /// No broker answers.
+    /// No broker responds.
     #[boxed]
     pub async fn differences(&self, admin: &Admin) -> Result<Vec<String>, ApiError> {
         if self.is_empty() {
             return Ok(Vec::new());
         }
+
         let now = self.identity.read_again(admin).await?;
         let replaced = self.identity.differences(&now, &self.topics());
         if !replaced.is_empty() {
             return Ok(replaced);
         }
+
         let now = Plan::of(self.moves.iter().map(Move::change)).with_present(admin).await;
         Ok(stale::differences(&self.edits(), &now.edits()))
     }

@@ -1,4 +1,7 @@
-//! What a move has to clean up, kept in a file for the command that comes after a crash.
+//! Saves what a mover has to clean up in a file, so that the next command can finish the cleanup after a crash.
+//!
+//! The file does not list the moves that have yet to start, because planning again for the same goal finds them. Each
+//! cluster has one file, and a lock keeps two commands on this machine from moving its partitions at once.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
@@ -16,6 +19,7 @@ const VERSION: u32 = 1;
 /// How many clusters with the same id can have a file at a time.
 const MAX_ALIKE: usize = 16;
 
+/// The content of the file.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Memo {
     version: u32,
@@ -30,6 +34,7 @@ pub struct Memo {
     pub moved: BTreeSet<(String, i32)>,
 }
 
+/// The value of a throttle config before the mover changed it. `value` is `None` if the config was not set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Saved {
     pub resource: ConfigResource,
@@ -38,23 +43,25 @@ pub struct Saved {
 }
 
 impl Saved {
-    /// Only a broker itself can change its rates.
+    /// Whether this is a rate of a broker that is down. A broker's rates can be changed only while it runs.
     pub fn is_out_of_reach(&self, live: &BTreeSet<i32>) -> bool {
         crate::plan::throttles::broker_id(&self.resource).is_some_and(|id| !live.contains(&id))
     }
 }
 
-/// The file of one cluster. Only one command has it at a time.
+/// The locked file of one cluster.
 #[derive(Debug)]
 pub struct MemoFile {
     path: PathBuf,
     _lock: File,
 }
 
+/// Why the file could not be opened.
 #[derive(Debug)]
 pub enum Unopened {
-    /// The move can do without.
+    /// The state directory is not writable. The move can proceed without a file.
     Unwritable(io::Error),
+    /// Another command holds the lock, or the file cannot be understood. The move must not proceed.
     Refused(String),
 }
 
@@ -67,7 +74,8 @@ fn path_of(dir: &Path, name: &str) -> PathBuf {
             format!("%{byte:02x}")
         }
     };
-    dir.join(format!("moves-{}.json", String::from_iter(name.bytes().map(escape))))
+    let escaped: String = name.bytes().map(escape).collect();
+    dir.join(format!("moves-{escaped}.json"))
 }
 
 /// Whether any cluster has a file.
@@ -77,33 +85,36 @@ pub(super) fn has_any(dir: &Path) -> bool {
     files.any(|file| file.file_name().to_str().is_some_and(is_memo))
 }
 
-/// The name of a cluster's file: its id, and a number if another cluster with that id has a file, too. `now` has all
-/// its topics.
+/// The name of a cluster's file: the cluster id, followed by a number if another cluster with the same id has a file
+/// too. `now` must include all topics, because their ids tell such clusters apart.
 pub(super) fn name_for(dir: &Path, now: &Identity) -> String {
     let id = now.cluster_id.clone().unwrap_or_default();
-    let numbered = (2..=MAX_ALIKE).map(|n| format!("{id} {n}"));
-    let mut free = None;
+    let numbered = (2..=MAX_ALIKE).map(|number| format!("{id} {number}"));
+
+    let mut first_unused = None;
     for name in std::iter::once(id.clone()).chain(numbered) {
         let Ok(bytes) = fs::read(path_of(dir, &name)) else {
-            free.get_or_insert(name);
+            first_unused.get_or_insert(name);
             continue;
         };
-        let seen = serde_json::from_slice::<Memo>(&bytes)
+
+        let recorded = serde_json::from_slice::<Memo>(&bytes)
             .ok()
             .and_then(|memo| memo.identity);
-        if seen.is_none_or(|seen| !seen.kinship(now).is_elsewhere()) {
+        if recorded.is_none_or(|recorded| !recorded.kinship(now).is_elsewhere()) {
             return name;
         }
     }
-    free.unwrap_or(id)
+    first_unused.unwrap_or(id)
 }
 
 impl MemoFile {
-    /// Whether a command has left work in this file, and none is at work on it.
+    /// Whether a command has left cleanup work in this file, and no running command holds the lock.
     pub(super) fn is_abandoned(dir: &Path, name: &str, live: &BTreeSet<i32>) -> bool {
         let path = path_of(dir, name);
         let is_locked = |lock: File| matches!(lock.try_lock(), Err(TryLockError::WouldBlock));
         let Ok(bytes) = fs::read(&path) else { return false };
+
         let is_idle = serde_json::from_slice::<Memo>(&bytes).is_ok_and(|memo| {
             memo.phase.is_empty()
                 && memo.moved.is_empty()
@@ -117,11 +128,12 @@ impl MemoFile {
         let path = path_of(dir, cluster_id);
         let lock = create_private_dir(dir).and_then(|()| File::create(path.with_extension("lock")));
         let lock = lock.map_err(Unopened::Unwritable)?;
-        // Some file systems have no locks.
+        // Other errors are ignored, because some file systems do not support locks.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             let text = "another kt on this machine is moving partitions of this cluster; wait for it, or stop it";
             return Err(Unopened::Refused(text.to_owned()));
         }
+
         let memo = match fs::read(&path) {
             Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(Memo {
                 version: VERSION,
@@ -129,6 +141,7 @@ impl MemoFile {
             }),
             bytes => bytes.and_then(|bytes| Ok(serde_json::from_slice::<Memo>(&bytes)?)),
         };
+
         match memo {
             Ok(memo) if memo.version == VERSION => Ok((Self { path, _lock: lock }, memo)),
             Ok(_) => Err(Unopened::Refused(format!(
@@ -142,16 +155,15 @@ impl MemoFile {
         }
     }
 
+    /// Replaces the file atomically, or removes it if nothing is left to clean up.
     pub fn save(&self, memo: &Memo) -> io::Result<()> {
         if memo.throttles.is_empty() && memo.phase.is_empty() && memo.moved.is_empty() {
-            return fs::remove_file(&self.path).or_else(|e| {
-                if e.kind() == io::ErrorKind::NotFound {
-                    Ok(())
-                } else {
-                    Err(e)
-                }
-            });
+            return match fs::remove_file(&self.path) {
+                Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(()),
+                result => result,
+            };
         }
+
         let mut file = tempfile::NamedTempFile::new_in(self.path.parent().unwrap_or(Path::new(".")))?;
         file.write_all(&serde_json::to_vec(memo)?)?;
         file.as_file().sync_data()?;

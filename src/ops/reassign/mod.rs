@@ -1,4 +1,16 @@
-//! Moves partitions between brokers: `survey` takes a snapshot, the `planner` proposes moves, and the `mover` makes them.
+//! Moves partitions between brokers: `survey` takes a snapshot, the `planner` proposes moves, and the `mover` makes
+//! them.
+//!
+//! No step may cost a partition its last live in-sync replica. So all code that cancels or redirects a move must first
+//! check `ClusterState::may_redirect`.
+//!
+//! Read the files in this order:
+//!
+//! - `snapshot` is the planner's input, and `survey` reads it from a cluster.
+//! - `planner` computes the moves, `summary` describes their effect, and `course` holds them until the user confirms.
+//! - `mover` executes the moves, in the batches that `phases` forms. It decides from a `state` of the cluster, and
+//!   saves what it has to clean up in a `memo` file.
+//! - `control` cancels and throttles moves that are already running, and `stall` finds moves that cannot finish.
 
 #[doc(hidden)]
 pub mod control;
@@ -34,7 +46,7 @@ impl Move {
         Edit { thing, before, after }
     }
 
-    /// The change that starts it.
+    /// The reassignment that starts this move.
     pub fn change(&self) -> Reassign {
         Reassign::to(self.topic_partition(), self.to.clone())
     }

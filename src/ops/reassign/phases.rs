@@ -6,64 +6,91 @@ use std::collections::HashMap;
 use super::mover::Pace;
 use super::planner::Move;
 
-/// What a broker sends or receives in a phase, unless a single partition is larger.
+/// The most bytes that a broker sends or receives in a phase, unless a single partition is larger.
 const MAX_BYTES: i64 = 10 << 30;
+/// The most partitions in a phase.
 const MAX_PARTITIONS: usize = 1000;
 
+/// One direction of a broker's replication traffic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Side {
     Sends(i32),
     Receives(i32),
 }
 
-/// The bytes that each side of a move handles. The preferred leader stands for the one that sends.
-fn sides(m: &Move) -> impl Iterator<Item = (Side, i64)> {
-    let sender = m.from.first().filter(|_| m.gaining().next().is_some());
-    let sent = sender.map(|id| (Side::Sends(*id), m.bytes_to_copy()));
-    m.gaining().map(|id| (Side::Receives(id), m.size_bytes)).chain(sent)
+/// The bytes that each side of a move handles. The preferred leader is assumed to be the sender.
+fn sides(planned: &Move) -> impl Iterator<Item = (Side, i64)> {
+    let received = planned.gaining().map(|id| (Side::Receives(id), planned.size_bytes));
+    let copies_data = planned.gaining().next().is_some();
+    let sent = match planned.from.first() {
+        Some(leader) if copies_data => Some((Side::Sends(*leader), planned.bytes_to_copy())),
+        _ => None,
+    };
+
+    received.chain(sent)
 }
 
+/// The total bytes that each broker sends and receives for these moves.
 pub fn traffic(moves: &[Move]) -> HashMap<Side, i64> {
-    let mut all = HashMap::new();
-    moves
-        .iter()
-        .flat_map(sides)
-        .for_each(|(side, bytes)| *all.entry(side).or_default() += bytes);
-    all
+    let mut totals = HashMap::new();
+    for (side, bytes) in moves.iter().flat_map(sides) {
+        *totals.entry(side).or_default() += bytes;
+    }
+    totals
 }
 
-/// Partitions of a similar size move together, so that a phase does not wait for one of them.
+/// Assigns the moves to phases, the largest first. Partitions of a similar size thus move together, and a phase does
+/// not wait for a single large one.
 pub fn split(mut moves: Vec<Move>, pace: &Pace) -> Vec<Vec<Move>> {
-    moves.sort_by_key(|m| Reverse(m.bytes_to_copy()));
+    moves.sort_by_key(|planned| Reverse(planned.bytes_to_copy()));
+
     let mut phases: Vec<Vec<Move>> = Vec::new();
-    // The partitions and bytes of each side in each phase, and the first phase in which a side may have room.
-    let mut used: HashMap<(Side, usize), (usize, i64)> = HashMap::new();
-    let mut first: HashMap<Option<Side>, usize> = HashMap::new();
-    for m in moves {
+    let mut usage: HashMap<(Side, usize), Usage> = HashMap::new();
+    // These cursors only advance, so that the search for a phase does not scan the full phases again.
+    let mut first_with_room: HashMap<Side, usize> = HashMap::new();
+    let mut first_open = 0;
+
+    for planned in moves {
         let has_room = |side: Side, bytes: i64, phase: usize| {
-            used.get(&(side, phase))
-                .is_none_or(|(count, sum)| *count < pace.phase_size && sum + bytes <= MAX_BYTES)
+            usage
+                .get(&(side, phase))
+                .is_none_or(|used| used.partitions < pace.phase_size && used.bytes + bytes <= MAX_BYTES)
         };
         let is_open = |phase: usize| phases.get(phase).is_none_or(|moves| moves.len() < MAX_PARTITIONS);
-        let mut phase = 0;
-        for side in sides(&m).map(Some).chain([None]) {
-            let first = first.entry(side.map(|(side, _)| side)).or_default();
-            while !side.map_or_else(|| is_open(*first), |(side, bytes)| has_room(side, bytes, *first)) {
+
+        while !is_open(first_open) {
+            first_open += 1;
+        }
+        let mut phase = first_open;
+        for (side, bytes) in sides(&planned) {
+            let first = first_with_room.entry(side).or_default();
+            while !has_room(side, bytes, *first) {
                 *first += 1;
             }
             phase = phase.max(*first);
         }
-        while !(is_open(phase) && sides(&m).all(|(side, bytes)| has_room(side, bytes, phase))) {
+
+        // The phase must have room for all sides at once.
+        while !(is_open(phase) && sides(&planned).all(|(side, bytes)| has_room(side, bytes, phase))) {
             phase += 1;
         }
-        for (side, bytes) in sides(&m) {
-            let (count, sum) = used.entry((side, phase)).or_default();
-            (*count, *sum) = (*count + 1, *sum + bytes);
+
+        for (side, bytes) in sides(&planned) {
+            let used = usage.entry((side, phase)).or_default();
+            used.partitions += 1;
+            used.bytes += bytes;
         }
         phases.resize_with(phases.len().max(phase + 1), Vec::new);
-        phases[phase].push(m);
+        phases[phase].push(planned);
     }
     phases
+}
+
+/// What one side handles in one phase.
+#[derive(Default)]
+struct Usage {
+    partitions: usize,
+    bytes: i64,
 }
 
 #[cfg(test)]

@@ -22,10 +22,11 @@ const SAMPLE_INTERVAL: Duration = Duration::from_millis(1500);
 /// Longer than the 11 seconds over which Kafka enforces a throttle by default.
 const QUOTA_WINDOW: Duration = Duration::from_secs(12);
 
+/// How long [`find`] may watch the moves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum WatchTime {
     Short,
-    /// Where brokers hide their rates, watches the backlog for a whole quota window.
+    /// If a broker hides the value of its throttle, the backlog is watched for a whole quota window.
     Long,
 }
 
@@ -46,19 +47,21 @@ impl Stall {
     }
 }
 
+/// The progress of the running moves at one moment.
 struct Sample {
     at: Instant,
     copied: HashMap<TopicPartition, Copied>,
 }
 
-/// What new records take of one of a broker's two throttles.
+/// The bytes per second that newly produced records use of a broker's leader or follower throttle.
 #[derive(Default)]
 struct Demand {
     rate: i64,
     partitions: Vec<TopicPartition>,
 }
 
-/// Takes 1.5 seconds without writes, and 3 with them. `None` also if the cluster does not tell.
+/// Samples the running moves, and returns those that the throttle keeps from finishing. This takes 1.5 seconds without
+/// writes, and 3 seconds with them. Also returns `None` if the cluster cannot be read.
 #[boxed]
 pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> {
     let admin = &admin.with_timeout(answer_limit(admin));
@@ -89,7 +92,7 @@ pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> 
     let mut needed_rate = 0;
     let mut stalled = BTreeSet::new();
     for ((broker, key), demand) in demands(&state, &second, &last) {
-        // A single burst of writes is no rate.
+        // The lower rate of the two intervals counts, so that a single burst of writes is not taken for a steady rate.
         let steady_rate = earlier
             .get(&(broker, key))
             .map_or(0, |earlier| earlier.rate.min(demand.rate));
@@ -127,7 +130,8 @@ impl Sample {
     async fn after(delay: Duration, admin: &Admin, state: &ClusterState) -> Self {
         sleep(delay).await;
 
-        let copied = survey::progress(admin, &Vec::from_iter(state.moving.clone())).await;
+        let moving: Vec<_> = state.moving.clone().into_iter().collect();
+        let copied = survey::progress(admin, &moving).await;
         Self {
             at: Instant::now(),
             copied,
@@ -149,10 +153,10 @@ fn is_catching_up(demand: &Demand, before: &Sample, after: &Sample) -> bool {
     after.backlog(demand) <= before.backlog(demand)
 }
 
-/// By broker, and by the config of the throttle.
+/// The demand between two samples, by broker and by the name of the throttle config.
 fn demands(state: &ClusterState, before: &Sample, after: &Sample) -> BTreeMap<(i32, &'static str), Demand> {
     let seconds = (after.at - before.at).as_secs_f64();
-    let mut all = BTreeMap::<_, Demand>::new();
+    let mut by_throttle = BTreeMap::<_, Demand>::new();
 
     for (partition, running) in &state.moving {
         let leader = state.partitions.get(partition).and_then(|found| found.leader);
@@ -172,10 +176,10 @@ fn demands(state: &ClusterState, before: &Sample, after: &Sample) -> BTreeMap<(i
             .iter()
             .map(|id| ((*id, FOLLOWER_RATE), write_rate));
         for (throttle, rate) in received.chain([sent]) {
-            let demand = all.entry(throttle).or_default();
+            let demand = by_throttle.entry(throttle).or_default();
             demand.rate += rate as i64;
             demand.partitions.push(partition.clone());
         }
     }
-    all
+    by_throttle
 }

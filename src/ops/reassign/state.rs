@@ -1,5 +1,7 @@
-//! The cluster as a decision about a move sees it, and the rule that no decision may break: a partition keeps a live
-//! in-sync replica.
+//! A partition must always keep a live in-sync replica. [`ClusterState::may_redirect`] checks that rule, and everything
+//! that cancels or redirects a move must call it.
+//!
+//! [`ClusterState`] is the view of the cluster from which all decisions about running moves are made.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -16,7 +18,7 @@ use crate::plan::replicas::Placement;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct PartitionState {
-    /// During a move, both the old and the new ones.
+    /// During a move, this has both the old and the new replicas.
     pub replicas: Vec<i32>,
     pub isr: Vec<i32>,
     pub leader: Option<i32>,
@@ -25,34 +27,37 @@ pub(super) struct PartitionState {
 #[derive(Debug, Default)]
 pub(super) struct ClusterState {
     pub live: BTreeSet<i32>,
-    /// Brokers that did not respond. One that has died stays live and in sync until its session times out.
+    /// The brokers that did not respond to a probe. A dead broker stays live and in sync until its session times out.
     pub silent: BTreeSet<i32>,
     /// All running moves, as the controller has them.
     pub moving: BTreeMap<TopicPartition, PartitionReassignment>,
-    /// Those of the topics that were read, as one broker has them. It can be a moment behind the controller.
+    /// The partitions of the topics that were read, from one broker's metadata, which can lag behind the controller.
     pub partitions: BTreeMap<TopicPartition, PartitionState>,
+    /// The requested topics that do not exist.
     pub deleted: BTreeSet<String>,
     pub identity: Identity,
 
-    // The mover reads the rest between its phases.
+    // `read` leaves the remaining fields empty. The mover fills them between its phases.
     pub cordoned: BTreeSet<i32>,
     pub disks: HashMap<i32, Disks>,
     /// Why a drained broker whose disks cannot be read may have topics that the user cannot see.
     pub blind_spot: Option<String>,
 }
 
+/// How to find out which brokers are alive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Liveness {
     ByMetadata,
-    /// Also asks the brokers of running moves, as it takes before one is cancelled or redirected.
+    /// Also pings the brokers of running moves. This is required before a move is cancelled or redirected.
     Probed,
 }
 
 impl ClusterState {
-    /// `None` reads all topics.
+    /// Reads the running moves, the live brokers, and the partitions of these topics. `None` reads all topics.
     #[boxed]
     pub async fn read(admin: &Admin, topics: Option<&BTreeSet<String>>, liveness: Liveness) -> Result<Self, ApiError> {
-        // The moves come first. One that ends in between would leave its old and new replicas as the assignment.
+        // The moves are read before the metadata. In the other order, a move that ends in between would leave both its
+        // old and its new replicas looking like the assignment.
         let mut state = Self {
             moving: admin.list_partition_reassignments(None).await?.into_iter().collect(),
             ..Self::default()
@@ -133,8 +138,8 @@ impl ClusterState {
         self.may_redirect(partition, &[])
     }
 
-    /// Whether a partition may get another target. Kafka removes old replicas only once new ones are in sync, but it can
-    /// drop those that a running move has added at once, even if no other is alive.
+    /// Whether a partition may get another target. Kafka removes old replicas only once new ones are in sync, but it
+    /// can drop those that a running move has added at once, even if no other is alive.
     pub fn may_redirect(&self, partition: &TopicPartition, target: &[i32]) -> bool {
         let Some(running) = self.moving.get(partition) else {
             return true;
@@ -151,17 +156,18 @@ impl ClusterState {
         let in_sync = found.isr.iter().filter(|id| self.live.contains(id));
         let (lost, kept): (Vec<i32>, Vec<i32>) = in_sync.partition(|id| dropped.contains(id));
 
+        // An in-sync replica must remain. If in-sync replicas are dropped, the remaining one must also have responded.
         kept.iter().any(|id| lost.is_empty() || !self.silent.contains(id))
     }
 }
 
 async fn silent_among(admin: &Admin, brokers: BTreeSet<i32>) -> BTreeSet<i32> {
-    let prompt = admin.with_timeout(answer_limit(admin)).once();
-    let pings: Vec<_> = brokers.iter().map(|id| prompt.ping(*id)).collect();
+    let quick_admin = admin.with_timeout(answer_limit(admin)).once();
+    let pings: Vec<_> = brokers.iter().map(|id| quick_admin.ping(*id)).collect();
 
-    let answers = brokers.into_iter().zip(join_all(pings).await);
-    answers
-        .filter(|(_, answer)| answer.is_err())
+    let responses = brokers.into_iter().zip(join_all(pings).await);
+    responses
+        .filter(|(_, response)| response.is_err())
         .map(|(id, _)| id)
         .collect()
 }

@@ -1,4 +1,4 @@
-//! What moves mean for each broker, and how long they take.
+//! Summarizes planned moves for the user: what each broker holds before and after, and how long the moves take.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,39 +24,52 @@ pub struct BrokerChange {
 }
 
 impl Holdings {
-    fn add(&mut self, place: usize, size_bytes: i64, times: i64) {
+    /// Adds a replica, or removes it if `times` is -1. `position` is its index in the replica list.
+    fn add(&mut self, position: usize, size_bytes: i64, times: i64) {
         self.replicas += times;
-        self.leaders += times * i64::from(place == 0);
+        self.leaders += times * i64::from(position == 0);
         self.bytes += times * size_bytes;
     }
 }
 
-/// All brokers by their ids, including those that are down.
+/// The change on each broker, by broker id. Brokers that are down are included.
 pub fn brokers(snapshot: &Snapshot, moves: &[Move]) -> BTreeMap<i32, BrokerChange> {
-    let mut all: BTreeMap<i32, BrokerChange> = BTreeMap::new();
-    snapshot
-        .brokers
-        .iter()
-        .for_each(|broker| all.entry(broker.id).or_default().rack.clone_from(&broker.rack));
-    for p in &snapshot.partitions {
-        for (place, id) in p.replicas.iter().enumerate() {
-            all.entry(*id).or_default().before.add(place, p.size_bytes, 1);
+    let mut changes: BTreeMap<i32, BrokerChange> = BTreeMap::new();
+    for broker in &snapshot.brokers {
+        changes.entry(broker.id).or_default().rack.clone_from(&broker.rack);
+    }
+
+    for partition in &snapshot.partitions {
+        for (position, id) in partition.replicas.iter().enumerate() {
+            changes
+                .entry(*id)
+                .or_default()
+                .before
+                .add(position, partition.size_bytes, 1);
         }
     }
-    all.values_mut().for_each(|broker| broker.after = broker.before);
-    for m in moves {
-        for (replicas, times) in [(&m.from, -1), (&m.to, 1)] {
-            for (place, id) in replicas.iter().enumerate() {
-                all.entry(*id).or_default().after.add(place, m.size_bytes, times);
+    for change in changes.values_mut() {
+        change.after = change.before;
+    }
+
+    for planned in moves {
+        for (replicas, times) in [(&planned.from, -1), (&planned.to, 1)] {
+            for (position, id) in replicas.iter().enumerate() {
+                changes
+                    .entry(*id)
+                    .or_default()
+                    .after
+                    .add(position, planned.size_bytes, times);
             }
         }
-        m.gaining()
-            .for_each(|id| all.entry(id).or_default().incoming_bytes += m.size_bytes);
+        for id in planned.gaining() {
+            changes.entry(id).or_default().incoming_bytes += planned.size_bytes;
+        }
     }
-    all
+    changes
 }
 
-/// The least time at a throttle. In each phase, the broker that sends or receives the most decides.
+/// The minimum time that the moves take at a throttle rate. Each phase lasts as long as its busiest broker needs.
 pub fn duration(moves: &[Move], pace: &Pace, bytes_per_second: i64) -> Duration {
     let busiest = |phase: Vec<Move>| phases::traffic(&phase).into_values().max().unwrap_or(0) as f64;
     let bytes: f64 = phases::split(moves.to_vec(), pace).into_iter().map(busiest).sum();

@@ -1,4 +1,4 @@
-//! Asks a cluster where its replicas are, how large they are, and how far they have been copied.
+//! Reads from a cluster where its replicas are, how large they are, and how far running moves have copied them.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -28,23 +28,27 @@ pub(super) struct Disks {
     pub sizes: HashMap<TopicPartition, i64>,
     /// `None` from brokers before Kafka 3.3.
     pub free_bytes: Option<i64>,
-    /// Such a directory does not list its replicas.
+    /// An offline log directory does not list its replicas, so `sizes` may be incomplete.
     pub has_offline_dir: bool,
 }
 
 impl Disks {
     fn of(dirs: Vec<LogDirDescription>) -> Self {
         // Directories on one volume report the same size, and nearly the same free space.
-        let mut volumes: Vec<(i64, i64)> = dirs.iter().filter_map(|d| d.total_bytes.zip(d.usable_bytes)).collect();
+        let mut volumes: Vec<(i64, i64)> = dirs
+            .iter()
+            .filter_map(|dir| dir.total_bytes.zip(dir.usable_bytes))
+            .collect();
         volumes.sort_unstable();
         volumes.dedup_by(|a, b| a.0 == b.0 && a.1.abs_diff(b.1) < 1 << 20);
+
         let has_offline_dir = dirs.iter().any(|dir| dir.error.is_some());
         let replicas = dirs.into_iter().flat_map(|dir| dir.replicas);
         Self {
             has_offline_dir,
             sizes: replicas
-                .filter(|(_, r)| !r.is_future)
-                .map(|(tp, r)| (tp, r.size.max(0)))
+                .filter(|(_, replica)| !replica.is_future)
+                .map(|(tp, replica)| (tp, replica.size.max(0)))
                 .collect(),
             free_bytes: volumes.iter().map(|(_, free)| *free).reduce(i64::saturating_add),
         }
@@ -56,10 +60,12 @@ pub(super) async fn live_brokers(admin: &Admin) -> Result<BTreeMap<i32, NodeInfo
     Ok(nodes.into_iter().map(|node| (node.id, node)).collect())
 }
 
-/// The disks of those brokers that answer soon.
+/// Describes the log directories of these brokers. A broker that does not respond promptly is omitted.
 pub(super) async fn disks(admin: &Admin, brokers: BTreeSet<i32>) -> HashMap<i32, Disks> {
     let admin = admin.with_timeout(answer_limit(admin)).once();
-    let described = admin.describe_log_dirs(&Vec::from_iter(brokers)).await.into_iter();
+    let brokers: Vec<i32> = brokers.into_iter().collect();
+
+    let described = admin.describe_log_dirs(&brokers).await.into_iter();
     described
         .filter_map(|(id, dirs)| Some((id, Disks::of(dirs.ok()?))))
         .collect()
@@ -87,40 +93,33 @@ pub async fn hidden_on(admin: &Admin, brokers: &BTreeSet<i32>) -> Result<BTreeSe
     crate::lag::hidden_topics(admin, &topics).await
 }
 
-/// A partition that is moving counts as being where it is going. Brokers in `may_be_silent` need not answer.
+/// Takes a snapshot for the planner. A moving partition is recorded with its target replicas. The brokers in
+/// `may_be_silent` need not report their log directories.
 ///
 /// # Errors
-/// The cluster, or a broker that counts as running, does not answer or refuses.
+/// The cluster, or a broker that counts as running, does not respond or refuses.
 #[boxed]
 pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Snapshot, ApiError> {
-    // The moves come first. One that ends in between would leave its old and new replicas as the assignment.
-    let moving = HashMap::<_, _>::from_iter(admin.list_partition_reassignments(None).await?);
+    // The moves are read before the metadata. In the other order, a move that ends in between would leave both its old
+    // and its new replicas looking like the assignment.
+    let moving: HashMap<_, _> = admin.list_partition_reassignments(None).await?.into_iter().collect();
     let (nodes, topics) = tokio::try_join!(live_brokers(admin), admin.list_topics(true))?;
     let names: Vec<String> = topics.into_iter().map(|topic| topic.name).collect();
+
     let (optional, needed): (BTreeSet<i32>, BTreeSet<i32>) = nodes.keys().partition(|id| may_be_silent.contains(id));
-    let (needed, patient) = (
-        Vec::from_iter(needed),
-        admin.with_timeout(SIZES_LIMIT.min(admin.timeout())),
-    );
-    let (topics, mut all_disks, described) = tokio::join!(
+    let needed: Vec<i32> = needed.into_iter().collect();
+    let sizes_admin = admin.with_timeout(SIZES_LIMIT.min(admin.timeout()));
+
+    let (topics, mut all_disks, log_dirs) = tokio::join!(
         admin.describe_topics(&names, false),
         disks(admin, optional),
-        patient.describe_log_dirs(&needed)
+        sizes_admin.describe_log_dirs(&needed)
     );
-    for (id, dirs) in described {
-        let unknown = |e: ApiError| {
-            let why = if e.is_retriable() {
-                wording::obstacle(&e)
-            } else {
-                e.text().to_owned()
-            };
-            ApiError::with_text(
-                e.code,
-                format!("broker {id} does not report the sizes of its replicas: {why}"),
-            )
-        };
-        all_disks.insert(id, Disks::of(dirs.map_err(unknown)?));
+    for (id, dirs) in log_dirs {
+        let dirs = dirs.map_err(|e| sizes_error(id, &e))?;
+        all_disks.insert(id, Disks::of(dirs));
     }
+
     let mut partitions = Vec::new();
     for (topic, described) in topics {
         let described = match described {
@@ -128,19 +127,22 @@ pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Sn
             described => described?,
         };
         let first = TopicPartition::new(topic.as_str(), 0);
-        for p in described.partitions {
-            let tp = TopicPartition::new(first.topic.clone(), p.partition);
-            let replicas: Vec<i32> = p.replicas.iter().map(|node| node.id).collect();
+        for partition in described.partitions {
+            let tp = TopicPartition::new(first.topic.clone(), partition.partition);
+            let replicas: Vec<i32> = partition.replicas.iter().map(|node| node.id).collect();
             let size = replicas.iter().filter_map(|id| all_disks.get(id)?.sizes.get(&tp)).max();
             partitions.push(Partition {
                 topic: topic.clone(),
-                partition: p.partition,
+                partition: partition.partition,
                 size_bytes: size.copied().unwrap_or(0),
-                replicas: moving.get(&tp).map_or(replicas, |r| Placement::during(r).target),
+                replicas: moving
+                    .get(&tp)
+                    .map_or(replicas, |running| Placement::during(running).target),
             });
         }
     }
     partitions.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
+
     let capacity = |disks: &Disks| Some(disks.free_bytes?.saturating_add(disks.sizes.values().sum()));
     let brokers = nodes.into_values().map(|node| Broker {
         id: node.id,
@@ -154,6 +156,18 @@ pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Sn
     })
 }
 
+fn sizes_error(id: i32, e: &ApiError) -> ApiError {
+    let why = if e.is_retriable() {
+        wording::obstacle(e)
+    } else {
+        e.text().to_owned()
+    };
+    ApiError::with_text(
+        e.code,
+        format!("broker {id} does not report the sizes of its replicas: {why}"),
+    )
+}
+
 /// The moves that bring partitions to these replicas.
 ///
 /// # Errors
@@ -163,59 +177,63 @@ pub async fn moves_to(admin: &Admin, targets: &Assignment) -> Result<Vec<Move>, 
     if targets.is_empty() {
         return Ok(Vec::new());
     }
-    let mut others: BTreeSet<i32> = live_brokers(admin).await?.into_keys().collect();
-    others.retain(|id| !targets.values().any(|replicas| replicas.contains(id)));
+    let mut may_be_silent: BTreeSet<i32> = live_brokers(admin).await?.into_keys().collect();
+    may_be_silent.retain(|id| !targets.values().any(|replicas| replicas.contains(id)));
 
-    // The origin of a running move may just have died. The mover says what that means for the way back.
+    // The source broker of a running move may just have died, so it need not respond here. The mover decides whether
+    // the move can still be reversed.
     let running = moving(admin)
         .await?
         .into_iter()
         .filter(|(partition, _)| targets.contains_key(partition));
-    others.extend(running.flat_map(|(_, running)| running.replicas));
+    may_be_silent.extend(running.flat_map(|(_, running)| running.replicas));
 
-    let one = |p: Partition| {
+    let to_move = |current: Partition| {
         let to = targets
-            .get(&TopicPartition::new(p.topic.as_str(), p.partition))
-            .filter(|to| **to != p.replicas)?;
+            .get(&TopicPartition::new(current.topic.as_str(), current.partition))
+            .filter(|to| **to != current.replicas)?;
         Some(Move {
-            topic: p.topic,
-            partition: p.partition,
-            from: p.replicas,
+            topic: current.topic,
+            partition: current.partition,
+            from: current.replicas,
             to: to.clone(),
-            size_bytes: p.size_bytes,
+            size_bytes: current.size_bytes,
         })
     };
-    Ok(snapshot(admin, &others)
+    Ok(snapshot(admin, &may_be_silent)
         .await?
         .partitions
         .into_iter()
-        .filter_map(one)
+        .filter_map(to_move)
         .collect())
 }
 
-/// Warns of each topic that moves leave with fewer replicas than must be in sync, as far as the cluster tells.
+/// Returns a warning for each topic that the moves leave with fewer replicas than `min.insync.replicas`. Topics whose
+/// configs cannot be read are skipped.
 #[doc(hidden)]
 #[boxed]
 pub async fn below_min_isr(admin: &Admin, moves: &[Move]) -> Vec<String> {
     let mut factors: BTreeMap<&str, usize> = BTreeMap::new();
-    for m in moves.iter().filter(|m| m.to.len() < m.from.len()) {
-        let least = factors.entry(&m.topic).or_insert(m.to.len());
-        *least = m.to.len().min(*least);
+    for planned in moves.iter().filter(|planned| planned.to.len() < planned.from.len()) {
+        let least = factors.entry(&planned.topic).or_insert(planned.to.len());
+        *least = planned.to.len().min(*least);
     }
     if factors.is_empty() {
         return Vec::new();
     }
-    let resources = Vec::from_iter(
-        factors
-            .keys()
-            .map(|topic| ConfigResource::new(ResourceType::Topic, *topic)),
-    );
+
+    let resources: Vec<_> = factors
+        .keys()
+        .map(|topic| ConfigResource::new(ResourceType::Topic, *topic))
+        .collect();
     let described = admin
         .describe_configs(&resources, DescribeConfigsOptions::default())
         .await;
+
     let warning = |(resource, entries): (ConfigResource, Result<Vec<ConfigEntry>, ApiError>)| {
         let entry = entries.ok()?.into_iter().find(|entry| entry.name == MIN_ISR)?;
-        let (min_isr, factor) = (entry.value?.parse().ok()?, factors[resource.name.as_str()]);
+        let min_isr = entry.value?.parse().ok()?;
+        let factor = factors[resource.name.as_str()];
         (factor < min_isr).then(|| too_few_replicas(&resource.name, factor, min_isr))
     };
     described.into_iter().filter_map(warning).collect()
@@ -229,7 +247,7 @@ pub(crate) fn too_few_replicas(topic: &str, factor: usize, min_isr: usize) -> St
     )
 }
 
-/// How far the new replicas of a partition are.
+/// How far the new replicas of a partition have been copied.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Copied {
     pub bytes_left: i64,
@@ -237,24 +255,24 @@ pub struct Copied {
 }
 
 impl Copied {
-    /// 100 only if nothing is left.
+    /// The percentage that has been copied. It is rounded down, so it is 100 only if nothing is left.
     pub fn percent(&self) -> i64 {
         100 - (self.bytes_left as f64 * 100.0 / self.bytes_total.max(1) as f64).ceil() as i64
     }
 }
 
-/// The partitions that are moving, in their order.
+/// The running reassignments, sorted by partition.
 ///
 /// # Errors
-/// The controller does not tell.
+/// The controller does not respond, or refuses the request.
 #[boxed]
 pub async fn moving(admin: &Admin) -> Result<Vec<(TopicPartition, PartitionReassignment)>, ApiError> {
-    let mut all = admin.list_partition_reassignments(None).await?;
-    all.sort_by(|a, b| a.0.cmp(&b.0));
-    Ok(all)
+    let mut running = admin.list_partition_reassignments(None).await?;
+    running.sort_by(|a, b| a.0.cmp(&b.0));
+    Ok(running)
 }
 
-/// The progress of those moves whose brokers answer soon.
+/// The progress of running moves. A move is omitted if its brokers do not promptly report their replica sizes.
 #[boxed]
 pub async fn progress(
     admin: &Admin,
@@ -263,19 +281,28 @@ pub async fn progress(
     if moving.is_empty() {
         return HashMap::new();
     }
+
     let disks = disks(
         admin,
-        moving.iter().flat_map(|(_, r)| r.replicas.iter().copied()).collect(),
+        moving
+            .iter()
+            .flat_map(|(_, running)| running.replicas.iter().copied())
+            .collect(),
     )
     .await;
-    let one = |(tp, r): &(TopicPartition, PartitionReassignment)| {
-        let size = *r.replicas.iter().filter_map(|id| disks.get(id)?.sizes.get(tp)).max()?;
+
+    let progress_of = |(tp, running): &(TopicPartition, PartitionReassignment)| {
+        let size = *running
+            .replicas
+            .iter()
+            .filter_map(|id| disks.get(id)?.sizes.get(tp))
+            .max()?;
         let left = |id: &i32| Some(size - disks.get(id)?.sizes.get(tp).unwrap_or(&0));
         let copied = Copied {
-            bytes_left: r.adding_replicas.iter().map(left).sum::<Option<i64>>()?,
-            bytes_total: r.adding_replicas.iter().map(|_| size).sum(),
+            bytes_left: running.adding_replicas.iter().map(left).sum::<Option<i64>>()?,
+            bytes_total: running.adding_replicas.iter().map(|_| size).sum(),
         };
         Some((tp.clone(), copied))
     };
-    moving.iter().filter_map(one).collect()
+    moving.iter().filter_map(progress_of).collect()
 }

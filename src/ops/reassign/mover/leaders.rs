@@ -1,4 +1,5 @@
-//! A move only changes which replica is preferred. An election makes that replica the leader.
+//! Elects the preferred leaders after the moves. A reassignment only changes which replica is preferred, and it takes
+//! an election to make that replica the leader.
 
 use std::time::Duration;
 
@@ -16,9 +17,19 @@ use crate::reassign::state::{ClusterState, Liveness};
 
 /// How long a new replica may take to become electable.
 const ELECTION_LIMIT: Duration = Duration::from_secs(10);
+const PARTITIONS_PER_ELECTION: usize = 1000;
+
+/// An election is not repeated if the preferred replica already leads, or if the partition is gone.
+fn needs_retry(e: &ApiError) -> bool {
+    !matches!(
+        e.code,
+        ErrorCode::ELECTION_NOT_NEEDED | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
+    )
+}
 
 impl Mover<'_> {
-    /// Fails unless the demoted brokers lead nothing. They may also lead where another replica is preferred already.
+    /// Holds elections until the demoted brokers lead no partition, and fails if that cannot be reached. A demoted
+    /// broker may also lead a partition that was not moved, because another replica was already the preferred one.
     #[boxed]
     pub(super) async fn demote(&mut self) -> Result<(), Stop> {
         let demoted = &self.options.demoted;
@@ -46,7 +57,7 @@ impl Mover<'_> {
             if !can_change || Instant::now() >= deadline {
                 return Err(Stop::Failed(format!(
                     "a demoted broker still leads {}; each needs an in-sync replica on another broker",
-                    brief(&Vec::from_iter(led.keys()))
+                    brief(&led.keys().collect::<Vec<_>>())
                 )));
             }
 
@@ -59,39 +70,42 @@ impl Mover<'_> {
         }
     }
 
+    /// Elects the preferred leaders of the moved partitions. A new replica may not be electable at once, so failed
+    /// elections are retried until the deadline, after which the user gets a note.
     #[boxed]
     pub(super) async fn elect_leaders(&mut self) -> Result<(), String> {
-        let (admin, deadline) = (Gate::bypass(self.admin), Instant::now() + ELECTION_LIMIT);
-        let moved = std::mem::take(&mut self.memo.moved).into_iter();
-        let mut open = Vec::from_iter(moved.map(|(topic, partition)| TopicPartition::new(topic, partition)));
-        while !open.is_empty() {
-            let election = |some: &[TopicPartition]| ElectLeaders {
+        let admin = Gate::bypass(self.admin);
+        let deadline = Instant::now() + ELECTION_LIMIT;
+        let mut pending: Vec<TopicPartition> = std::mem::take(&mut self.memo.moved)
+            .into_iter()
+            .map(|(topic, partition)| TopicPartition::new(topic, partition))
+            .collect();
+
+        while !pending.is_empty() {
+            let elections = pending.chunks(PARTITIONS_PER_ELECTION).map(|chunk| ElectLeaders {
                 election: ElectionType::Preferred,
-                partitions: Some(some.to_vec()),
-            };
-            let failed = |e: ApiError| format!("the preferred leaders were not elected: {}", e.text());
-            let done = Plan::of(open.chunks(1000).map(election))
+                partitions: Some(chunk.to_vec()),
+            });
+            let results = Plan::of(elections)
                 .apply_all(&admin)
                 .await
-                .map_err(failed)?;
-            let is_settled = |e: &ApiError| {
-                matches!(
-                    e.code,
-                    ErrorCode::ELECTION_NOT_NEEDED | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
-                )
-            };
-            let unsettled = done
+                .map_err(|e| format!("the preferred leaders were not elected: {}", e.text()))?;
+
+            pending = results
                 .into_iter()
                 .flatten()
-                .filter(|(_, done)| done.as_ref().is_err_and(|e| !is_settled(e)));
-            open = unsettled.map(|(tp, _)| tp).collect();
+                .filter(|(_, result)| result.as_ref().is_err_and(needs_retry))
+                .map(|(partition, _)| partition)
+                .collect();
+
             if Instant::now() >= deadline {
                 self.note(format!(
                     "the preferred leaders of {} are not in sync, so others lead",
-                    brief(&open)
+                    brief(&pending)
                 ));
                 break;
-            } else if !open.is_empty() {
+            }
+            if !pending.is_empty() {
                 tokio::time::sleep(Duration::from_millis(200)).await;
             }
         }

@@ -1,8 +1,12 @@
-//! Makes moves in phases, under a throttle, and cleans up however that ends.
+//! Executes moves in phases under a replication throttle, and cleans up however the run ends.
 //!
-//! `reconcile` reads the cluster, asks `step` what to do, and does it, until the goal holds. After a stop, the phase that
-//! was running is cancelled where that is safe: without its throttle, it would flood the network. The phases before it
-//! stay. So planning again for the same goal finds what is left, and only the cleaning up needs a file.
+//! After a stop, the running phase is cancelled where that is safe, because without its throttle it would flood the
+//! network. Finished phases stay. Planning again for the same goal finds the remaining moves, so only the cleanup needs
+//! to be saved in a file.
+//!
+//! Read `step` first: it decides the next step as a pure function, which `simulation` tests with seeded faults.
+//! `reconcile` is the loop that reads the cluster and performs those steps. It uses `throttle` to set and restore the
+//! throttles, and `progress` to report to the user. `leaders` elects the preferred leaders at the end.
 
 mod leaders;
 mod progress;
@@ -30,8 +34,9 @@ use super::{control, phases, survey};
 use crate::identity::Identity;
 use crate::plan::replicas::Assignment;
 
-const CALL_LIMIT: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// How fast partitions are moved.
 #[derive(Clone, Copy, Debug)]
 pub struct Pace {
     /// The bytes per second that each broker may send, and receive.
@@ -51,14 +56,14 @@ impl Default for Pace {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Progress {
-    /// From 1.
+    /// The number of the current phase, counted from 1.
     pub phase: usize,
     pub phases: usize,
     pub partitions_done: usize,
     pub partitions: usize,
     pub bytes_left: i64,
     pub bytes: i64,
-    /// At the speed so far.
+    /// An estimate from the speed so far.
     pub time_left: Option<Duration>,
 }
 
@@ -73,7 +78,7 @@ pub enum Event {
 #[derive(Clone, Debug)]
 pub enum Stop {
     Interrupted,
-    /// Brokers that the moves need.
+    /// These brokers are needed for the moves, but are down.
     BrokersDown(BTreeSet<i32>),
     Failed(String),
 }
@@ -88,7 +93,7 @@ impl fmt::Display for Stop {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Interrupted => f.write_str("interrupted"),
-            Self::BrokersDown(ids) => match Vec::from_iter(ids).as_slice() {
+            Self::BrokersDown(ids) => match ids.iter().collect::<Vec<_>>().as_slice() {
                 [id] => write!(f, "broker {id} is down"),
                 ids => write!(f, "brokers {} are down", brief(ids)),
             },
@@ -101,7 +106,7 @@ impl fmt::Display for Stop {
 pub struct Report {
     pub progress: Progress,
     pub stop: Option<Stop>,
-    /// What could not be cleaned up, in a sentence each. The next move does it.
+    /// One sentence for each thing that could not be cleaned up. The next run tries again.
     pub left_over: Vec<String>,
 }
 
@@ -115,9 +120,9 @@ pub struct Options<'a> {
     pub drained: BTreeSet<i32>,
     /// These brokers must end without leaders.
     pub demoted: BTreeSet<i32>,
-    /// The topics that those two apply to, including any that are created meanwhile. `None` means all.
+    /// The topics that `drained` and `demoted` apply to, including any created during the run. `None` means all.
     pub topics: Option<&'a (dyn Fn(&str) -> bool + Sync)>,
-    /// Where further partitions must end. Some may be on their way already.
+    /// The replicas that further partitions must have at the end. Some of them may be moving already.
     pub expected: Assignment,
     /// After this time, the current phase is left running under its throttle.
     pub time_limit: Option<Duration>,
@@ -153,14 +158,14 @@ struct Mover<'a> {
     throttling: throttle::Throttling,
     memo: Memo,
     file: Option<MemoFile>,
-    tell: &'a (dyn Fn(Event) + Sync),
+    on_event: &'a (dyn Fn(Event) + Sync),
     meter: progress::Meter,
 }
 
 /// Whether a move of this cluster was killed, and has left something to clean up. [`run`] does that.
 ///
 /// # Errors
-/// No broker answers.
+/// No broker responds.
 #[doc(hidden)]
 #[boxed]
 pub async fn is_abandoned(admin: &Admin, dir: &Path) -> Result<bool, ApiError> {
@@ -179,36 +184,36 @@ pub async fn await_other_mover(admin: &Admin, dir: &Path) -> Result<(), ApiError
     const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
     let name = memo::name_for(dir, &Identity::read_all(admin).await?);
-    let deadline = Instant::now() + reconcile::RECHECK_LIMIT + CALL_LIMIT;
+    let deadline = Instant::now() + reconcile::RECHECK_LIMIT + REQUEST_TIMEOUT;
 
-    // A wait for the lock itself could not be given up.
+    // This polls, because a blocking wait for the lock could not time out.
     while matches!(MemoFile::open(dir, &name), Err(Unopened::Refused(_))) && Instant::now() < deadline {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }
 
-/// Makes the moves, until `stop` resolves. First it waits for those that are running. `dir` keeps what has to be cleaned
-/// up, also for the next call if this one never returns.
+/// Executes the moves, unless `stop` resolves first. It begins by waiting for reassignments that are already running.
+/// What has to be cleaned up is saved in `dir`, so that the next call can do it if this process is killed.
 pub async fn run(
     admin: &Admin,
     moves: Vec<Move>,
     pace: Pace,
     dir: Option<&Path>,
-    tell: &(dyn Fn(Event) + Sync),
+    on_event: &(dyn Fn(Event) + Sync),
     stop: impl Future<Output = ()>,
 ) -> Report {
-    reach(admin, moves, &Options::at(pace), dir, tell, stop).await
+    reach(admin, moves, &Options::at(pace), dir, on_event, stop).await
 }
 
-/// Like [`run`], and succeeds only if the whole goal holds.
+/// Like [`run`], but succeeds only if everything that `options` demands holds as well.
 #[doc(hidden)]
 pub async fn reach(
     admin: &Admin,
     moves: Vec<Move>,
     options: &Options<'_>,
     dir: Option<&Path>,
-    tell: &(dyn Fn(Event) + Sync),
+    on_event: &(dyn Fn(Event) + Sync),
     stop: impl Future<Output = ()>,
 ) -> Report {
     let mut mover = Mover {
@@ -219,7 +224,7 @@ pub async fn reach(
         throttling: throttle::Throttling::default(),
         memo: Memo::default(),
         file: None,
-        tell,
+        on_event,
         meter: progress::Meter::new(moves.len()),
     };
 
@@ -240,11 +245,12 @@ pub async fn reach(
     }
 }
 
-/// Finds what would keep these moves from starting, for a dry run, and for a caller that starts them all at once.
+/// Checks that nothing keeps these moves from starting. This is for dry runs, and for callers that start all moves at
+/// once.
 #[doc(hidden)]
 #[boxed]
 pub async fn check(admin: &Admin, moves: &[Move]) -> Result<(), Stop> {
-    let topics = moves.iter().map(|m| m.topic.clone()).collect();
+    let topics = moves.iter().map(|planned| planned.topic.clone()).collect();
     let mut state = ClusterState::read(admin, Some(&topics), Liveness::Probed).await?;
     state.cordoned = survey::cordoned(admin).await?;
 
@@ -256,10 +262,10 @@ pub async fn check(admin: &Admin, moves: &[Move]) -> Result<(), Stop> {
 
 impl Mover<'_> {
     fn note(&self, text: String) {
-        (self.tell)(Event::Note(text));
+        (self.on_event)(Event::Note(text));
     }
 
-    fn without_file(&mut self, why: &dyn fmt::Display) {
+    fn continue_without_file(&mut self, why: &dyn fmt::Display) {
         self.file = None;
         self.note(format!(
             "warning: the state of this move cannot be saved, so a crash would leave its throttles: {why}"
@@ -270,7 +276,7 @@ impl Mover<'_> {
         self.memo.phase = [&self.task.phase[..], &self.parked].concat();
 
         if let Some(Err(e)) = self.file.as_ref().map(|file| file.save(&self.memo)) {
-            self.without_file(&e);
+            self.continue_without_file(&e);
         }
     }
 
@@ -295,12 +301,16 @@ impl Mover<'_> {
         self.reconcile().await
     }
 
+    /// Locks and loads the cluster's file, and parks the moves that an earlier run has left in it.
     fn open_memo(&mut self, dir: Option<&Path>, moves: &[Move]) -> Result<(), Stop> {
         if let Some(dir) = dir {
             match MemoFile::open(dir, &memo::name_for(dir, &self.task.identity)) {
-                Ok((file, memo)) => (self.file, self.memo) = (Some(file), memo),
+                Ok((file, memo)) => {
+                    self.file = Some(file);
+                    self.memo = memo;
+                }
                 Err(Unopened::Refused(why)) => return Err(Stop::Failed(why)),
-                Err(Unopened::Unwritable(e)) => self.without_file(&format!("{}: {e}", dir.display())),
+                Err(Unopened::Unwritable(e)) => self.continue_without_file(&format!("{}: {e}", dir.display())),
             }
         }
 
@@ -312,34 +322,40 @@ impl Mover<'_> {
                 .filter(|topic| earlier.is_replaced(topic, &self.task.identity));
             let replaced: BTreeSet<_> = topics.cloned().collect();
 
-            self.memo.phase.retain(|m| !replaced.contains(&m.topic));
+            self.memo.phase.retain(|planned| !replaced.contains(&planned.topic));
             self.forget_throttles(&replaced);
         }
 
-        let topics = moves.iter().chain(&self.memo.phase).map(|m| m.topic.clone());
+        let topics = moves
+            .iter()
+            .chain(&self.memo.phase)
+            .map(|planned| planned.topic.clone());
         self.memo.identity = Some(self.task.identity.narrowed(&topics.collect()));
         self.parked.clone_from(&self.memo.phase);
         Ok(())
     }
 
-    /// Takes over the phase of an earlier run. Its moves that wait for a dead broker must not block other work.
+    /// Takes over the moves of an earlier run that are still running. If there are new `moves`, any that wait for a
+    /// dead broker stay parked, so that they do not block the new work.
     async fn resume(&mut self, moves: &[Move]) -> Result<(), Stop> {
         if self.parked.is_empty() {
             return Ok(());
         }
 
-        let topics = self.parked.iter().map(|m| m.topic.clone()).collect();
+        let topics = self.parked.iter().map(|planned| planned.topic.clone()).collect();
         let state = ClusterState::read(self.admin, Some(&topics), Liveness::ByMetadata).await?;
-        self.parked.retain(|m| state.is_moving_to(&m.topic_partition(), &m.to));
+        self.parked
+            .retain(|planned| state.is_moving_to(&planned.topic_partition(), &planned.to));
 
-        let resumed = self
-            .parked
-            .extract_if(.., |m| moves.is_empty() || !state.is_blocked(&m.topic_partition()));
+        let resumed = self.parked.extract_if(.., |planned| {
+            moves.is_empty() || !state.is_blocked(&planned.topic_partition())
+        });
         self.task.phase = resumed.collect();
         Ok(())
     }
 
-    /// Cancels what may be cancelled, and cleans up.
+    /// Ends the run: cancels the current phase where that is safe, and restores the throttles. If all partitions were
+    /// moved, it also elects their leaders.
     #[boxed]
     async fn finish(&mut self, mut stop: Option<Stop>) -> Report {
         let has_moved_all =
@@ -381,24 +397,24 @@ impl Mover<'_> {
 }
 
 fn names(moves: &[Move]) -> String {
-    brief(&Vec::from_iter(moves.iter().map(Move::topic_partition)))
+    let partitions: Vec<_> = moves.iter().map(Move::topic_partition).collect();
+    brief(&partitions)
 }
 
 impl Report {
-    /// Why it has ended early, how far it has come, and what it has left behind. Empty if all went well.
+    /// Sentences that say why the run ended early, how far it came, and what it left behind. Empty if all went well.
     pub fn troubles(&self) -> Vec<String> {
         let rest = match (&self.stop, self.left_over.is_empty()) {
             (None, true) => return Vec::new(),
             (_, true) if self.progress.partitions_done < self.progress.partitions => "; the others are where they were",
             _ => "",
         };
-        let (done, all) = (
-            self.progress.partitions_done,
-            crate::words::count(self.progress.partitions, "partition"),
-        );
-        let why = self.stop.iter().map(ToString::to_string);
-        why.chain([format!("moved {done} of {all}{rest}")])
-            .chain(self.left_over.iter().cloned())
-            .collect()
+        let done = self.progress.partitions_done;
+        let total = crate::words::count(self.progress.partitions, "partition");
+
+        let mut sentences: Vec<String> = self.stop.iter().map(ToString::to_string).collect();
+        sentences.push(format!("moved {done} of {total}{rest}"));
+        sentences.extend(self.left_over.iter().cloned());
+        sentences
     }
 }

@@ -13,14 +13,15 @@ use crate::reassign::survey;
 
 /// How often a phase without progress is examined. Kafka enforces a throttle over 11 seconds, and can pause that long.
 const STALL_INTERVAL: Duration = Duration::from_secs(15);
-/// After so many examinations, the user is told even without a cause.
+/// After this many examinations, the stall is reported even if no cause was found.
 const STALL_CHECKS: u32 = 4;
 
+/// The progress of a run, and the counters from which it is computed.
 pub(super) struct Meter {
     pub progress: Progress,
     pub has_begun: bool,
     began: Instant,
-    /// Of the finished phases.
+    /// The partitions of the finished phases. `bytes_done` has their bytes.
     partitions_done: usize,
     bytes_done: i64,
     last_progress: Instant,
@@ -60,6 +61,7 @@ impl Meter {
         self.bytes_done += phase.iter().map(Move::bytes_to_copy).sum::<i64>();
     }
 
+    /// Recomputes the totals after a phase has finished, or moves were dropped.
     pub fn recount(&mut self, task: &Task) {
         let left = task.pending.iter().flatten().chain(&task.phase);
         let progress = &mut self.progress;
@@ -78,27 +80,37 @@ impl Meter {
 }
 
 impl Mover<'_> {
+    /// Measures and reports how much of the current phase has been copied.
     pub(super) async fn measure(&mut self, state: &ClusterState) {
         let phase = &self.task.phase;
-        let arrived = phase.iter().filter(|m| state.is_at(&m.topic_partition(), &m.to));
+        let arrived = phase
+            .iter()
+            .filter(|planned| state.is_at(&planned.topic_partition(), &planned.to));
         self.meter.progress.partitions_done = self.meter.partitions_done + arrived.count();
 
         let running: Vec<_> = phase
             .iter()
-            .filter(|m| state.moving.contains_key(&m.topic_partition()))
+            .filter(|planned| state.moving.contains_key(&planned.topic_partition()))
             .cloned()
             .collect();
-        let copied = survey::progress(self.admin, &Vec::from_iter(state.moving.clone())).await;
+        let moving: Vec<_> = state.moving.clone().into_iter().collect();
+        let copied = survey::progress(self.admin, &moving).await;
 
-        // Partitions grow while they move. The bar must not.
-        let left = running
-            .iter()
-            .map(|m| Some(copied.get(&m.topic_partition())?.bytes_left.min(m.bytes_to_copy())));
-        let later: i64 = self.task.pending.iter().flatten().map(Move::bytes_to_copy).sum();
+        // Partitions grow while they move. Each counts with at most its planned size, so that progress never goes
+        // backwards.
+        let left = running.iter().map(|planned| {
+            Some(
+                copied
+                    .get(&planned.topic_partition())?
+                    .bytes_left
+                    .min(planned.bytes_to_copy()),
+            )
+        });
+        let bytes_pending: i64 = self.task.pending.iter().flatten().map(Move::bytes_to_copy).sum();
 
         match left.sum::<Option<i64>>() {
-            Some(left) if later + left < self.meter.progress.bytes_left => {
-                self.meter.progress.bytes_left = later + left;
+            Some(left) if bytes_pending + left < self.meter.progress.bytes_left => {
+                self.meter.progress.bytes_left = bytes_pending + left;
                 self.meter.note_progress();
             }
             _ => self.examine_stall(&running).await,
@@ -132,9 +144,12 @@ impl Mover<'_> {
             _ => copied as f64 / self.meter.began.elapsed().as_secs_f64(),
         };
 
-        progress.time_left = Duration::try_from_secs_f64(progress.bytes_left as f64 / speed)
-            .ok()
-            .filter(|_| self.meter.stall_checks < STALL_CHECKS);
-        (self.tell)(Event::Progress(*progress));
+        let is_stalled = self.meter.stall_checks >= STALL_CHECKS;
+        progress.time_left = if is_stalled {
+            None
+        } else {
+            Duration::try_from_secs_f64(progress.bytes_left as f64 / speed).ok()
+        };
+        (self.on_event)(Event::Progress(*progress));
     }
 }

@@ -1,4 +1,5 @@
-//! The loop around `next_step`. Kafka has no event for the end of a move, so it polls.
+//! The mover's main loop: it reads the cluster, gets the next step from [`next_step`], and performs it. Kafka has no
+//! notification for the end of a reassignment, so the loop polls.
 
 use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
@@ -10,19 +11,20 @@ use kt_formats::check::Truth;
 use tokio::time::{Instant, sleep};
 
 use super::step::{Obstacle, Step, next_step};
-use super::{CALL_LIMIT, Mover, Stop};
+use super::{Mover, REQUEST_TIMEOUT, Stop};
 use crate::lag::sees_topics_on;
 use crate::plan::{Plan, throttles};
 use crate::reassign::planner::Move;
 use crate::reassign::state::{ClusterState, Liveness};
 use crate::reassign::{control, survey};
 
-/// How long the cluster may be without an answer, as during the election of a controller.
+/// How long the cluster may fail to respond, as during a controller election.
 const OUTAGE_LIMIT: Duration = Duration::from_secs(60);
-/// How long a broker may be behind the controller.
+/// How long a broker's metadata may lag behind the controller.
 pub(super) const RECHECK_LIMIT: Duration = Duration::from_secs(10);
 
-/// Small partitions arrive at once, and large clusters must not be asked often.
+/// Sleeps between two polls, the longer the more time has passed. Small partitions arrive at once, while a long move
+/// should not load the cluster with requests.
 async fn pause(since: Instant) {
     sleep((since.elapsed() / 4).clamp(Duration::from_millis(20), Duration::from_secs(1))).await;
 }
@@ -35,7 +37,7 @@ impl Mover<'_> {
         let mut has_announced_others = false;
 
         loop {
-            let state = self.read_patiently().await?;
+            let state = self.read_with_retries().await?;
             let step = next_step(&self.task, self.options, &state);
             if !matches!(step, Step::Recheck(_)) {
                 rechecking_since = None;
@@ -68,7 +70,7 @@ impl Mover<'_> {
                     self.meter.recount(&self.task);
                 }
                 Step::Start(moves) => {
-                    // A topic may have gone just now. Nothing else is a reason to try again.
+                    // If a topic has just been deleted, the next step skips it. Any other failure ends the run.
                     if let Err(stop) = self.start_phase(moves).await
                         && !self.has_lost_topic().await
                     {
@@ -78,7 +80,7 @@ impl Mover<'_> {
                 }
                 Step::FinishPhase => self.finish_phase().await,
                 Step::Cancel(origins) => {
-                    control::cancel(&self.admin.with_timeout(CALL_LIMIT), &state, origins).await?;
+                    control::cancel(&self.admin.with_timeout(REQUEST_TIMEOUT), &state, origins).await?;
                     self.task.advance(&step);
                 }
                 Step::Leave(_) => {
@@ -92,12 +94,13 @@ impl Mover<'_> {
     async fn start_phase(&mut self, moves: &[Move]) -> Result<(), Stop> {
         self.set_throttles(moves).await?;
 
-        // The file must know of the moves before the cluster does.
+        // The moves are saved before they are sent, so that a crash cannot leave a move that the file does not list.
         let partitions: HashSet<_> = moves.iter().map(Move::topic_partition).collect();
-        self.parked.retain(|m| !partitions.contains(&m.topic_partition()));
+        self.parked
+            .retain(|planned| !partitions.contains(&planned.topic_partition()));
         self.memo
             .moved
-            .extend(moves.iter().map(|m| (m.topic.clone(), m.partition)));
+            .extend(moves.iter().map(|planned| (planned.topic.clone(), planned.partition)));
         self.task.advance(&Step::Start(moves.to_vec()));
         self.save();
 
@@ -127,8 +130,8 @@ impl Mover<'_> {
         self.restore_throttles(|saved| throttles::is_mark(&saved.key)).await;
     }
 
-    /// Passes over a cluster that is away for a while, unless the mover is stopping.
-    async fn read_patiently(&self) -> Result<ClusterState, Stop> {
+    /// Reads the cluster's state, and retries through a short outage unless the mover is stopping.
+    async fn read_with_retries(&self) -> Result<ClusterState, Stop> {
         let since = Instant::now();
 
         loop {
@@ -141,23 +144,24 @@ impl Mover<'_> {
         }
     }
 
-    /// Reads as much as the next step can depend on.
+    /// Reads only the parts of the cluster's state that the next step can depend on.
     async fn read(&self) -> Result<ClusterState, ApiError> {
-        let admin = &self.admin.with_timeout(CALL_LIMIT);
+        let admin = &self.admin.with_timeout(REQUEST_TIMEOUT);
         let current = self.task.current();
-        let is_following = !self.task.phase.is_empty() && !self.task.is_stopping;
+        let is_waiting_for_phase = !self.task.phase.is_empty() && !self.task.is_stopping;
 
-        let topics = current.map(|moves| moves.iter().map(|m| m.topic.clone()).collect());
-        let liveness = if is_following {
+        let topics = current.map(|moves| moves.iter().map(|planned| planned.topic.clone()).collect());
+        let liveness = if is_waiting_for_phase {
             Liveness::ByMetadata
         } else {
             Liveness::Probed
         };
         let mut state = ClusterState::read(admin, topics.as_ref(), liveness).await?;
-        if is_following || self.task.is_stopping {
+        if is_waiting_for_phase || self.task.is_stopping {
             return Ok(state);
         }
 
+        // A phase is about to start, and the brokers that get replicas must have room and must not be cordoned.
         if let Some(moves) = current {
             let gaining: BTreeSet<_> = moves.iter().flat_map(Move::gaining).collect();
             let (disks, cordoned) = tokio::join!(survey::disks(admin, &gaining & &state.live), survey::cordoned(admin));
@@ -166,13 +170,14 @@ impl Mover<'_> {
             return Ok(state);
         }
 
+        // All moves are done, and it remains to verify that the drained brokers are empty.
         let drained = &self.options.drained;
         state.disks = survey::disks(admin, drained & &state.live).await;
         if drained
             .iter()
             .any(|id| state.disks.get(id).is_none_or(|disks| disks.has_offline_dir))
         {
-            let brokers = Vec::from_iter(drained | &state.live);
+            let brokers: Vec<i32> = drained.union(&state.live).copied().collect();
             if let Truth::Unknown(reason) = sees_topics_on(admin, &brokers, |topic| self.options.covers(topic)).await {
                 state.blind_spot = Some(reason);
             }
@@ -181,6 +186,7 @@ impl Mover<'_> {
     }
 }
 
+/// Waits before an obstacle is checked again, or fails if it has lasted too long.
 async fn recheck(obstacle: &Obstacle, since: Instant) -> Result<(), Stop> {
     if since.elapsed() > RECHECK_LIMIT {
         return Err(obstacle.clone().into());

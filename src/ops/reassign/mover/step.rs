@@ -1,4 +1,5 @@
-//! The mover's decisions: one pure function from the goal and the cluster's state to the next step.
+//! Decides what the mover does next. [`next_step`] is a pure function of the goal and the cluster's state, so the
+//! simulation can test it against faults without a cluster.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -38,17 +39,18 @@ pub(super) enum Step {
         deleted: BTreeSet<String>,
         replaced: BTreeSet<String>,
     },
+    /// Wait for this many reassignments that were started elsewhere.
     WaitForOthers(usize),
     /// Start the next phase.
     Start(Vec<Move>),
     WaitForPhase,
     FinishPhase,
-    /// With the replicas that each partition returns to.
+    /// Cancel these moves. Each partition returns to the given replicas.
     Cancel(Assignment),
     /// An obstacle that counts only if it lasts, because a broker may just be behind the controller.
     Recheck(Obstacle),
     Abort(Obstacle),
-    /// The end of stopping. These moves cannot be cancelled safely.
+    /// Finish stopping, and leave these moves running, because they cannot be cancelled safely.
     Leave(Vec<Move>),
     /// The goal holds.
     Done,
@@ -99,13 +101,13 @@ impl Task {
         self.pending.front()
     }
 
-    /// Notes that a step is taken.
+    /// Updates the task for a step that is being performed.
     pub fn advance(&mut self, step: &Step) {
         match step {
             Step::Skip { deleted, replaced } => {
                 let gone: BTreeSet<&str> = deleted.union(replaced).map(String::as_str).collect();
                 for moves in self.pending.iter_mut().chain([&mut self.phase]) {
-                    moves.retain(|m| !gone.contains(m.topic.as_str()));
+                    moves.retain(|planned| !gone.contains(planned.topic.as_str()));
                 }
 
                 self.pending.retain(|moves| !moves.is_empty());
@@ -116,10 +118,14 @@ impl Task {
                 self.pending.pop_front();
                 self.phase.clone_from(moves);
             }
-            Step::FinishPhase => self
-                .expected
-                .extend(self.phase.drain(..).map(|m| (m.topic_partition(), m.to))),
-            Step::Cancel(origins) => self.phase.retain(|m| !origins.contains_key(&m.topic_partition())),
+            Step::FinishPhase => self.expected.extend(
+                self.phase
+                    .drain(..)
+                    .map(|planned| (planned.topic_partition(), planned.to)),
+            ),
+            Step::Cancel(origins) => self
+                .phase
+                .retain(|planned| !origins.contains_key(&planned.topic_partition())),
             Step::Leave(moves) => self.phase.clone_from(moves),
             Step::WaitForOthers(_) | Step::WaitForPhase | Step::Recheck(_) | Step::Abort(_) | Step::Done => {}
         }
@@ -131,7 +137,8 @@ pub(super) fn next_step(task: &Task, options: &Options<'_>, state: &ClusterState
         return stop(task, state);
     }
 
-    let topics = task.current().into_iter().flatten().map(|m| &m.topic);
+    // The moves of deleted or recreated topics are dropped first.
+    let topics = task.current().into_iter().flatten().map(|planned| &planned.topic);
     let deleted: BTreeSet<_> = topics
         .clone()
         .filter(|topic| state.deleted.contains(*topic))
@@ -146,7 +153,7 @@ pub(super) fn next_step(task: &Task, options: &Options<'_>, state: &ClusterState
     }
 
     if !task.phase.is_empty() {
-        return follow(&task.phase, state);
+        return watch_phase(&task.phase, state);
     }
     if let Some(obstacle) = missing_brokers(task.pending.iter().flatten(), state) {
         return Step::Abort(obstacle);
@@ -165,25 +172,33 @@ pub(super) fn next_step(task: &Task, options: &Options<'_>, state: &ClusterState
     }
 }
 
+/// The next step while stopping: cancel what is safe to cancel, and then leave the rest.
 fn stop(task: &Task, state: &ClusterState) -> Step {
-    // A move that another client has redirected is theirs now.
+    // A move that another client has redirected is no longer this mover's to cancel.
     let running = task
         .phase
         .iter()
-        .filter(|m| state.is_moving_to(&m.topic_partition(), &m.to));
-    let (safe, left): (Vec<_>, Vec<_>) = running.cloned().partition(|m| state.may_cancel(&m.topic_partition()));
+        .filter(|planned| state.is_moving_to(&planned.topic_partition(), &planned.to));
+    let (safe, unsafe_to_cancel): (Vec<_>, Vec<_>) = running
+        .cloned()
+        .partition(|planned| state.may_cancel(&planned.topic_partition()));
 
     if safe.is_empty() {
-        Step::Leave(left)
+        Step::Leave(unsafe_to_cancel)
     } else {
-        Step::Cancel(safe.into_iter().map(|m| (m.topic_partition(), m.from)).collect())
+        Step::Cancel(
+            safe.into_iter()
+                .map(|planned| (planned.topic_partition(), planned.from))
+                .collect(),
+        )
     }
 }
 
-fn follow(phase: &[Move], state: &ClusterState) -> Step {
+/// The next step while a phase is running.
+fn watch_phase(phase: &[Move], state: &ClusterState) -> Step {
     let running: Vec<_> = phase
         .iter()
-        .filter(|m| state.is_moving_to(&m.topic_partition(), &m.to))
+        .filter(|planned| state.is_moving_to(&planned.topic_partition(), &planned.to))
         .collect();
     if !running.is_empty() {
         return match missing_brokers(running.into_iter(), state) {
@@ -194,7 +209,9 @@ fn follow(phase: &[Move], state: &ClusterState) -> Step {
         };
     }
 
-    let elsewhere = phase.iter().filter(|m| !state.is_at(&m.topic_partition(), &m.to));
+    let elsewhere = phase
+        .iter()
+        .filter(|planned| !state.is_at(&planned.topic_partition(), &planned.to));
     let elsewhere: Vec<_> = elsewhere.map(Move::topic_partition).collect();
     if elsewhere.is_empty() {
         Step::FinishPhase
@@ -203,22 +220,22 @@ fn follow(phase: &[Move], state: &ClusterState) -> Step {
     }
 }
 
-/// Moves need the brokers of all their new replicas, and a replica to copy from.
+/// Checks that the brokers of all target replicas are live, and that each partition has a replica to copy from.
 pub(super) fn missing_brokers<'a>(moves: impl Iterator<Item = &'a Move>, state: &ClusterState) -> Option<Obstacle> {
     let mut down = BTreeSet::new();
     let mut stranded = Vec::new();
 
-    for m in moves {
-        let partition = m.topic_partition();
+    for planned in moves {
+        let partition = planned.topic_partition();
         let running = state.moving.get(&partition);
 
         // A new order of the same replicas copies nothing.
-        if running.is_none() && have_same_brokers(&m.from, &m.to) {
+        if running.is_none() && have_same_brokers(&planned.from, &planned.to) {
             continue;
         }
 
-        down.extend(m.to.iter().filter(|id| !state.live.contains(id)));
-        if !state.has_source(&partition, running.map_or(&m.from, |running| &running.replicas)) {
+        down.extend(planned.to.iter().filter(|id| !state.live.contains(id)));
+        if !state.has_source(&partition, running.map_or(&planned.from, |running| &running.replicas)) {
             stranded.push(partition);
         }
     }
@@ -229,24 +246,25 @@ pub(super) fn missing_brokers<'a>(moves: impl Iterator<Item = &'a Move>, state: 
     (!down.is_empty()).then_some(Obstacle::BrokersDown(down))
 }
 
-pub(super) fn start(planned: &[Move], state: &ClusterState) -> Step {
+/// Checks the next phase against the cluster's current state, and starts it if nothing is in the way.
+pub(super) fn start(phase: &[Move], state: &ClusterState) -> Step {
     let mut moves = Vec::new();
-    for m in planned {
-        let partition = m.topic_partition();
+    for planned in phase {
+        let partition = planned.topic_partition();
         let Some(now) = state
             .placement(&partition)
-            .filter(|now| now.target == m.from || now.target == m.to)
+            .filter(|now| now.target == planned.from || now.target == planned.to)
         else {
             return Step::Recheck(Obstacle::Outdated(partition));
         };
-        if !state.may_redirect(&partition, &m.to) {
+        if !state.may_redirect(&partition, &planned.to) {
             return Step::Abort(Obstacle::LastCopy(partition));
         }
 
         // A plan counts a moving partition as being at its target, but the copies come from where it still is.
         moves.push(Move {
             from: now.source,
-            ..m.clone()
+            ..planned.clone()
         });
     }
 
@@ -267,7 +285,8 @@ pub(super) fn start(planned: &[Move], state: &ClusterState) -> Step {
     Step::Start(moves)
 }
 
-/// `state` has all topics, and no running move can make progress.
+/// Checks that the goal holds after the last phase. Here `state` has all topics, and any move that is still running is
+/// blocked.
 fn verify(task: &Task, options: &Options<'_>, state: &ClusterState) -> Step {
     if !task.replaced.is_empty() {
         return Step::Abort(Obstacle::Replaced(task.replaced.iter().cloned().collect()));
@@ -276,7 +295,7 @@ fn verify(task: &Task, options: &Options<'_>, state: &ClusterState) -> Step {
     let mut elsewhere = Vec::new();
     for (partition, replicas) in &task.expected {
         if let Some(running) = state.moving.get(partition) {
-            let mut down = BTreeSet::from_iter(Placement::during(running).target);
+            let mut down: BTreeSet<i32> = Placement::during(running).target.into_iter().collect();
             down.retain(|id| !state.live.contains(id));
 
             return Step::Abort(if down.is_empty() {
@@ -300,6 +319,7 @@ fn verify(task: &Task, options: &Options<'_>, state: &ClusterState) -> Step {
     remains.map_or(Step::Done, Step::Recheck)
 }
 
+/// Returns why a drained broker is not known to be empty, or `None` if it is.
 fn remains_on(broker: i32, options: &Options<'_>, state: &ClusterState) -> Option<Obstacle> {
     let assigned = state
         .partitions
@@ -323,13 +343,16 @@ fn remains_on(broker: i32, options: &Options<'_>, state: &ClusterState) -> Optio
             "it does not describe its log directories".to_owned(),
         ));
     }
-    let reason = state
-        .blind_spot
-        .clone()
-        .filter(|_| disks.is_none_or(|disks| disks.has_offline_dir))?;
+
+    let has_listed_all = disks.is_some_and(|disks| !disks.has_offline_dir);
+    if has_listed_all {
+        return None;
+    }
+    let reason = state.blind_spot.clone()?;
     Some(Obstacle::Unconfirmed(broker, reason))
 }
 
+/// Selects the partitions that the goal applies to, sorted.
 fn covered<'a>(partitions: impl Iterator<Item = &'a TopicPartition>, options: &Options<'_>) -> Vec<TopicPartition> {
     let covered =
         partitions.filter(|partition| &*partition.topic != CLUSTER_METADATA && options.covers(&partition.topic));

@@ -1,7 +1,10 @@
-//! Sets the throttles of a move, and puts back those that were there before.
+//! Sets the replication throttles for a move, and afterwards restores their previous values.
 //!
-//! Each broker gets its rate only once, so that a change from another terminal lasts. Only the lists of throttled replicas
-//! change from phase to phase.
+//! A throttle has two parts: a *rate* on each broker, and *marks*, which are each topic's lists of throttled replicas.
+//! Every previous value is saved in the mover's file before it is changed.
+//!
+//! Each broker gets its rate only once, so that a rate that the user changes from another terminal stays in effect.
+//! Only the marks change from phase to phase.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -10,7 +13,7 @@ use kt_client::ApiError;
 use kt_client::admin::{AlterConfigOp, ConfigResource, ResourceType};
 use kt_formats::wire::ErrorCode;
 
-use super::{CALL_LIMIT, Mover, Stop};
+use super::{Mover, REQUEST_TIMEOUT, Stop};
 use crate::health::answer_limit;
 use crate::plan::configs::{AlterConfigs, Found, Setting};
 use crate::plan::{Change, Plan, Resource, throttles};
@@ -22,15 +25,16 @@ use crate::reassign::survey::live_brokers;
 
 #[derive(Default)]
 pub(super) struct Throttling {
-    /// The brokers that have got their rate.
-    rated: BTreeSet<i32>,
+    /// The brokers on which this mover has set the rate.
+    brokers_with_rate: BTreeSet<i32>,
     /// Throttles that this mover does not set, as they were before the phase. `control::throttle` may change them.
     watched: Vec<(AlterConfigs, Vec<Found>)>,
-    /// Whether the move was throttled from outside.
+    /// Whether another command has throttled this move. The mover then marks the replicas of later phases too.
     is_adopted: bool,
 }
 
 impl Mover<'_> {
+    /// Throttles a phase, if the run has a throttle or has adopted one.
     pub(super) async fn set_throttles(&mut self, phase: &[Move]) -> Result<(), Stop> {
         let live: BTreeSet<i32> = live_brokers(self.admin).await?.into_keys().collect();
         let mut marks = marks_of(phase, &live);
@@ -38,38 +42,42 @@ impl Mover<'_> {
             return Ok(());
         }
 
-        let mut wanted = Vec::new();
-        let mut rated = self.throttling.rated.clone();
+        let mut desired = Vec::new();
+        let mut brokers_with_rate = self.throttling.brokers_with_rate.clone();
         if let Some(rate) = self.options.pace.throttle {
             let moves = self.task.pending.iter().flatten().chain(phase);
-            rated.extend(
+            brokers_with_rate.extend(
                 moves
-                    .flat_map(|m| m.from.iter().chain(&m.to))
+                    .flat_map(|planned| planned.from.iter().chain(&planned.to))
                     .filter(|id| live.contains(id)),
             );
-            wanted.extend_from_slice(throttles::rates(&(&rated - &self.throttling.rated), rate).changes());
+            desired.extend_from_slice(
+                throttles::rates(&(&brokers_with_rate - &self.throttling.brokers_with_rate), rate).changes(),
+            );
         }
         if self.options.pace.throttle.is_some() || self.throttling.is_adopted {
-            wanted.append(&mut marks);
+            desired.append(&mut marks);
         }
 
-        // Only the keys of these matter.
-        let others = [throttles::rates(&(&live - &rated), 0).changes(), &marks].concat();
+        // The configs that this mover does not set are watched for changes. They are only read, so the rate 0 is a
+        // placeholder.
+        let others = [throttles::rates(&(&live - &brokers_with_rate), 0).changes(), &marks].concat();
         self.throttling.watched = self.read_if_possible(others).await;
 
-        self.save_and_set(wanted).await?;
-        self.throttling.rated = rated;
+        self.save_and_set(desired).await?;
+        self.throttling.brokers_with_rate = brokers_with_rate;
         Ok(())
     }
 
-    /// A move without a throttle needs no permission for configs.
+    /// Reads configs, and omits any that cannot be read: a move without a throttle must work without permissions on
+    /// configs.
     async fn read_if_possible(&self, configs: Vec<AlterConfigs>) -> Vec<(AlterConfigs, Vec<Found>)> {
         if configs.is_empty() {
             return Vec::new();
         }
 
-        let prompt = self.admin.with_timeout(answer_limit(self.admin)).once();
-        let found = AlterConfigs::read(&prompt, &configs).await;
+        let quick_admin = self.admin.with_timeout(answer_limit(self.admin)).once();
+        let found = AlterConfigs::read(&quick_admin, &configs).await;
         configs
             .into_iter()
             .zip(found)
@@ -83,19 +91,20 @@ impl Mover<'_> {
         saved.map(|saved| ((saved.resource, saved.key), saved.value)).collect()
     }
 
-    async fn save_and_set(&mut self, wanted: Vec<AlterConfigs>) -> Result<(), Stop> {
-        if wanted.is_empty() {
+    /// Saves the current values of these configs in the file, and then sets the desired ones.
+    async fn save_and_set(&mut self, desired: Vec<AlterConfigs>) -> Result<(), Stop> {
+        if desired.is_empty() {
             return Ok(());
         }
 
-        let admin = self.admin.with_timeout(CALL_LIMIT);
+        let admin = self.admin.with_timeout(REQUEST_TIMEOUT);
         let saved = self.saved_values();
         let mut changes = Vec::new();
 
-        for (AlterConfigs { resource, ops }, found) in wanted.iter().zip(AlterConfigs::read(&admin, &wanted).await) {
+        for (AlterConfigs { resource, ops }, found) in desired.iter().zip(AlterConfigs::read(&admin, &desired).await) {
             let mut change = AlterConfigs::new(resource.clone());
 
-            for (op, found) in ops.iter().zip(found.map_err(|e| unset(resource, &e))?) {
+            for (op, found) in ops.iter().zip(found.map_err(|e| throttle_error(resource, &e))?) {
                 if !saved.contains_key(&(resource.clone(), op.name.clone())) {
                     let Some(before) = to_saved(resource, &found) else {
                         self.note(format!(
@@ -108,12 +117,14 @@ impl Mover<'_> {
                 }
 
                 let value = op.value.as_deref().unwrap_or_default();
-                change = match found.setting.value().filter(|_| throttles::is_mark(&op.name)) {
-                    Some(marks) => change.set(&op.name, with_marks(marks, value)),
-                    None => change.set(&op.name, value),
+                change = match found.setting.value() {
+                    Some(marks) if throttles::is_mark(&op.name) => change.set(&op.name, with_marks(marks, value)),
+                    _ => change.set(&op.name, value),
                 };
             }
-            changes.extend((!change.ops.is_empty()).then_some(change));
+            if !change.ops.is_empty() {
+                changes.push(change);
+            }
         }
         self.save();
 
@@ -124,13 +135,14 @@ impl Mover<'_> {
             .await
         {
             if let (Resource::Config { resource, .. }, Some(e)) = (&outcome.edit.thing, &outcome.error) {
-                return Err(unset(resource, e));
+                return Err(throttle_error(resource, e));
             }
         }
         Ok(())
     }
 
-    /// Takes over what `control::throttle` has set during the phase, to continue it and to clean it up.
+    /// Takes over the throttles that `control::throttle` has set during the phase, so that they apply to later phases
+    /// and are restored at the end.
     async fn adopt_throttles(&mut self) {
         let watched = std::mem::take(&mut self.throttling.watched);
         let now = self
@@ -154,7 +166,7 @@ impl Mover<'_> {
         }
     }
 
-    /// The throttled replicas of a topic that is gone must not be put on a new one of that name.
+    /// Forgets the saved marks of deleted topics, so that they are not restored on a new topic of the same name.
     pub(super) fn forget_throttles(&mut self, topics: &BTreeSet<String>) {
         let is_kept = |resource: &ConfigResource| {
             resource.resource_type != ResourceType::Topic || !topics.contains(&resource.name)
@@ -164,7 +176,7 @@ impl Mover<'_> {
         self.throttling.watched.retain(|(keys, _)| is_kept(&keys.resource));
     }
 
-    /// Puts back the chosen throttles, except those that a running move needs. Returns a sentence for each broker or topic
+    /// Restores the chosen throttles, except any that a running move needs. Returns a sentence for each broker or topic
     /// on which that fails.
     pub(super) async fn restore_throttles(&mut self, is_chosen: impl Fn(&Saved) -> bool) -> BTreeSet<String> {
         self.adopt_throttles().await;
@@ -174,7 +186,7 @@ impl Mover<'_> {
             .phase
             .iter()
             .chain(&self.parked)
-            .map(|m| m.topic.clone())
+            .map(|planned| planned.topic.clone())
             .collect();
         if !self.memo.throttles.is_empty() {
             let others = self.topics_being_copied().await;
@@ -206,9 +218,9 @@ impl Mover<'_> {
         failures
     }
 
-    /// Whoever has started these moves may rely on the same rates.
+    /// The topics whose replicas any client's moves are copying. Such moves may rely on the same rates.
     async fn topics_being_copied(&self) -> BTreeSet<String> {
-        let admin = self.admin.with_timeout(CALL_LIMIT);
+        let admin = self.admin.with_timeout(REQUEST_TIMEOUT);
         let state = ClusterState::read(&admin, Some(&BTreeSet::new()), Liveness::ByMetadata)
             .await
             .unwrap_or_default();
@@ -221,7 +233,7 @@ impl Mover<'_> {
     }
 
     async fn restore(&mut self, mut chosen: Vec<Saved>) -> BTreeSet<String> {
-        let admin = self.admin.with_timeout(CALL_LIMIT);
+        let admin = self.admin.with_timeout(REQUEST_TIMEOUT);
         let live = match live_brokers(&admin).await {
             Ok(brokers) => brokers.into_keys().collect(),
             Err(e) => return [format!("the throttles remain: {}", e.text())].into(),
@@ -230,7 +242,10 @@ impl Mover<'_> {
         // A rate has no effect without throttled replicas, and its broker may be gone for good. So this is no failure.
         let down = chosen.extract_if(.., |saved| saved.is_out_of_reach(&live));
         for broker in down.map(|saved| saved.resource.name).collect::<BTreeSet<_>>() {
-            if broker.parse().is_ok_and(|id| self.throttling.rated.contains(&id)) {
+            if broker
+                .parse()
+                .is_ok_and(|id| self.throttling.brokers_with_rate.contains(&id))
+            {
                 self.note(format!(
                     "broker {broker} keeps an unused throttle rate; the first move after its return removes it"
                 ));
@@ -284,17 +299,18 @@ impl Mover<'_> {
 fn marks_of(phase: &[Move], live: &BTreeSet<i32>) -> Vec<AlterConfigs> {
     let mut copies = BTreeMap::new();
 
-    for m in phase.iter().filter(|m| m.gaining().next().is_some()) {
+    for planned in phase.iter().filter(|planned| planned.gaining().next().is_some()) {
         let copy = throttles::Move {
-            sources: m.from.iter().copied().filter(|id| live.contains(id)).collect(),
-            destinations: m.gaining().collect(),
+            sources: planned.from.iter().copied().filter(|id| live.contains(id)).collect(),
+            destinations: planned.gaining().collect(),
         };
-        copies.insert(m.topic_partition(), copy);
+        copies.insert(planned.topic_partition(), copy);
     }
     throttles::on_topics(&copies).changes().to_vec()
 }
 
-/// `None` if it could not be put back, because this release hides a rate that is set.
+/// The previous value of a throttle config. `None` if it could not be restored, because this Kafka release hides the
+/// value of a rate that is set.
 fn to_saved(resource: &ConfigResource, found: &Found) -> Option<Saved> {
     let value = match &found.setting {
         Setting::Own(value) => Some(value.clone()),
@@ -309,21 +325,24 @@ fn to_saved(resource: &ConfigResource, found: &Found) -> Option<Saved> {
     })
 }
 
-fn unset(resource: &ConfigResource, e: &ApiError) -> Stop {
-    match throttles::broker_id(resource).filter(|_| e.is_retriable()) {
-        Some(id) => Stop::BrokersDown([id].into()),
-        None => {
-            let kind = throttles::broker_id(resource).map_or("topic", |_| "broker");
-            let advice = if e.is_authorization() {
-                " A throttle takes DescribeConfigs and AlterConfigs on the cluster and the topics."
-            } else {
-                ""
-            };
-            Stop::Failed(format!(
-                "the throttle of {kind} {} cannot be set: {}{advice}",
-                resource.name,
-                e.text()
-            ))
-        }
+/// Explains why the throttle of a broker or a topic could not be set.
+fn throttle_error(resource: &ConfigResource, e: &ApiError) -> Stop {
+    let broker = throttles::broker_id(resource);
+    if let Some(id) = broker
+        && e.is_retriable()
+    {
+        return Stop::BrokersDown([id].into());
     }
+
+    let kind = if broker.is_some() { "broker" } else { "topic" };
+    let advice = if e.is_authorization() {
+        " A throttle takes DescribeConfigs and AlterConfigs on the cluster and the topics."
+    } else {
+        ""
+    };
+    Stop::Failed(format!(
+        "the throttle of {kind} {} cannot be set: {}{advice}",
+        resource.name,
+        e.text()
+    ))
 }

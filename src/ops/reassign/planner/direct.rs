@@ -10,7 +10,7 @@ use crate::words::size;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Replacement {
-    /// It may be down.
+    /// The broker to replace. It may be down.
     pub old: i32,
     pub new: i32,
 }
@@ -24,7 +24,7 @@ pub fn replace(
 ) -> Result<Proposal, Refusal> {
     let Replacement { old, new } = replacement;
     check_known(snapshot, old)?;
-    let target = running(snapshot, new)?;
+    let target = running_broker(snapshot, new)?;
     refuse_excluded([new].into_iter(), excluded)?;
 
     let mut proposal = Proposal::default();
@@ -45,20 +45,20 @@ pub fn replace(
     }
 
     check_room(snapshot, target, &proposal.moves)?;
-    if let Some(m) = proposal
+    if let Some(planned) = proposal
         .moves
         .iter()
-        .find(|m| racks(snapshot, &m.to) < racks(snapshot, &m.from))
+        .find(|planned| rack_count(snapshot, &planned.to) < rack_count(snapshot, &planned.from))
     {
         return Err(Refusal(format!(
             "{} would be in fewer racks with broker {new}; choose one in the rack of broker {old}, or add --disable-rack-aware",
-            m.topic_partition()
+            planned.topic_partition()
         )));
     }
     Ok(proposal)
 }
 
-fn racks(snapshot: &Snapshot, replicas: &[i32]) -> usize {
+fn rack_count(snapshot: &Snapshot, replicas: &[i32]) -> usize {
     let brokers = snapshot.brokers.iter().filter(|broker| replicas.contains(&broker.id));
 
     brokers.map(|broker| &broker.rack).collect::<BTreeSet<_>>().len()
@@ -85,7 +85,8 @@ fn check_room(snapshot: &Snapshot, broker: &Broker, moves: &[Move]) -> Result<()
     }
 }
 
-/// Puts these brokers last among the replicas that they lead. The running replica that leads least takes over.
+/// Moves these brokers to the end of each replica list in which they are the preferred leader. Of the other running
+/// replicas, the one whose broker leads the fewest partitions becomes the preferred leader.
 pub fn demote(
     snapshot: &Snapshot,
     demoted: &BTreeSet<i32>,
@@ -151,7 +152,7 @@ fn move_of(partition: &Partition, to: Vec<i32>) -> Move {
     }
 }
 
-fn running(snapshot: &Snapshot, id: i32) -> Result<&Broker, Refusal> {
+fn running_broker(snapshot: &Snapshot, id: i32) -> Result<&Broker, Refusal> {
     snapshot.brokers.iter().find(|broker| broker.id == id).ok_or_else(|| {
         let known: Vec<_> = snapshot.brokers.iter().map(|broker| broker.id).collect();
         Refusal(format!(
@@ -161,7 +162,7 @@ fn running(snapshot: &Snapshot, id: i32) -> Result<&Broker, Refusal> {
     })
 }
 
-/// A broker that is down appears only among the replicas.
+/// Checks that a broker is running or has replicas. A broker that is down appears only in replica lists.
 pub fn check_known(snapshot: &Snapshot, id: i32) -> Result<(), Refusal> {
     if snapshot
         .partitions
@@ -171,5 +172,5 @@ pub fn check_known(snapshot: &Snapshot, id: i32) -> Result<(), Refusal> {
         return Ok(());
     }
 
-    running(snapshot, id).map(drop)
+    running_broker(snapshot, id).map(drop)
 }

@@ -1,6 +1,9 @@
-//! Balances a count exactly, at the least cost: successive shortest paths between brokers.
+//! Balances a count (of replicas, or of leaders) exactly and at the least cost. This is a minimum-cost flow, solved by
+//! successive shortest paths.
 //!
-//! A unit is a replica or a leadership. An edge from one broker to another is the cheapest unit that can move along it.
+//! A *unit* is what is counted: a replica, or the leadership of a partition. The nodes of the graph are the brokers.
+//! The weight of the edge from one broker to another is the cost of the cheapest unit that can move between them. Each
+//! iteration moves one unit along every edge of the best path, so only the counts at its two ends change.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -14,27 +17,29 @@ use super::problem::REPLICAS;
 const MAX_COST: i64 = 1 << 30;
 const NO_EDGE: i64 = i64::MAX / 4;
 
-/// Each unit must start where it costs least.
+/// The units to balance, numbered from 0. Each unit must start on the broker where it costs least.
 pub trait Units {
     fn len(&self) -> usize;
     fn broker(&self, unit: usize) -> usize;
     /// What it costs to move a unit that has never moved.
     fn price(&self, unit: usize) -> i64;
-    /// Whether every move of a unit costs its price, at the start.
+    /// Whether, at the start, every possible move of the unit costs exactly its price.
     fn is_plain(&self, unit: usize) -> bool;
-    /// `None` if it cannot move there. Negative if that takes an earlier move back.
+    /// What it costs to move the unit to a broker. `None` if it cannot move there, and negative if that undoes an
+    /// earlier move.
     fn cost(&self, unit: usize, to: usize) -> Option<i64>;
-    /// Returns the units whose moves may be different now.
+    /// Moves the unit. Returns the units whose costs may have changed as a result.
     fn set(&mut self, unit: usize, to: usize) -> Range<usize>;
 }
 
-/// The candidates for the edge between two brokers. They are checked when they come up.
+/// The units that could move from one broker to another. Outdated candidates are dropped lazily, in [`Graph::refresh`].
 #[derive(Clone, Default)]
 struct Edge {
-    /// How many of the first broker's original units were of no use.
+    /// How many of the source broker's original units have been skipped because they cannot take this edge.
     passed: usize,
-    /// Units that cost less than their price, or have become movable later.
+    /// Units that cost less than their price, or have become movable later, as pairs of cost and unit.
     others: BinaryHeap<Reverse<(i32, u32)>>,
+    /// The cheapest candidate, or `usize::MAX` if there is none.
     unit: usize,
 }
 
@@ -43,32 +48,47 @@ struct Graph<'a, U> {
     brokers: usize,
     /// The units that each broker started with, the cheapest first.
     original: Vec<Vec<usize>>,
-    /// By `from * brokers + to`.
+    /// Indexed by `from * brokers + to`, as is `weights`.
     edges: Vec<Edge>,
     weights: Vec<i64>,
 }
 
-/// Moves units until the sum of the brokers' penalties is the least possible. `penalty` takes a broker and its count, and
-/// must be convex.
+/// Moves units until the sum of the brokers' penalties is the least possible. `penalty` takes a broker and its count,
+/// and must be convex.
 pub fn balance(units: &mut impl Units, mut counts: Vec<i64>, penalty: impl Fn(usize, i64) -> i64) {
     let mut graph = Graph::new(units, counts.len());
-    let dearest = (0..graph.units.len()).map(|unit| graph.units.price(unit)).max();
-    // A penalty outweighs any path.
-    let scale = (graph.weight(dearest.unwrap_or(0)) + 1) * graph.brokers as i64;
+
+    // Penalties are scaled so that one point of penalty outweighs the cost of any path.
+    let highest_price = (0..graph.units.len()).map(|unit| graph.units.price(unit)).max();
+    let scale = (graph.weight(highest_price.unwrap_or(0)) + 1) * graph.brokers as i64;
+
     loop {
-        let step =
+        let penalty_change =
             |broker: usize, by: i64| (penalty(broker, counts[broker] + by) - penalty(broker, counts[broker])) * scale;
-        let (distances, previous) = graph.shortest_paths((0..graph.brokers).map(|broker| step(broker, -1)).collect());
-        let ends = (0..graph.brokers).map(|broker| (distances[broker] + step(broker, 1), broker));
-        let Some((..0, end)) = ends.min() else { return };
-        let (mut path, mut to) = (Vec::new(), end);
-        while let Some(from) = previous[to] {
-            path.push((graph.edges[from * graph.brokers + to].unit, to));
-            to = from;
+
+        // A path starts at a broker that gives up a unit, and ends at a broker that gains one.
+        let start_costs = (0..graph.brokers).map(|broker| penalty_change(broker, -1)).collect();
+        let (distances, previous) = graph.shortest_paths(start_costs);
+        let totals = (0..graph.brokers).map(|broker| (distances[broker] + penalty_change(broker, 1), broker));
+        let end = match totals.min() {
+            Some((total, end)) if total < 0 => end,
+            // No path is an improvement.
+            _ => return,
+        };
+
+        // Walk back from the end to the start, and collect the unit of each edge.
+        let mut path = Vec::new();
+        let mut broker = end;
+        while let Some(from) = previous[broker] {
+            path.push((graph.edges[from * graph.brokers + broker].unit, broker));
+            broker = from;
         }
-        counts[to] -= 1;
+
+        counts[broker] -= 1;
         counts[end] += 1;
-        path.into_iter().for_each(|(unit, to)| graph.shift(unit, to));
+        for (unit, to) in path {
+            graph.shift(unit, to);
+        }
     }
 }
 
@@ -81,7 +101,10 @@ impl<'a, U: Units> Graph<'a, U> {
             weights: vec![NO_EDGE; brokers * brokers],
             units,
         };
-        let mut by_price = Vec::from_iter((0..graph.units.len()).map(|unit| (graph.units.price(unit), unit)));
+
+        let mut by_price: Vec<_> = (0..graph.units.len())
+            .map(|unit| (graph.units.price(unit), unit))
+            .collect();
         by_price.sort_unstable();
         for (price, unit) in by_price {
             let from = graph.units.broker(unit);
@@ -95,24 +118,36 @@ impl<'a, U: Units> Graph<'a, U> {
                 }
             }
         }
-        (0..brokers * brokers).for_each(|edge| graph.refresh(edge / brokers, edge % brokers));
+
+        for from in 0..brokers {
+            for to in 0..brokers {
+                graph.refresh(from, to);
+            }
+        }
         graph
     }
 
-    /// Of paths that cost the same, the shortest wins. That one never moves two units that exclude each other.
+    /// The weight of an edge. The added 1 makes the path with the fewest edges win among paths of equal cost. That path
+    /// never moves two units that exclude each other.
     fn weight(&self, cost: i64) -> i64 {
         cost * (self.brokers as i64 + 1) + 1
     }
 
+    /// Adds a unit to the candidates of an edge.
     fn offer(&mut self, unit: usize, from: usize, to: usize, cost: i64) {
         let others = &mut self.edges[from * self.brokers + to].others;
         others.push(Reverse((cost as i32, unit as u32)));
     }
 
-    /// Finds the cheapest unit of an edge.
+    /// Drops the outdated candidates of an edge, and updates its cheapest unit and its weight.
     fn refresh(&mut self, from: usize, to: usize) {
-        let (units, edge) = (&*self.units, &mut self.edges[from * self.brokers + to]);
-        let candidate = |unit: usize| Some((units.cost(unit, to).filter(|_| units.broker(unit) == from)?, unit));
+        let units = &*self.units;
+        let edge = &mut self.edges[from * self.brokers + to];
+        let candidate = |unit: usize| {
+            let cost = units.cost(unit, to)?;
+            (units.broker(unit) == from).then_some((cost, unit))
+        };
+
         let original = &self.original[from];
         while original.get(edge.passed).is_some_and(|unit| candidate(*unit).is_none()) {
             edge.passed += 1;
@@ -124,6 +159,7 @@ impl<'a, U: Units> Graph<'a, U> {
         {
             edge.others.pop();
         }
+
         let other = edge.others.peek().map(|Reverse((_, unit))| *unit as usize);
         let best = original
             .get(edge.passed)
@@ -136,14 +172,19 @@ impl<'a, U: Units> Graph<'a, U> {
         self.weights[from * self.brokers + to] = best.map_or(NO_EDGE, |(cost, _)| self.weight(cost));
     }
 
+    /// Moves a unit, and updates the edges that this affects.
     fn shift(&mut self, moved: usize, to: usize) {
-        let left = self.units.broker(moved);
+        let old_broker = self.units.broker(moved);
         let touched = self.units.set(moved, to);
+
         for unit in touched.clone() {
             let from = self.units.broker(unit);
             for to in 0..self.brokers {
                 let cost = self.units.cost(unit, to);
-                cost.inspect(|cost| self.offer(unit, from, to, *cost));
+                if let Some(cost) = cost {
+                    self.offer(unit, from, to, cost);
+                }
+
                 let edge = from * self.brokers + to;
                 let is_cheaper = cost.is_some_and(|cost| self.weight(cost) < self.weights[edge]);
                 if is_cheaper || touched.contains(&self.edges[edge].unit) {
@@ -152,25 +193,32 @@ impl<'a, U: Units> Graph<'a, U> {
             }
         }
         for to in 0..self.brokers {
-            if self.edges[left * self.brokers + to].unit == moved {
-                self.refresh(left, to);
+            if self.edges[old_broker * self.brokers + to].unit == moved {
+                self.refresh(old_broker, to);
             }
         }
     }
 
-    /// Bellman-Ford, from all brokers at once. Returns the distances, and the broker before each.
+    /// Runs Bellman-Ford from all brokers at once, with `distances` as the cost of starting at each. Returns the final
+    /// distances, and each broker's predecessor on its path.
     fn shortest_paths(&self, mut distances: Vec<i64>) -> (Vec<i64>, Vec<Option<usize>>) {
         let mut previous = vec![None; self.brokers];
-        let mut order = Vec::from_iter(0..self.brokers);
+        let mut order: Vec<usize> = (0..self.brokers).collect();
         order.sort_by_key(|broker| distances[*broker]);
-        let (mut queue, mut is_queued) = (VecDeque::from(order), vec![true; self.brokers]);
+        let mut queue = VecDeque::from(order);
+        let mut is_queued = vec![true; self.brokers];
+
         while let Some(from) = queue.pop_front() {
             is_queued[from] = false;
-            let (start, weights) = (distances[from], &self.weights[from * self.brokers..][..self.brokers]);
+            let start = distances[from];
+            let weights = &self.weights[from * self.brokers..][..self.brokers];
+
             for (to, (distance, weight)) in distances.iter_mut().zip(weights).enumerate() {
                 if start + weight < *distance {
-                    (*distance, previous[to]) = (start + weight, Some(from));
-                    if !std::mem::replace(&mut is_queued[to], true) {
+                    *distance = start + weight;
+                    previous[to] = Some(from);
+                    if !is_queued[to] {
+                        is_queued[to] = true;
                         queue.push_back(to);
                     }
                 }
@@ -180,9 +228,10 @@ impl<'a, U: Units> Graph<'a, U> {
     }
 }
 
+/// Replicas as units. A unit is a slot of the layout, and its price grows with the size of its partition.
 struct Replicas<'l, 'a> {
     layout: &'l mut Layout<'a>,
-    /// The bytes that cost 1.
+    /// How many bytes make one point of cost. This scales the largest partition to at most [`MAX_COST`].
     unit_bytes: i64,
 }
 
@@ -215,6 +264,7 @@ impl Units for Replicas<'_, '_> {
     }
 }
 
+/// Brings each broker's number of replicas within its limits, and copies as few bytes as possible.
 pub fn balance_replicas(layout: &mut Layout<'_>, limits: &Limits) {
     let counts = layout.loads.iter().map(|load| load[REPLICAS]).collect();
     let largest = layout.problem.items.iter().map(|item| item.source.size_bytes).max();

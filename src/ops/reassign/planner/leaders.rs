@@ -6,10 +6,12 @@ use super::Goal;
 use super::flow::{self, Units};
 use super::layout::Layout;
 use super::limits::{BAND_PERCENT, excess};
+use super::problem::Item;
 
+/// Leaderships as the units of a flow. A unit is an item, and changing its current preferred leader costs 1.
 struct Leaders<'l, 'a> {
     layout: &'l Layout<'a>,
-    /// By item.
+    /// The preferred leader of each item.
     first: Vec<usize>,
 }
 
@@ -30,16 +32,20 @@ impl Units for Leaders<'_, '_> {
         self.layout.problem.items[item].leader == Some(self.first[item])
     }
 
-    fn cost(&self, n: usize, to: usize) -> Option<i64> {
-        let (problem, from) = (self.layout.problem, self.first[n]);
-        let item = &problem.items[n];
+    fn cost(&self, index: usize, to: usize) -> Option<i64> {
+        let problem = self.layout.problem;
+        let from = self.first[index];
+        let item = &problem.items[index];
         let replicas = self.layout.replicas(item);
         if to == from || !replicas.contains(&to) {
             return None;
         }
+
+        // If the old leader is no longer a replica, the leader changes anyway, and any choice is free.
         let Some(leader) = item.leader.filter(|leader| replicas.contains(leader)) else {
             return Some(0);
         };
+
         let may_lead = to == leader || *problem.goal == Goal::BalanceLeaders || problem.is_added(to);
         may_lead.then(|| i64::from(from == leader) - i64::from(to == leader))
     }
@@ -50,30 +56,37 @@ impl Units for Leaders<'_, '_> {
     }
 }
 
-/// A leader stays unless it is moved away, an added broker takes over, or leaders are what is balanced.
+/// Returns the preferred leader of each item. A leader stays unless its replica is moved away, an added broker takes
+/// over, or the goal is to balance the leaders.
 pub fn choose(layout: &Layout<'_>) -> Vec<usize> {
     let problem = layout.problem;
-    let stays = |item: &super::problem::Item<'_>| item.leader.filter(|leader| layout.replicas(item).contains(leader));
+    let kept_leader = |item: &Item<'_>| item.leader.filter(|leader| layout.replicas(item).contains(leader));
+
     let mut counts = problem.fixed_leaders.clone();
-    problem
-        .items
-        .iter()
-        .filter_map(stays)
-        .for_each(|leader| counts[leader] += 1);
-    let first = problem.items.iter().map(|item| {
-        stays(item).unwrap_or_else(|| {
-            let idlest = layout
-                .replicas(item)
-                .iter()
-                .copied()
-                .min_by_key(|broker| counts[*broker]);
-            idlest.inspect(|broker| counts[*broker] += 1).unwrap_or_default()
-        })
-    });
-    let mut leaders = Leaders {
-        layout,
-        first: first.collect(),
-    };
+    for leader in problem.items.iter().filter_map(kept_leader) {
+        counts[leader] += 1;
+    }
+
+    // A partition that has lost its leader gets the replica whose broker leads the fewest partitions.
+    let mut first = Vec::with_capacity(problem.items.len());
+    for item in &problem.items {
+        if let Some(leader) = kept_leader(item) {
+            first.push(leader);
+            continue;
+        }
+
+        let idlest = layout
+            .replicas(item)
+            .iter()
+            .copied()
+            .min_by_key(|broker| counts[*broker]);
+        if let Some(broker) = idlest {
+            counts[broker] += 1;
+        }
+        first.push(idlest.unwrap_or_default());
+    }
+
+    let mut leaders = Leaders { layout, first };
     let band = problem.leader_share.band(BAND_PERCENT);
     match problem.goal {
         Goal::BalanceLeaders => flow::balance(&mut leaders, counts, |_, count| count * count),
@@ -92,17 +105,19 @@ pub fn choose(layout: &Layout<'_>) -> Vec<usize> {
     leaders.first
 }
 
-/// The added brokers that lead too few partitions, and how many too few.
-pub fn lacking(layout: &Layout<'_>, first: &[usize]) -> Vec<(usize, i64)> {
+/// The added brokers that lead too few partitions, each with the number that it lacks.
+pub fn lacking(layout: &Layout<'_>, leaders: &[usize]) -> Vec<(usize, i64)> {
     let problem = layout.problem;
-    let mut lacking = Vec::from_iter(
-        problem
-            .fixed_leaders
-            .iter()
-            .map(|n| problem.leader_share.band(BAND_PERCENT).0 - n),
-    );
-    first.iter().for_each(|broker| lacking[*broker] -= 1);
-    let all = lacking.into_iter().enumerate();
-    all.filter(|(broker, count)| *count > 0 && problem.is_added(*broker))
+    let (minimum, _) = problem.leader_share.band(BAND_PERCENT);
+
+    let mut lacking: Vec<i64> = problem.fixed_leaders.iter().map(|fixed| minimum - fixed).collect();
+    for broker in leaders {
+        lacking[*broker] -= 1;
+    }
+
+    lacking
+        .into_iter()
+        .enumerate()
+        .filter(|(broker, count)| *count > 0 && problem.is_added(*broker))
         .collect()
 }

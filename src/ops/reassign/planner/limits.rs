@@ -1,4 +1,5 @@
-//! The least and the most that each broker may hold afterwards.
+//! The lower and upper limits on each broker's load after the moves. They express the goal's idea of balance: most are
+//! a band around the broker's fair share.
 
 use bytesize::ByteSize;
 
@@ -8,9 +9,9 @@ use super::{Goal, Refusal};
 
 /// How far from its share a broker may be.
 pub const BAND_PERCENT: i64 = 10;
-const FREE: (i64, i64) = (0, i64::MAX);
+const UNLIMITED: (i64, i64) = (0, i64::MAX);
 
-/// For each broker and each part of a [`Load`].
+/// The inclusive lower and upper limit, for each broker and each part of a [`Load`].
 #[derive(Clone, Debug)]
 pub struct Limits(pub Vec<[(i64, i64); 4]>);
 
@@ -19,38 +20,53 @@ pub fn excess(value: i64, (low, high): (i64, i64)) -> i64 {
     (low - value).max(value.saturating_sub(high)).max(0)
 }
 
+/// Widens limits so that they include a value.
+fn widen((low, high): (i64, i64), value: i64) -> (i64, i64) {
+    (low.min(value).max(0), high.max(value))
+}
+
 impl Limits {
+    /// The limits for the problem's goal, with bands of `percent` around each share.
     pub fn new(problem: &Problem<'_>, percent: i64) -> Self {
-        let of_broker = |broker: usize| {
-            let now = problem.before[broker];
-            let bytes = problem.byte_shares[broker].band(percent);
-            let replicas = problem.replica_shares[broker].band(percent);
-            // Nobody is pushed out of a band, or further away from it.
-            let or_as_now = |(low, high): (i64, i64), now: i64| (low.min(now).max(0), high.max(now));
-            let disk = (
-                0,
-                problem.capacities[broker].map_or(i64::MAX, |bytes| bytes.max(now[DISK])),
-            );
-            match problem.goal {
-                Goal::BalanceCount => [FREE, problem.replica_shares[broker].band(0), FREE, disk],
-                Goal::BalanceSize => [bytes, FREE, FREE, disk],
-                Goal::BalanceLeaders => [FREE; 4],
-                _ if problem.is_added(broker) => [bytes, replicas, (0, problem.leader_share.band(percent).1), disk],
-                _ => [
-                    or_as_now(bytes, now[BYTES]),
-                    or_as_now(replicas, now[REPLICAS]),
-                    FREE,
-                    disk,
-                ],
+        let brokers = 0..problem.ids.len();
+        Self(
+            brokers
+                .map(|broker| Self::of_broker(problem, broker, percent))
+                .collect(),
+        )
+    }
+
+    /// The limits of one broker, in the order [`BYTES`], [`REPLICAS`], [`SOLE`], [`DISK`].
+    fn of_broker(problem: &Problem<'_>, broker: usize, percent: i64) -> [(i64, i64); 4] {
+        let now = problem.before[broker];
+        let bytes = problem.byte_shares[broker].band(percent);
+        let replicas = problem.replica_shares[broker].band(percent);
+        let capacity = problem.capacities[broker].map_or(i64::MAX, |bytes| bytes.max(now[DISK]));
+        let disk = (0, capacity);
+
+        match problem.goal {
+            Goal::BalanceCount => [UNLIMITED, problem.replica_shares[broker].band(0), UNLIMITED, disk],
+            Goal::BalanceSize => [bytes, UNLIMITED, UNLIMITED, disk],
+            Goal::BalanceLeaders => [UNLIMITED; 4],
+            _ if problem.is_added(broker) => {
+                let (_, max_leaders) = problem.leader_share.band(percent);
+                [bytes, replicas, (0, max_leaders), disk]
             }
-        };
-        Self((0..problem.ids.len()).map(of_broker).collect())
+            // Any other broker may stay outside its band, but must not be pushed out of it or further away.
+            _ => [
+                widen(bytes, now[BYTES]),
+                widen(replicas, now[REPLICAS]),
+                UNLIMITED,
+                disk,
+            ],
+        }
     }
 
     pub fn excess(&self, broker: usize, load: &Load) -> Load {
         std::array::from_fn(|part| excess(load[part], self.0[broker][part]))
     }
 
+    /// Whether every broker is within all its limits.
     pub fn hold(&self, layout: &Layout<'_>) -> bool {
         layout
             .loads
@@ -59,15 +75,15 @@ impl Limits {
             .all(|(broker, load)| self.excess(broker, load) == [0; 4])
     }
 
-    /// Asks for so many more replicas than a broker has.
+    /// Raises a broker's lower limit to `count` more replicas than it has, but not above its upper limit.
     pub fn raise_replicas(&mut self, layout: &Layout<'_>, broker: usize, count: i64) {
         let (low, high) = &mut self.0[broker][REPLICAS];
         *low = (layout.loads[broker][REPLICAS] + count).min(*high);
     }
 
     pub fn check_disks(&self, layout: &Layout<'_>) -> Result<(), Refusal> {
-        let mut all = layout.loads.iter().zip(&self.0).zip(&layout.problem.ids);
-        match all.find(|((load, limits), _)| load[DISK] > limits[DISK].1) {
+        let mut brokers = layout.loads.iter().zip(&self.0).zip(&layout.problem.ids);
+        match brokers.find(|((load, limits), _)| load[DISK] > limits[DISK].1) {
             None => Ok(()),
             Some(((load, limits), id)) => Err(Refusal(format!(
                 "broker {id} would hold {}, but its disks have room for {}; add a broker or disks, or lower the retention",
@@ -79,14 +95,15 @@ impl Limits {
 
     /// A sentence for each limit that does not hold.
     pub fn shortfalls(&self, layout: &Layout<'_>) -> Vec<String> {
-        let mut all = Vec::new();
+        let mut sentences = Vec::new();
         for ((load, limits), id) in layout.loads.iter().zip(&self.0).zip(&layout.problem.ids) {
             for part in [BYTES, REPLICAS, SOLE]
                 .into_iter()
                 .filter(|part| excess(load[*part], limits[*part]) > 0)
             {
-                let (value, (low, high)) = (load[part], limits[part]);
-                all.push(match part {
+                let value = load[part];
+                let (low, high) = limits[part];
+                sentences.push(match part {
                     BYTES => format!(
                         "broker {id} ends with {}, not {} to {}",
                         size(value),
@@ -98,7 +115,7 @@ impl Limits {
                 });
             }
         }
-        all
+        sentences
     }
 }
 

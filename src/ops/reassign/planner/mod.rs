@@ -1,8 +1,17 @@
-//! Plans where replicas go. It only computes, and gives the same plan for the same snapshot.
+//! Plans where replicas go. The planner is a pure function: the same snapshot always gives the same plan.
 //!
-//! Racks come first, then the balance, then the bytes to copy. Each partition starts with the fewest copies that spread it
-//! over the racks (`start`). Counts of replicas and of leaders are then balanced exactly, as flows of least cost (`flow`).
-//! Bytes cannot be, so a seeded search comes close (`search`). Last, topics are spread where that is free (`spread`).
+//! Its priorities are rack awareness first, then balance, and then the fewest bytes to copy.
+//!
+//! Three files define the terms. `problem` has the validated input, `layout` a candidate placement, and `limits` the
+//! load that each broker may end with. `racks` has the rack rule and each broker's fair share. The stages are:
+//!
+//! - `start` spreads each partition over the racks with the fewest copies.
+//! - `flow` balances the counts of replicas exactly, as a minimum-cost flow.
+//! - `search` balances bytes, which cannot be done exactly, with a seeded search.
+//! - `spread` evens out each topic over the brokers, where that costs nothing.
+//! - `leaders` chooses the preferred leaders, also with a flow.
+//!
+//! `direct` handles the goals that need none of these stages.
 
 #[doc(hidden)]
 pub mod direct;
@@ -80,8 +89,8 @@ impl fmt::Display for Refusal {
 
 impl std::error::Error for Refusal {}
 
-/// Plans for the topics that `is_chosen` names. A drain or a new factor keeps the whole cluster in balance; the other
-/// goals balance those topics by themselves.
+/// Plans the moves for the topics that `is_chosen` selects. A drain or a new replication factor keeps the whole cluster
+/// in balance. The other goals balance only the chosen topics.
 ///
 /// # Errors
 /// The goal cannot be reached.
@@ -107,41 +116,57 @@ pub fn plan_excluding(
     let problem = Problem::new(snapshot, goal, is_chosen, excluded)?;
     let mut limits = Limits::new(&problem, BAND_PERCENT);
     let mut layout = start::layout(&problem, &limits);
-    let mut shortfalls = Vec::new();
     if *goal != Goal::BalanceLeaders {
         balance(&mut layout, &mut limits);
         limits.check_disks(&layout)?;
     }
-    let mut first = leaders::choose(&layout);
-    // Brokers that are added need enough partitions that no other one of them has to lead.
-    for _ in 0..3 {
-        let lacking = leaders::lacking(&layout, &first);
-        if lacking.is_empty() || !limits.hold(&layout) {
-            break;
-        }
-        let mut raised = limits.clone();
-        lacking
-            .iter()
-            .for_each(|(broker, count)| raised.raise_replicas(&layout, *broker, *count));
-        let mut other = layout.clone();
-        search::improve(&mut other, &raised, search::STEPS / 4);
-        if limits.hold(&other) {
-            (first, layout) = (leaders::choose(&other), other);
-        }
-    }
-    shortfalls.extend(Limits::new(&problem, BAND_PERCENT).shortfalls(&layout));
-    shortfalls.extend(leaders::lacking(&layout, &first).into_iter().map(|(broker, count)| {
-        format!(
-            "broker {} leads {count} fewer partitions than it should",
-            problem.ids[broker]
-        )
-    }));
+    let preferred = choose_leaders(&mut layout, &limits);
+
+    let mut shortfalls = Limits::new(&problem, BAND_PERCENT).shortfalls(&layout);
+    shortfalls.extend(
+        leaders::lacking(&layout, &preferred)
+            .into_iter()
+            .map(|(broker, count)| {
+                format!(
+                    "broker {} leads {count} fewer partitions than it should",
+                    problem.ids[broker]
+                )
+            }),
+    );
 
     // The first layout resorts to an excluded broker if the racks or the replication factor leave no other.
-    let moves = layout.moves(&first);
+    let moves = layout.moves(&preferred);
     refuse_excluded(moves.iter().flat_map(Move::gaining), excluded)?;
 
     Ok(Proposal { moves, shortfalls })
+}
+
+/// Returns the preferred leader of each item.
+///
+/// An added broker can lead only partitions of which it has a replica. If it cannot get its share of the leaders, this
+/// tries up to three times to give it more replicas, within the limits.
+fn choose_leaders(layout: &mut Layout<'_>, limits: &Limits) -> Vec<usize> {
+    let mut preferred = leaders::choose(layout);
+
+    for _ in 0..3 {
+        let lacking = leaders::lacking(layout, &preferred);
+        if lacking.is_empty() || !limits.hold(layout) {
+            break;
+        }
+
+        let mut raised = limits.clone();
+        for (broker, count) in lacking {
+            raised.raise_replicas(layout, broker, count);
+        }
+
+        let mut candidate = layout.clone();
+        search::improve(&mut candidate, &raised, search::STEPS / 4);
+        if limits.hold(&candidate) {
+            preferred = leaders::choose(&candidate);
+            *layout = candidate;
+        }
+    }
+    preferred
 }
 
 fn refuse_excluded(mut gaining: impl Iterator<Item = i32>, excluded: &BTreeSet<i32>) -> Result<(), Refusal> {
@@ -153,7 +178,8 @@ fn refuse_excluded(mut gaining: impl Iterator<Item = i32>, excluded: &BTreeSet<i
     }
 }
 
-/// Leaves in `limits` those that were reached.
+/// Brings the layout within the limits as far as possible. If a drain or a new replication factor cannot reach them,
+/// `limits` is widened to what was reached.
 fn balance(layout: &mut Layout<'_>, limits: &mut Limits) {
     let problem = layout.problem;
     if *problem.goal == Goal::BalanceCount {
@@ -173,18 +199,28 @@ fn balance(layout: &mut Layout<'_>, limits: &mut Limits) {
     spread::topics(layout, limits);
 }
 
-/// Keeps the worst overshoot small, by bisecting the width of the bands.
+/// Finds the narrowest bands that the search can reach, by bisecting their width, and leaves the layout within them.
+/// This keeps the worst imbalance small.
 fn narrowest(layout: &mut Layout<'_>) -> Limits {
+    const MAX_PERCENT: i64 = 1000;
+
     let problem = layout.problem;
-    let needed = |layout: &Layout<'_>| (BAND_PERCENT..1000).find(|p| Limits::new(problem, *p).hold(layout));
-    let (mut missed, mut reached) = (BAND_PERCENT, needed(layout).unwrap_or(1000));
+    let mut missed = BAND_PERCENT;
+    let mut reached = (BAND_PERCENT..MAX_PERCENT)
+        .find(|percent| Limits::new(problem, *percent).hold(layout))
+        .unwrap_or(MAX_PERCENT);
+
     while reached - missed > 1 {
         let percent = missed.midpoint(reached);
-        let (limits, mut other) = (Limits::new(problem, percent), layout.clone());
-        search::improve(&mut other, &limits, search::STEPS / 8);
-        match limits.hold(&other) {
-            true => (reached, *layout) = (percent, other),
-            false => missed = percent,
+        let limits = Limits::new(problem, percent);
+        let mut candidate = layout.clone();
+        search::improve(&mut candidate, &limits, search::STEPS / 8);
+
+        if limits.hold(&candidate) {
+            reached = percent;
+            *layout = candidate;
+        } else {
+            missed = percent;
         }
     }
     Limits::new(problem, reached)

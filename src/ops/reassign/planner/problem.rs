@@ -1,4 +1,8 @@
-//! A snapshot and a goal, checked, with the usable brokers numbered from 0.
+//! Validates a snapshot against a goal, and converts both into the form that the planner's stages work on.
+//!
+//! Inside the planner, a broker is an index into [`Problem::ids`], not a broker id. Only *usable* brokers have an
+//! index: those that are running and are not being drained. A partition that may change becomes an [`Item`]. All other
+//! partitions are summed up as a fixed load on their brokers.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
@@ -9,9 +13,11 @@ use super::super::snapshot::{Broker, Partition, Snapshot};
 use super::racks::{Racks, Share};
 use super::{Goal, Refusal};
 
-/// What a broker holds, by [`BYTES`], [`REPLICAS`], [`SOLE`] and [`DISK`].
+/// What a broker holds, indexed by [`BYTES`], [`REPLICAS`], [`SOLE`] and [`DISK`].
 pub type Load = [i64; 4];
+/// The bytes of the replicas that count for the balance.
 pub const BYTES: usize = 0;
+/// The number of replicas that count for the balance.
 pub const REPLICAS: usize = 1;
 /// Partitions with a single replica, which their broker has to lead.
 pub const SOLE: usize = 2;
@@ -22,43 +28,49 @@ pub const DISK: usize = 3;
 #[derive(Debug)]
 pub struct Item<'a> {
     pub source: &'a Partition,
-    /// The same for all partitions of a topic.
+    /// The index of the partition's topic.
     pub topic: usize,
-    /// Its replicas on usable brokers.
+    /// The usable brokers that have a replica now.
     pub old: Vec<usize>,
     /// The first replica, if its broker is usable.
     pub leader: Option<usize>,
-    /// The places of its new replicas in a layout.
+    /// The slots of its replicas in a layout, one for each replica that it has after the moves.
     pub slots: Range<usize>,
     /// See [`Racks::level`].
     pub level: usize,
-    /// What one replica weighs.
+    /// The load that one replica adds to its broker.
     pub load: Load,
 }
 
 #[derive(Debug)]
 pub struct Problem<'a> {
     pub goal: &'a Goal,
+    /// The ids of the usable brokers, sorted.
     pub ids: Vec<i32>,
     pub capacities: Vec<Option<i64>>,
     pub racks: Racks,
     /// The brokers that may get copies.
     pub targets: Vec<usize>,
     pub items: Vec<Item<'a>>,
-    /// What each broker holds now, and what of that stays as it is.
+    /// What each broker holds now.
     pub before: Vec<Load>,
+    /// What each broker holds of the partitions that do not change.
     pub fixed: Vec<Load>,
     /// How many of the partitions that stay each broker leads.
     pub fixed_leaders: Vec<i64>,
     /// How many replicas that stay a broker has, by topic and broker.
     pub fixed_by_topic: HashMap<(usize, usize), i64>,
+    /// Each broker's fair share of the bytes. `replica_shares` and `leader_share` are the same for the counts.
     pub byte_shares: Vec<Share>,
     pub replica_shares: Vec<Share>,
     pub leader_share: Share,
 }
 
+/// Adds a load to a sum, or subtracts it if `times` is -1.
 pub fn add(to: &mut Load, load: &Load, times: i64) {
-    to.iter_mut().zip(load).for_each(|(sum, part)| *sum += part * times);
+    for (sum, part) in to.iter_mut().zip(load) {
+        *sum += part * times;
+    }
 }
 
 impl<'a> Problem<'a> {
@@ -69,21 +81,23 @@ impl<'a> Problem<'a> {
         excluded: &BTreeSet<i32>,
     ) -> Result<Self, Refusal> {
         let mut partitions: Vec<&Partition> = snapshot.partitions.iter().collect();
-        partitions.sort_by_key(|p| (&p.topic, p.partition));
-        let topics = Vec::from_iter(
-            partitions
-                .chunk_by(|a, b| a.topic == b.topic)
-                .map(|t| (t, is_chosen(&t[0].topic))),
-        );
-        let chosen = topics
+        partitions.sort_by_key(|partition| (&partition.topic, partition.partition));
+        let topics: Vec<(&[&Partition], bool)> = partitions
+            .chunk_by(|a, b| a.topic == b.topic)
+            .map(|of_topic| (of_topic, is_chosen(&of_topic[0].topic)))
+            .collect();
+        let chosen: Vec<&Partition> = topics
             .iter()
             .filter(|(_, is_chosen)| *is_chosen)
-            .flat_map(|(topic, _)| *topic);
-        let brokers = check(snapshot, goal, &Vec::from_iter(chosen.copied()), excluded)?;
+            .flat_map(|(of_topic, _)| of_topic.iter().copied())
+            .collect();
+
+        let brokers = usable_brokers(snapshot, goal, &chosen, excluded)?;
         let ids: Vec<i32> = brokers.iter().map(|broker| broker.id).collect();
-        let is_added = |n: &usize| matches!(goal, Goal::Add(added) if added.contains(&ids[*n]));
+        let is_added = |broker: &usize| matches!(goal, Goal::Add(added) if added.contains(&ids[*broker]));
         let (added, others): (Vec<usize>, Vec<usize>) = (0..ids.len()).partition(is_added);
-        let old_racks = Racks::new(others.iter().map(|n| brokers[*n].rack.as_deref()));
+        let old_racks = Racks::new(others.iter().map(|broker| brokers[*broker].rack.as_deref()));
+
         let mut problem = Self {
             goal,
             capacities: brokers.iter().map(|broker| broker.capacity_bytes).collect(),
@@ -102,7 +116,10 @@ impl<'a> Problem<'a> {
             },
             ids,
         };
-        let (mut bytes, mut replicas) = (BTreeMap::new(), BTreeMap::new());
+
+        // The total size and the number of the partitions that count for the balance, by replication factor.
+        let mut bytes = BTreeMap::new();
+        let mut replicas = BTreeMap::new();
         for (topic, (partitions, is_chosen)) in topics.into_iter().enumerate() {
             for source in partitions {
                 let old: Vec<usize> = source
@@ -110,32 +127,37 @@ impl<'a> Problem<'a> {
                     .iter()
                     .filter_map(|id| problem.ids.binary_search(id).ok())
                     .collect();
+
                 let may_change = is_chosen
                     && match goal {
                         Goal::Drain(_) => old.len() < source.replicas.len(),
                         Goal::ReplicationFactor(factor) => old.len() != *factor,
-                        // Where racks were ignored, only a copy to an old broker may help.
+                        // A partition that already violates rack awareness is left alone: the repair may need a copy to
+                        // an old broker, and this goal copies only to the added ones.
                         Goal::Add(_) => {
                             let among_others: Option<Vec<_>> =
-                                old.iter().map(|n| others.binary_search(n).ok()).collect();
+                                old.iter().map(|broker| others.binary_search(broker).ok()).collect();
                             among_others.map_or_else(|| problem.racks.is_spread(&old), |old| old_racks.is_spread(&old))
                         }
                         _ => true,
                     };
+
                 let factor = match goal {
                     Goal::ReplicationFactor(factor) if may_change => *factor,
                     _ => source.replicas.len(),
                 };
-                let counts = is_chosen || !problem.copies_for_balance();
-                if counts {
+
+                let counts_for_balance = is_chosen || !problem.copies_for_balance();
+                if counts_for_balance {
                     let factor = factor.min(problem.ids.len());
                     *bytes.entry(factor).or_default() += i128::from(source.size_bytes);
                     *replicas.entry(factor).or_default() += 1;
                     problem.leader_share.total += 1;
                 }
-                problem.push(source, topic, old, may_change.then_some(factor), counts);
+                problem.push(source, topic, old, may_change.then_some(factor), counts_for_balance);
             }
         }
+
         problem.byte_shares = problem.racks.shares(&bytes);
         problem.replica_shares = problem.racks.shares(&replicas);
         problem.exclude(excluded);
@@ -144,17 +166,17 @@ impl<'a> Problem<'a> {
 
     /// An excluded broker cannot grow to its share, so the others divide what it lacks.
     fn exclude(&mut self, excluded: &BTreeSet<i32>) {
-        let (closed, open): (Vec<usize>, Vec<usize>) =
-            (0..self.ids.len()).partition(|n| excluded.contains(&self.ids[*n]));
-        if closed.is_empty() || open.is_empty() {
+        let (excluded_brokers, other_brokers): (Vec<usize>, Vec<usize>) =
+            (0..self.ids.len()).partition(|broker| excluded.contains(&self.ids[*broker]));
+        if excluded_brokers.is_empty() || other_brokers.is_empty() {
             return;
         }
-        self.targets.retain(|broker| open.contains(broker));
+        self.targets.retain(|broker| other_brokers.contains(broker));
 
         for (part, shares) in [(BYTES, &mut self.byte_shares), (REPLICAS, &mut self.replica_shares)] {
             // In thousandths, because shares are fractions.
             let mut lacking = 0;
-            for &broker in &closed {
+            for &broker in &excluded_brokers {
                 let held = i128::from(self.before[broker][part]);
                 let missing = shares[broker].total * 1000 / shares[broker].brokers - held * 1000;
                 if missing > 0 {
@@ -166,8 +188,8 @@ impl<'a> Problem<'a> {
                 }
             }
 
-            let parts = open.len() as i128 * 1000;
-            for &broker in &open {
+            let parts = other_brokers.len() as i128 * 1000;
+            for &broker in &other_brokers {
                 let Share { total, brokers } = shares[broker];
                 shares[broker] = Share {
                     total: total * parts + lacking * brokers,
@@ -177,24 +199,45 @@ impl<'a> Problem<'a> {
         }
     }
 
-    /// `factor` is `None` for a partition that stays. `counts` says whether it counts for the balance.
-    fn push(&mut self, source: &'a Partition, topic: usize, old: Vec<usize>, factor: Option<usize>, counts: bool) {
-        let (size, one) = (source.size_bytes, i64::from(counts));
-        let load = [size * one, one, one * i64::from(source.replicas.len() == 1), size];
-        old.iter().for_each(|broker| add(&mut self.before[*broker], &load, 1));
+    /// Adds a partition: as an item with `factor` replicas, or as a fixed load if `factor` is `None`.
+    fn push(
+        &mut self,
+        source: &'a Partition,
+        topic: usize,
+        old: Vec<usize>,
+        factor: Option<usize>,
+        counts_for_balance: bool,
+    ) {
+        let size = source.size_bytes;
+        let weight = i64::from(counts_for_balance);
+        let mut load = Load::default();
+        load[BYTES] = weight * size;
+        load[REPLICAS] = weight;
+        load[SOLE] = weight * i64::from(source.replicas.len() == 1);
+        load[DISK] = size;
+
+        for broker in &old {
+            add(&mut self.before[*broker], &load, 1);
+        }
         let leader = old
             .first()
             .copied()
             .filter(|first| self.ids[*first] == source.replicas[0]);
+
         let Some(factor) = factor else {
             for broker in old {
                 add(&mut self.fixed[broker], &load, 1);
                 *self.fixed_by_topic.entry((topic, broker)).or_default() += 1;
             }
-            return leader.into_iter().for_each(|leader| self.fixed_leaders[leader] += one);
+            if let Some(leader) = leader {
+                self.fixed_leaders[leader] += weight;
+            }
+            return;
         };
+
         let start = self.items.last().map_or(0, |item| item.slots.end);
-        let (slots, level) = (start..start + factor, self.racks.level(factor));
+        let slots = start..start + factor;
+        let level = self.racks.level(factor);
         self.items.push(Item {
             source,
             topic,
@@ -225,79 +268,114 @@ impl<'a> Problem<'a> {
     }
 }
 
-/// Returns the usable brokers, sorted by id.
-fn check<'a>(
+/// Checks that the goal can be reached, and returns the usable brokers, sorted by id.
+fn usable_brokers<'a>(
     snapshot: &'a Snapshot,
     goal: &Goal,
     chosen: &[&Partition],
     excluded: &BTreeSet<i32>,
 ) -> Result<Vec<&'a Broker>, Refusal> {
-    let refuse = |text: String| Err(Refusal(text));
-    let listed: BTreeMap<i32, &Broker> = snapshot.brokers.iter().map(|broker| (broker.id, broker)).collect();
-    let is_down = |id: &&i32| !listed.contains_key(id);
+    let running: BTreeMap<i32, &Broker> = snapshot.brokers.iter().map(|broker| (broker.id, broker)).collect();
     let none = BTreeSet::new();
-    let (drained, added) = match goal {
-        Goal::Drain(ids) => (ids, &none),
-        Goal::Add(ids) => (&none, ids),
-        _ => (&none, &none),
+    let drained = if let Goal::Drain(ids) = goal { ids } else { &none };
+    let added = if let Goal::Add(ids) = goal { ids } else { &none };
+    let has_replicas = |id: &i32| {
+        snapshot
+            .partitions
+            .iter()
+            .any(|partition| partition.replicas.contains(id))
     };
-    let has_replicas = |id: &i32| snapshot.partitions.iter().any(|p| p.replicas.contains(id));
-    if let Some(id) = added
-        .iter()
-        .chain(drained.iter().filter(|id| !has_replicas(id)))
-        .find(is_down)
-    {
-        let known = brief(&Vec::from_iter(listed.keys()));
-        return refuse(format!(
+
+    // A drained broker may be down, as long as its replicas show that it exists.
+    let mut must_run = added.iter().chain(drained.iter().filter(|id| !has_replicas(id)));
+    if let Some(id) = must_run.find(|id| !running.contains_key(id)) {
+        let known = brief(&running.keys().collect::<Vec<_>>());
+        return Err(Refusal(format!(
             "broker {id} is not running in this cluster, whose brokers are {known}"
-        ));
+        )));
     }
-    let down: BTreeSet<&i32> = chosen.iter().flat_map(|p| &p.replicas).filter(is_down).collect();
-    if let Some(id) = down.iter().find(|id| !drained.contains(id)) {
-        let all = Vec::from_iter(drained.iter().chain(down.iter().copied()).collect::<BTreeSet<_>>());
-        let all = all.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-        return refuse(format!(
-            "broker {id} has replicas, but is down; start it, or move them away with --drain {all}"
-        ));
+
+    check_down_brokers_are_drained(&running, chosen, drained)?;
+    if *goal != Goal::BalanceLeaders {
+        check_racks(&running)?;
     }
-    let without_rack = Vec::from_iter(
-        listed
-            .values()
-            .filter(|broker| broker.rack.is_none())
-            .map(|broker| broker.id),
-    );
-    if !without_rack.is_empty() && without_rack.len() < listed.len() && *goal != Goal::BalanceLeaders {
-        let ids = brief(&without_rack);
-        return refuse(format!(
-            "only some brokers have a rack; set broker.rack on {ids}, or add --disable-rack-aware"
-        ));
+
+    let usable: Vec<&Broker> = running
+        .values()
+        .copied()
+        .filter(|broker| !drained.contains(&broker.id))
+        .filter(|broker| !excluded.contains(&broker.id) || has_replicas(&broker.id))
+        .collect();
+    if usable.is_empty() && chosen.is_empty() && !excluded.is_empty() {
+        return Err(Refusal("all brokers are drained, cordoned or excluded".to_owned()));
     }
-    let mut usable = Vec::from_iter(listed.values().copied().filter(|broker| !drained.contains(&broker.id)));
-    usable.retain(|broker| !excluded.contains(&broker.id) || has_replicas(&broker.id));
-    let count = usable.len();
-    if count == 0 && chosen.is_empty() && !excluded.is_empty() {
-        return refuse("all brokers are drained, cordoned or excluded".to_owned());
+
+    check_enough_brokers(goal, chosen, usable.len())?;
+    Ok(usable)
+}
+
+fn check_down_brokers_are_drained(
+    running: &BTreeMap<i32, &Broker>,
+    chosen: &[&Partition],
+    drained: &BTreeSet<i32>,
+) -> Result<(), Refusal> {
+    let down: BTreeSet<i32> = chosen
+        .iter()
+        .flat_map(|partition| partition.replicas.iter().copied())
+        .filter(|id| !running.contains_key(id))
+        .collect();
+    let Some(id) = down.difference(drained).next() else {
+        return Ok(());
+    };
+
+    let to_drain: Vec<String> = drained.union(&down).map(ToString::to_string).collect();
+    Err(Refusal(format!(
+        "broker {id} has replicas, but is down; start it, or move them away with --drain {}",
+        to_drain.join(",")
+    )))
+}
+
+/// Either all brokers must have a rack, or none.
+fn check_racks(running: &BTreeMap<i32, &Broker>) -> Result<(), Refusal> {
+    let without_rack: Vec<i32> = running
+        .values()
+        .filter(|broker| broker.rack.is_none())
+        .map(|broker| broker.id)
+        .collect();
+    if without_rack.is_empty() || without_rack.len() == running.len() {
+        return Ok(());
     }
+
+    let ids = brief(&without_rack);
+    Err(Refusal(format!(
+        "only some brokers have a rack; set broker.rack on {ids}, or add --disable-rack-aware"
+    )))
+}
+
+/// Checks that `count` usable brokers are enough to give each replica of a partition its own broker.
+fn check_enough_brokers(goal: &Goal, chosen: &[&Partition], count: usize) -> Result<(), Refusal> {
     if let Goal::ReplicationFactor(factor) = goal {
-        return match (1..=count).contains(factor) {
-            true => Ok(usable),
-            false => refuse(format!(
-                "a replication factor of {factor} is not between 1 and the number of brokers, {count}"
-            )),
-        };
+        if (1..=count).contains(factor) {
+            return Ok(());
+        }
+        return Err(Refusal(format!(
+            "a replication factor of {factor} is not between 1 and the number of brokers, {count}"
+        )));
     }
+
     let too_wide: BTreeSet<&str> = chosen
         .iter()
-        .filter(|p| p.replicas.len() > count)
-        .map(|p| &*p.topic)
+        .filter(|partition| partition.replicas.len() > count)
+        .map(|partition| &*partition.topic)
         .collect();
-    match too_wide.is_empty() {
-        true => Ok(usable),
-        false => refuse(format!(
-            "the drain leaves {count} of the brokers, too few for the replicas of {}; add a broker, or lower the \
-             replication factor first. While a broker is down, that takes {}",
-            brief(&Vec::from_iter(too_wide)),
-            crate::reassign::control::MOVE_COMMAND
-        )),
+    if too_wide.is_empty() {
+        return Ok(());
     }
+
+    Err(Refusal(format!(
+        "the drain leaves {count} of the brokers, too few for the replicas of {}; add a broker, or lower the \
+         replication factor first. While a broker is down, that takes {}",
+        brief(&too_wide.into_iter().collect::<Vec<_>>()),
+        crate::reassign::control::MOVE_COMMAND
+    )))
 }

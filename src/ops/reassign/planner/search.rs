@@ -1,8 +1,12 @@
 //! Brings brokers within their limits with few copies: simulated annealing, with a price on each broken limit.
 //!
-//! A price rises while its limit is broken, so the cheapest remedies are taken first. In a large cluster, partitions are
-//! small against the limits, and one cold round comes close to the optimum. In a small one, warm rounds try which large
-//! partitions fit together. The work is counted in steps, not in time, so that the result is always the same.
+//! A *step* tries to move one replica, a *sweep* has a step for each replica, and a *round* is a series of sweeps. A
+//! warm sweep also accepts some moves that make things worse. A cold sweep does not.
+//!
+//! A price rises while its limit is broken, so the cheapest remedies are taken first. In a large cluster, partitions
+//! are small compared to the limits, and one cold round comes close to the optimum. In a small cluster, further rounds
+//! start warm, to try which large partitions fit together. The work is counted in steps and not in time, so that the
+//! result is always the same.
 
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::{RngExt, SeedableRng};
@@ -10,88 +14,109 @@ use rand::{RngExt, SeedableRng};
 use super::layout::Layout;
 use super::limits::{Limits, excess};
 use super::problem::{BYTES, DISK, Load, REPLICAS, SOLE, add};
+use super::racks::Share;
 
 /// The most steps of a search. About a second's work.
 pub const STEPS: usize = 12_000_000;
 /// A sweep has a step for each replica, and at least this many.
 const MIN_SWEEP: usize = 60;
+/// About how many steps of a sweep may also try to move a pair of replicas.
 const PAIRS_PER_SWEEP: usize = 10_000;
 /// In a small cluster a warm round may end far from the best, so there must be many.
 const MAX_SWEEPS: usize = 60_000;
 const COLD_SWEEPS: usize = 150;
 const WARM_SWEEPS: usize = 1_200;
 /// A round within the limits ends after so many steps without a gain.
-const PATIENCE: usize = 200_000;
-/// The search ends this close to the lower bound.
+const MAX_IDLE_STEPS: usize = 200_000;
+/// The search ends once the cost is within this factor of the lower bound.
 const GOOD_ENOUGH: f64 = 1.005;
-/// Above one half, so that a copy pays only if it helps both brokers.
+/// The initial price of a byte outside a limit. It is just above one half, so that a copy pays only if it helps both
+/// brokers.
 const FIRST_BYTE_PRICE: f64 = 0.55;
 
-/// Less is better: bytes beyond the disks, the distance from the other limits, and the cost.
-type Score = (i64, i64, f64);
+/// How good a layout is. Lower is better, and the fields are compared in this order.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+struct Score {
+    /// The bytes that do not fit on the disks.
+    disk_excess: i64,
+    /// The distance from the other limits, in percent of a share.
+    imbalance: i64,
+    /// The cost of the copies.
+    cost: f64,
+}
 
 struct Search<'l, 'a> {
     layout: &'l mut Layout<'a>,
     limits: &'l Limits,
     rng: Xoshiro256PlusPlus,
-    /// Of a broken limit, by broker and part of the load.
+    /// The price of exceeding a limit by one, for each broker and each part of the load.
     prices: Vec<[f64; 4]>,
     first_prices: [f64; 4],
-    /// What a copy costs besides its bytes. Fewer moves are better.
+    /// What a copy costs besides its bytes. This makes the search prefer fewer moves.
     overhead: f64,
+    /// The cost of all copies in the current layout.
     cost: f64,
-    /// The brokers that are below a limit.
+    /// The brokers that are below a lower limit.
     needy: Vec<usize>,
-    best: (Score, Vec<usize>),
+    best_score: Score,
+    /// The broker of each slot in the best layout so far.
+    best_brokers: Vec<usize>,
 }
 
-/// Replaces the layout by the best that is found in at most so many steps.
+/// Replaces the layout with the best one that is found in about `steps` steps.
 pub fn improve(layout: &mut Layout<'_>, limits: &Limits, steps: usize) {
     if limits.hold(layout) || layout.brokers().is_empty() {
         return;
     }
-    let sweep = layout.brokers().len().max(MIN_SWEEP);
-    let mut sweeps = (steps / sweep).clamp(COLD_SWEEPS / 5, MAX_SWEEPS * steps / STEPS);
+
+    let problem = layout.problem;
+    let steps_per_sweep = layout.brokers().len().max(MIN_SWEEP);
+    let mut sweeps_left = (steps / steps_per_sweep).clamp(COLD_SWEEPS / 5, MAX_SWEEPS * steps / STEPS);
     let mut search = Search::new(layout, limits);
-    let enough = search.lower_bound() * GOOD_ENOUGH;
-    let copies_for_balance = search.layout.problem.copies_for_balance();
-    let is_done = |best: &Score| (best.0, best.1) == (0, 0) && (best.2 <= enough || !copies_for_balance);
-    let largest = search
-        .layout
-        .problem
-        .items
-        .iter()
-        .map(|item| item.source.size_bytes)
-        .max();
-    let hottest = (largest.unwrap_or(0) as f64 + search.overhead) / 4.0;
+
+    let acceptable_cost = search.lower_bound() * GOOD_ENOUGH;
+    let is_done = |best: Score| {
+        let is_within_limits = best.disk_excess == 0 && best.imbalance == 0;
+        is_within_limits && (best.cost <= acceptable_cost || !problem.copies_for_balance())
+    };
+    let largest_bytes = problem.items.iter().map(|item| item.source.size_bytes).max();
+    let hottest = (largest_bytes.unwrap_or(0) as f64 + search.overhead) / 4.0;
+
+    // Each iteration is a round: `warm` sweeps, and then `cold` ones. The first round has no warm sweeps.
     let mut warm = 0;
-    while sweeps >= warm + COLD_SWEEPS / 5 && !is_done(&search.best.0) {
+    while sweeps_left >= warm + COLD_SWEEPS / 5 && !is_done(search.best_score) {
         // A round that has missed the limits ends with prices at which nothing moves, however warm the next one is.
         search.prices.fill(search.first_prices);
-        let cold = COLD_SWEEPS.min(sweeps - warm);
-        // Prices rise slowly at first. In the end, a missing byte must be worth a whole partition.
-        let rise = |n: usize| 1.0 + 100.0 * (n + 1 - warm) as f64 / (cold * cold) as f64;
-        let mut idle = 0;
-        for n in 0..warm + cold {
-            let before = search.cost;
-            match n < warm {
-                true => search.sweep(sweep, hottest * 0.000_3_f64.powf(n as f64 / warm as f64), 1.05),
-                false => search.sweep(sweep, 0.0, rise(n)),
+        let cold = COLD_SWEEPS.min(sweeps_left - warm);
+
+        let mut idle_steps = 0;
+        for sweep in 0..warm + cold {
+            let cost_before = search.cost;
+            if sweep < warm {
+                let temperature = hottest * 0.000_3_f64.powf(sweep as f64 / warm as f64);
+                search.sweep(steps_per_sweep, temperature, 1.05);
+            } else {
+                // Prices rise slowly at first. In the end, a missing byte must be worth a whole partition.
+                let rise = 1.0 + 100.0 * (sweep + 1 - warm) as f64 / (cold * cold) as f64;
+                search.sweep(steps_per_sweep, 0.0, rise);
             }
-            let is_settled = n >= warm && search.cost > before / GOOD_ENOUGH && limits.hold(search.layout);
-            idle = if is_settled { idle + sweep } else { 0 };
-            if idle >= PATIENCE || is_done(&search.best.0) {
+
+            let is_settled = sweep >= warm && search.cost > cost_before / GOOD_ENOUGH && limits.hold(search.layout);
+            idle_steps = if is_settled { idle_steps + steps_per_sweep } else { 0 };
+            if idle_steps >= MAX_IDLE_STEPS || is_done(search.best_score) {
                 break;
             }
         }
-        sweeps -= warm + cold;
-        warm = WARM_SWEEPS.min(sweeps / 2);
+
+        sweeps_left -= warm + cold;
+        warm = WARM_SWEEPS.min(sweeps_left / 2);
         if warm < WARM_SWEEPS / 8 {
             break;
         }
     }
-    let best = search.best.1;
-    *layout = Layout::new(layout.problem, best);
+
+    let best_brokers = search.best_brokers;
+    *layout = Layout::new(problem, best_brokers);
 }
 
 impl<'l, 'a> Search<'l, 'a> {
@@ -101,6 +126,7 @@ impl<'l, 'a> Search<'l, 'a> {
         let overhead = (mean_size / 2000.0).max(1.0);
         let per_replica = overhead.max(mean_size / 50.0);
         let first_prices = [FIRST_BYTE_PRICE, per_replica, per_replica, 100.0];
+
         let mut search = Self {
             limits,
             rng: Xoshiro256PlusPlus::seed_from_u64(0),
@@ -109,9 +135,15 @@ impl<'l, 'a> Search<'l, 'a> {
             overhead,
             cost: 0.0,
             needy: Vec::new(),
-            best: ((i64::MAX, 0, 0.0), Vec::new()),
+            best_score: Score {
+                disk_excess: i64::MAX,
+                imbalance: 0,
+                cost: 0.0,
+            },
+            best_brokers: Vec::new(),
             layout,
         };
+
         let copies = (0..search.layout.brokers().len()).filter(|slot| search.layout.is_copy(*slot));
         search.cost = copies.map(|slot| search.price_of_copy(slot)).sum();
         search.keep_if_best();
@@ -122,18 +154,19 @@ impl<'l, 'a> Search<'l, 'a> {
         self.layout.item(slot).load[DISK] as f64 + self.overhead
     }
 
-    /// No layout within the limits costs less: what is missing must be copied, and so must what is too much.
+    /// A lower bound for the cost of any layout within the limits. Whatever a broker lacks must be copied to it, and
+    /// whatever it has in excess must be copied away.
     fn lower_bound(&self) -> f64 {
-        let both = || self.layout.problem.before.iter().zip(&self.limits.0);
-        let missing: i64 = both()
+        let loads_and_limits = || self.layout.problem.before.iter().zip(&self.limits.0);
+        let missing: i64 = loads_and_limits()
             .map(|(load, limits)| (limits[BYTES].0 - load[BYTES]).max(0))
             .sum();
-        let too_much: i64 = both()
+        let too_much: i64 = loads_and_limits()
             .map(|(load, limits)| (load[BYTES] - limits[BYTES].1).max(0))
             .sum();
 
         // Even an empty replica costs the overhead.
-        let missing_replicas: i64 = both()
+        let missing_replicas: i64 = loads_and_limits()
             .map(|(load, limits)| (limits[REPLICAS].0 - load[REPLICAS]).max(0))
             .sum();
         let of_replicas = missing_replicas as f64 * self.overhead;
@@ -143,35 +176,45 @@ impl<'l, 'a> Search<'l, 'a> {
     }
 
     fn keep_if_best(&mut self) {
-        let (mut on_disks, mut distance) = (0, 0.0);
+        let problem = self.layout.problem;
+        let amount = |share: Share| (share.total as f64 / share.brokers as f64).max(1.0);
+
+        let mut disk_excess = 0;
+        let mut distance = 0.0;
         for (broker, load) in self.layout.loads.iter().enumerate() {
-            let (excess, problem) = (self.limits.excess(broker, load), self.layout.problem);
-            let share = |share: super::racks::Share| (share.total as f64 / share.brokers as f64).max(1.0);
-            on_disks += excess[DISK];
-            distance += excess[BYTES] as f64 / share(problem.byte_shares[broker]);
-            distance += (excess[REPLICAS] + excess[SOLE]) as f64 / share(problem.replica_shares[broker]);
+            let excess = self.limits.excess(broker, load);
+            disk_excess += excess[DISK];
+            distance += excess[BYTES] as f64 / amount(problem.byte_shares[broker]);
+            distance += (excess[REPLICAS] + excess[SOLE]) as f64 / amount(problem.replica_shares[broker]);
         }
-        // In whole percent of a share, so that nothing large is copied for a trifle.
-        let score = (on_disks, (distance * 100.0).ceil() as i64, self.cost);
-        if score < self.best.0 {
-            self.best.0 = score;
-            self.best.1.clear();
-            self.best.1.extend_from_slice(self.layout.brokers());
+
+        let score = Score {
+            disk_excess,
+            // Rounding to whole percent keeps the search from copying a large partition for a tiny gain.
+            imbalance: (distance * 100.0).ceil() as i64,
+            cost: self.cost,
+        };
+        if score < self.best_score {
+            self.best_score = score;
+            self.best_brokers.clear();
+            self.best_brokers.extend_from_slice(self.layout.brokers());
         }
     }
 
+    /// Takes `steps` steps, starting at a random slot. Then it multiplies the price of each broken limit by `rise`.
     fn sweep(&mut self, steps: usize, temperature: f64, rise: f64) {
         let brokers = 0..self.prices.len();
-        let is_needy = |b: &usize| (0..4).any(|part| self.layout.loads[*b][part] < self.limits.0[*b][part].0);
+        let is_needy =
+            |broker: &usize| (0..4).any(|part| self.layout.loads[*broker][part] < self.limits.0[*broker][part].0);
         self.needy = brokers.clone().filter(is_needy).collect();
+
         let slots = self.layout.brokers().len();
         let start = self.rng.random_range(0..slots);
-        (start..slots)
-            .chain(0..slots)
-            .cycle()
-            .take(steps)
-            .for_each(|slot| self.step(slot, temperature));
+        for slot in (start..slots).chain(0..slots).cycle().take(steps) {
+            self.step(slot, temperature);
+        }
         self.keep_if_best();
+
         for broker in brokers {
             let excess = self.limits.excess(broker, &self.layout.loads[broker]);
             for (part, price) in self.prices[broker].iter_mut().enumerate() {
@@ -189,52 +232,68 @@ impl<'l, 'a> Search<'l, 'a> {
     /// Tries to move a replica. If that does not pay, tries it together with a replica that makes room for it.
     fn step(&mut self, slot: usize, temperature: f64) {
         let Some(to) = self.propose(slot, None) else { return };
+        let from = self.layout.brokers()[slot];
+
+        // This is how much worse a move may make things. It is random, and grows with the temperature.
         let allowance = if temperature > 0.0 {
             -temperature * self.rng.random::<f64>().ln()
         } else {
             0.0
         };
-        let (from, change) = (self.layout.brokers()[slot], self.change(slot, to));
+        let change = self.cost_change(slot, to);
         if change <= allowance {
-            return self.shift(slot, to);
-        }
-        let there = self.layout.slots_on(to);
-        // Among many replicas, pairs are rarely needed, and each costs a miss of the processor's cache.
-        if there.is_empty() || self.rng.random_range(0..self.layout.brokers().len()) >= PAIRS_PER_SWEEP {
+            self.shift(slot, to);
             return;
         }
-        let other = there[self.rng.random_range(0..there.len())];
-        let item = self.layout.item(slot);
-        // The two are of different partitions, because the first could not move to a broker that has its partition.
-        let Some(onwards) = self.propose(other, Some(from)) else {
+
+        // Among many replicas, pairs are rarely needed, and each costs a CPU cache miss. So only a sample is tried.
+        let slots_there = self.layout.slots_on(to);
+        if slots_there.is_empty() || self.rng.random_range(0..self.layout.brokers().len()) >= PAIRS_PER_SWEEP {
+            return;
+        }
+
+        // The two replicas are of different partitions, because the first cannot move to a broker that has its
+        // partition.
+        let other = slots_there[self.rng.random_range(0..slots_there.len())];
+        let Some(other_to) = self.propose(other, Some(from)) else {
             return;
         };
-        let pretend = |loads: &mut [Load], times: i64| {
+
+        // The second move is priced with the loads as they would be after the first.
+        let item = self.layout.item(slot);
+        let transfer_load = |loads: &mut [Load], times: i64| {
             add(&mut loads[from], &item.load, -times);
             add(&mut loads[to], &item.load, times);
         };
-        pretend(&mut self.layout.loads, 1);
-        let both = change + self.change(other, onwards);
-        pretend(&mut self.layout.loads, -1);
-        if both <= allowance {
+        transfer_load(&mut self.layout.loads, 1);
+        let total_change = change + self.cost_change(other, other_to);
+        transfer_load(&mut self.layout.loads, -1);
+
+        if total_change <= allowance {
             self.shift(slot, to);
-            self.shift(other, onwards);
+            self.shift(other, other_to);
         }
     }
 
-    /// A broker that a replica may move to: one that it came from, `back`, a needy one, or any.
+    /// Picks a random destination for a replica: a broker that its partition has left, the broker `back` (which makes a
+    /// swap), a broker below a limit, or any target. `None` if the replica may not move there.
     fn propose(&mut self, slot: usize, back: Option<usize>) -> Option<usize> {
-        let (layout, item) = (&*self.layout, self.layout.item(slot));
+        let layout = &*self.layout;
+        let item = layout.item(slot);
+
+        // One random number serves all choices: its two low bits select the kind of broker, and its high half the
+        // broker.
         let random: u64 = self.rng.random();
         let pick = |brokers: &[usize]| brokers[((random >> 32) as usize * brokers.len()) >> 32];
-        let left = || {
+        let vacated = || {
             item.old
                 .iter()
                 .copied()
                 .filter(|old| !layout.replicas(item).contains(old))
         };
+
         let home = match random & 1 {
-            0 => left().nth((random >> 32) as usize % left().count().max(1)),
+            0 => vacated().nth((random >> 32) as usize % vacated().count().max(1)),
             _ => None,
         };
         let to = home.unwrap_or_else(|| match (random & 2, back) {
@@ -242,16 +301,21 @@ impl<'l, 'a> Search<'l, 'a> {
             (0, None) if !self.needy.is_empty() => pick(&self.needy),
             _ => pick(&layout.problem.targets),
         });
+
         let is_free = || item.load[DISK] == 0 || layout.more_copies(slot, to) <= 0;
         (layout.may_move(slot, to) && (layout.problem.copies_for_balance() || is_free())).then_some(to)
     }
 
     /// What a move adds to the cost and to the prices of broken limits.
-    fn change(&self, slot: usize, to: usize) -> f64 {
-        let (load, from) = (&self.layout.item(slot).load, self.layout.brokers()[slot]);
+    fn cost_change(&self, slot: usize, to: usize) -> f64 {
+        let load = &self.layout.item(slot).load;
+        let from = self.layout.brokers()[slot];
+
         let mut sum = self.layout.more_copies(slot, to) as f64 * self.price_of_copy(slot);
         for (broker, sign) in [(from, -1), (to, 1)] {
-            let (now, limits, prices) = (&self.layout.loads[broker], &self.limits.0[broker], &self.prices[broker]);
+            let now = &self.layout.loads[broker];
+            let limits = &self.limits.0[broker];
+            let prices = &self.prices[broker];
             for part in 0..4 {
                 let more = excess(now[part] + sign * load[part], limits[part]) - excess(now[part], limits[part]);
                 sum += more as f64 * prices[part];

@@ -1,4 +1,5 @@
-//! Spreads each topic over the brokers, as far as that copies no more and breaks no limit.
+//! Evens out the replicas of each topic over the brokers. This stage tries seeded random changes to the layout, and
+//! keeps a change only if it copies no more data and takes no broker further outside its limits.
 
 use std::collections::HashMap;
 
@@ -9,55 +10,71 @@ use super::layout::Layout;
 use super::limits::Limits;
 use super::problem::{DISK, Load, add};
 
-/// How often a replica that is copied tries something else, and how often all of them together do.
+/// The number of attempts for each candidate replica, and the cap on their total.
 const TRIES: usize = 400;
 const MAX_TRIES: usize = 500_000;
 
 /// A slot, and the broker that it moves to.
 type Shift = (usize, usize);
 
+/// One half of a shift: a broker loses the replica in `slot` (`by` is -1), or gains it (`by` is 1).
+struct Delta {
+    slot: usize,
+    broker: usize,
+    by: i64,
+}
+
 struct Spreading<'l, 'a> {
     layout: &'l mut Layout<'a>,
     limits: &'l Limits,
-    /// The replicas by topic and broker.
+    /// The number of replicas, by topic and broker.
     counts: HashMap<(usize, usize), i64>,
 }
 
 pub fn topics(layout: &mut Layout<'_>, limits: &Limits) {
-    let (slots, brokers) = (layout.brokers().len(), layout.loads.len());
-    let mut copies = Vec::from_iter((0..slots).filter(|slot| layout.is_copy(*slot)));
-    // With a lower replication factor, the choice is which replicas go.
+    let slots = layout.brokers().len();
+    let brokers = layout.loads.len();
+
+    // The candidates are the replicas that are copied anyway. With a lower replication factor, there is also the
+    // choice of which replicas to drop.
+    let mut candidates: Vec<usize> = (0..slots).filter(|slot| layout.is_copy(*slot)).collect();
     let shrinks = |slot: &usize| layout.item(*slot).old.len() > layout.item(*slot).slots.len();
-    copies.extend((0..slots).filter(shrinks));
-    if copies.is_empty() {
+    candidates.extend((0..slots).filter(shrinks));
+    if candidates.is_empty() {
         return;
     }
+
     let mut counts = layout.problem.fixed_by_topic.clone();
-    (0..slots).for_each(|slot| {
-        *counts
-            .entry((layout.item(slot).topic, layout.brokers()[slot]))
-            .or_default() += 1
-    });
+    for (slot, broker) in layout.brokers().iter().enumerate() {
+        *counts.entry((layout.item(slot).topic, *broker)).or_default() += 1;
+    }
+
     let mut spreading = Spreading { layout, limits, counts };
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(0);
-    for n in (0..copies.len()).cycle().take((copies.len() * TRIES).min(MAX_TRIES)) {
-        let (slot, layout) = (copies[n], &*spreading.layout);
-        let (from, old) = (layout.brokers()[slot], &layout.item(slot).old);
-        let other = copies[rng.random_range(0..copies.len())];
+    let tries = (candidates.len() * TRIES).min(MAX_TRIES);
+    for index in (0..candidates.len()).cycle().take(tries) {
+        let layout = &*spreading.layout;
+        let slot = candidates[index];
+        let from = layout.brokers()[slot];
+        let old = &layout.item(slot).old;
+        let other = candidates[rng.random_range(0..candidates.len())];
         let stand_in = rng.random_range(0..slots);
+
         match rng.random_range(0..4) {
+            // The replica goes to a random broker.
             0 => drop(spreading.try_all(&[(slot, rng.random_range(0..brokers))])),
+            // The replica swaps brokers with another candidate.
             1 => drop(spreading.try_all(&[(slot, layout.brokers()[other]), (other, from)])),
-            // Another replica of the partition is the one that goes.
+            // The partition keeps a different one of its old brokers.
             2 if !old.is_empty() => {
                 let sibling = rng.random_range(layout.item(slot).slots.clone());
                 spreading.try_all(&[(sibling, old[rng.random_range(0..old.len())])]);
             }
-            // Another partition is copied instead.
+            // The replica returns to an old broker, and another partition is copied in its place.
             _ if !old.is_empty() => {
                 let home = old[rng.random_range(0..old.len())];
                 if spreading.try_all(&[(slot, home), (stand_in, from)]) {
-                    copies[n] = stand_in;
+                    candidates[index] = stand_in;
                 }
             }
             _ => {}
@@ -68,55 +85,87 @@ pub fn topics(layout: &mut Layout<'_>, limits: &Limits) {
 impl Spreading<'_, '_> {
     /// Makes the shifts if they are allowed, cost nothing, and leave the topics more even.
     fn try_all(&mut self, shifts: &[Shift]) -> bool {
-        let layout = &*self.layout;
-        if matches!(shifts, [(a, _), (b, _)] if layout.item(*a).slots.contains(b))
-            || !shifts.iter().all(|(slot, to)| layout.may_move(*slot, *to))
-        {
+        if !self.are_allowed(shifts) || self.need_more_copies(shifts) {
             return false;
         }
-        let copies = || {
-            shifts
-                .iter()
-                .map(|(slot, to)| (layout.more_copies(*slot, *to), layout.item(*slot).load[DISK]))
-        };
-        if copies().map(|(more, _)| more).sum::<i64>() > 0 || copies().map(|(more, size)| more * size).sum::<i64>() > 0
-        {
+
+        let mut deltas = Vec::with_capacity(2 * shifts.len());
+        for &(slot, to) in shifts {
+            let from = self.layout.brokers()[slot];
+            deltas.push(Delta {
+                slot,
+                broker: from,
+                by: -1,
+            });
+            deltas.push(Delta {
+                slot,
+                broker: to,
+                by: 1,
+            });
+        }
+        let keeps_limits = deltas.iter().all(|delta| self.is_no_worse(delta.broker, &deltas));
+        if !keeps_limits || self.change_in_unevenness(&deltas) >= 0 {
             return false;
         }
-        let parts = shifts
-            .iter()
-            .flat_map(|(slot, to)| [(*slot, layout.brokers()[*slot], -1), (*slot, *to, 1)]);
-        let parts: Vec<(usize, usize, i64)> = parts.collect();
-        if !parts.iter().all(|(_, broker, _)| self.is_no_worse(*broker, &parts)) {
-            return false;
+
+        for delta in &deltas {
+            *self.counts.entry(self.count_key(delta)).or_default() += delta.by;
         }
-        // The change in the sum of the squares of the counts.
-        let mut unevenness = 0;
-        for (n, (slot, broker, by)) in parts.iter().enumerate() {
-            let key = (layout.item(*slot).topic, *broker);
-            let earlier = parts[..n]
-                .iter()
-                .filter(|(slot, broker, _)| (layout.item(*slot).topic, *broker) == key);
-            let count = self.counts.get(&key).unwrap_or(&0) + earlier.map(|(.., by)| by).sum::<i64>();
-            unevenness += 2 * count * by + 1;
+        for &(slot, to) in shifts {
+            self.layout.set(slot, to);
         }
-        if unevenness >= 0 {
-            return false;
-        }
-        for (slot, broker, by) in parts {
-            *self.counts.entry((layout.item(slot).topic, broker)).or_default() += by;
-        }
-        shifts.iter().for_each(|(slot, to)| self.layout.set(*slot, *to));
         true
     }
 
-    fn is_no_worse(&self, broker: usize, parts: &[(usize, usize, i64)]) -> bool {
-        let now = self.layout.loads[broker];
-        let mut then: Load = now;
-        for (slot, _, by) in parts.iter().filter(|(_, other, _)| *other == broker) {
-            add(&mut then, &self.layout.item(*slot).load, *by);
+    /// Each shift is checked on its own, so two shifts must not concern the same partition.
+    fn are_allowed(&self, shifts: &[Shift]) -> bool {
+        let is_same_partition = matches!(shifts, [(a, _), (b, _)] if self.layout.item(*a).slots.contains(b));
+        !is_same_partition && shifts.iter().all(|(slot, to)| self.layout.may_move(*slot, *to))
+    }
+
+    /// Whether the shifts increase the number of replicas to copy, or the number of bytes.
+    fn need_more_copies(&self, shifts: &[Shift]) -> bool {
+        let mut replicas = 0;
+        let mut bytes = 0;
+        for &(slot, to) in shifts {
+            let more = self.layout.more_copies(slot, to);
+            replicas += more;
+            bytes += more * self.layout.item(slot).load[DISK];
         }
-        let (now, then) = (self.limits.excess(broker, &now), self.limits.excess(broker, &then));
-        now.iter().zip(then).all(|(now, then)| then <= *now)
+        replicas > 0 || bytes > 0
+    }
+
+    fn count_key(&self, delta: &Delta) -> (usize, usize) {
+        (self.layout.item(delta.slot).topic, delta.broker)
+    }
+
+    /// The change in the sum of the squares of `counts`. That sum is lowest when every topic is spread evenly.
+    fn change_in_unevenness(&self, deltas: &[Delta]) -> i64 {
+        let mut change = 0;
+        for (index, delta) in deltas.iter().enumerate() {
+            let key = self.count_key(delta);
+            let earlier = deltas[..index].iter().filter(|earlier| self.count_key(earlier) == key);
+            let count = self.counts.get(&key).unwrap_or(&0) + earlier.map(|earlier| earlier.by).sum::<i64>();
+
+            // This is (count + by)² - count², where `by` is 1 or -1.
+            change += 2 * count * delta.by + 1;
+        }
+        change
+    }
+
+    /// Whether the deltas take a broker no further outside any of its limits.
+    fn is_no_worse(&self, broker: usize, deltas: &[Delta]) -> bool {
+        let before = self.layout.loads[broker];
+        let mut after: Load = before;
+        for delta in deltas.iter().filter(|delta| delta.broker == broker) {
+            add(&mut after, &self.layout.item(delta.slot).load, delta.by);
+        }
+
+        let excess_before = self.limits.excess(broker, &before);
+        let excess_after = self.limits.excess(broker, &after);
+        excess_before
+            .iter()
+            .zip(excess_after)
+            .all(|(before, after)| after <= *before)
     }
 }
