@@ -1,4 +1,5 @@
-//! How often a broker has responded with each error. Nothing else shows the clients that it turns away.
+//! Reads how often a broker has responded with each error code. These meters are the only sign of clients whose
+//! requests the broker keeps refusing.
 
 use kt_jmx::{Client, Error, ObjectName};
 
@@ -11,18 +12,20 @@ const METERS: &str = "kafka.network:type=RequestMetrics,name=ErrorsPerSec,*";
 pub(crate) struct ErrorRate {
     pub request: String,
     pub error: String,
-    /// Since the broker started.
+    /// The number of such responses since the broker started.
     pub count: f64,
     pub per_minute: f64,
 }
 
+/// The error meters of one broker that are worth reading.
 pub(super) struct ErrorMeters(Vec<ObjectName>);
 
 impl ErrorMeters {
-    /// A broker has a meter for every error that has ever occurred, and reading each takes a round trip.
-    pub async fn find(client: &mut Client, is_wanted: fn(&str, &str) -> bool) -> Result<Self, Error> {
+    /// Lists the meters whose request and error `is_relevant` accepts. A broker has a meter for every error that has
+    /// ever occurred, and reading each takes a round trip.
+    pub async fn find(client: &mut Client, is_relevant: fn(&str, &str) -> bool) -> Result<Self, Error> {
         let mut mbeans = client.query_names(Some(&ObjectName::parse(METERS)?)).await?;
-        mbeans.retain(|mbean| is_wanted(tag(mbean, "request="), tag(mbean, "error=")));
+        mbeans.retain(|mbean| is_relevant(tag(mbean, "request="), tag(mbean, "error=")));
 
         Ok(Self(mbeans))
     }

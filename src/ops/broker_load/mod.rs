@@ -1,6 +1,9 @@
-//! The load of each broker, which Kafka reports only over JMX.
+//! Reads the load of each broker, which Kafka reports only over JMX.
 //!
-//! The client properties `kt.jmx.*` say how to reach it. Without `kt.jmx.port`, [`read`] returns nothing.
+//! The client properties `kt.jmx.*` say how to reach JMX. Without `kt.jmx.port`, [`read`] returns nothing.
+//!
+//! This file connects to the brokers and assembles a [`Load`]. `readings` fetches the MBean attributes, `network`
+//! interprets those of the network threads, and `errors` those of the error meters.
 
 mod errors;
 mod network;
@@ -195,7 +198,7 @@ async fn read_broker(props: &Properties, broker: &NodeInfo, timeout: Duration) -
     let mut settings = Settings::of(props)?;
     let url = BrokerPorts::of(props)?.url(broker)?;
 
-    // The limit for the whole read must expire before that of a call.
+    // The timeout of a single JMX call is raised, so that the timeout for the whole read expires first.
     settings.timeout = settings.timeout.saturating_add(timeout);
 
     let mut session = None;
@@ -214,7 +217,8 @@ async fn read_broker(props: &Properties, broker: &NodeInfo, timeout: Duration) -
 /// Connects to a broker's JVM.
 ///
 /// # Errors
-/// Also if the JVM is not that broker, as happens with one port for several brokers on a host.
+/// The connection fails, or the JVM is not that broker, as happens when one port is given for several brokers on a
+/// host.
 #[boxed]
 pub async fn connect(url: &ServiceUrl, settings: &Settings, broker: i32) -> Result<Client, LoadError> {
     let mut client = Client::connect(url, settings).await?;
@@ -268,6 +272,7 @@ impl Load {
             (&[CONTROLLER], &["Value"]),
         ];
 
+        // The MBeans to read are collected first, so that all of them can be read concurrently.
         let listeners = Listeners::find(client).await?;
         let mut requests = listeners.requests();
         for (mbeans, attributes) in METRICS {
@@ -277,6 +282,7 @@ impl Load {
             }));
         }
 
+        // The log cleaner has one metric for each log directory.
         let cleaners = client.query_names(Some(&ObjectName::parse(UNCLEANABLE)?)).await?;
         let cleaners: Vec<String> = cleaners.iter().map(ToString::to_string).collect();
         let mut fault_metrics = FAULTS.to_vec();

@@ -1,7 +1,8 @@
-//! The idle time and the failed authentications of the network threads. Each listener has its own pool of them.
+//! Reads the idle time and the failed authentications of the network threads. Each listener has its own pool of
+//! threads.
 //!
-//! Kafka's `NetworkProcessorAvgIdlePercent` hides a busy listener among idle ones. On a node that is also a
-//! controller, it covers only the controller's threads.
+//! The threads are read one by one, because Kafka's `NetworkProcessorAvgIdlePercent` hides a busy listener among idle
+//! ones. On a node that is also a controller, that metric covers only the controller's threads.
 
 use std::collections::BTreeMap;
 
@@ -33,6 +34,7 @@ pub(crate) struct FailedAuthentications {
     pub per_minute: f64,
 }
 
+/// The MBeans of the sampled network threads, by listener.
 pub struct Listeners {
     threads: BTreeMap<String, Vec<ObjectName>>,
 }
@@ -63,13 +65,13 @@ impl Listeners {
     }
 
     pub fn failed_authentications(&self, readings: &Readings) -> Vec<FailedAuthentications> {
-        let all = self.threads.iter().map(|(listener, threads)| FailedAuthentications {
+        let by_listener = self.threads.iter().map(|(listener, threads)| FailedAuthentications {
             listener: listener.clone(),
             count: sum(readings, threads, "failed-authentication-total"),
             per_minute: sum(readings, threads, "failed-authentication-rate") * 60.0,
         });
 
-        all.filter(|failures| failures.per_minute > 0.0).collect()
+        by_listener.filter(|failures| failures.per_minute > 0.0).collect()
     }
 
     /// The idle share of the busiest listener, or `None` if all threads are new.
@@ -92,13 +94,15 @@ fn sum(readings: &Readings, threads: &[ObjectName], attribute: &str) -> f64 {
         .sum()
 }
 
-/// During a thread's first window, Kafka divides its rates by its age plus a whole window, so it looks busy.
+/// The share of time that a thread is idle, or `None` if the thread is too new. During a thread's first metrics window,
+/// Kafka divides its rates by its age plus a whole window, so the thread looks busy.
 fn idle(readings: &Readings, thread: &str) -> Option<f64> {
     let selects = readings.number(thread, "select-total")?;
     let mean_wait_ns = readings.number(thread, "io-wait-time-ns-avg").unwrap_or_default();
 
-    // Kafka does not report the age. But a new thread cannot have waited for a whole window, and the divisor of its
-    // rates is below two windows. An idle thread passes the first limit, and a busy one the second.
+    // Kafka does not report a thread's age. But a new thread cannot have waited for a whole window, and the divisor of
+    // its rates is below two windows. An old thread exceeds the first limit if it is idle, and the second if it is
+    // busy.
     let waited_seconds = selects * mean_wait_ns / 1e9;
     let divisor_seconds = selects / readings.number(thread, "select-rate")?;
     let is_old = waited_seconds > WINDOW_SECONDS || divisor_seconds > 2.0 * WINDOW_SECONDS;

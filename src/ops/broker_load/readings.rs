@@ -15,7 +15,7 @@ pub struct Readings {
 }
 
 impl Readings {
-    /// Skips the MBeans that do not exist.
+    /// Reads the requested attributes, and skips the MBeans that do not exist.
     pub async fn read(client: &mut Client, requests: &[Request]) -> Result<Self, Error> {
         let mut forks = Vec::new();
         let mut reads = Vec::new();
@@ -29,7 +29,8 @@ impl Readings {
         })
     }
 
-    /// Takes `ATTRIBUTE` or `ATTRIBUTE.ITEM`. Java reports an undefined value as NaN or -1, which become `None`.
+    /// The value at `path`, which is `ATTRIBUTE` or `ATTRIBUTE.ITEM`. Java's undefined values, NaN and -1, become
+    /// `None`.
     pub fn number(&self, mbean: &str, path: &str) -> Option<f64> {
         let (name, item) = path.split_once('.').unwrap_or((path, ""));
         let attribute = self

@@ -11,6 +11,7 @@ use crate::lag::Group;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
+/// The state of a group at one poll.
 #[derive(PartialEq, Eq)]
 struct Sample {
     state: GroupState,
@@ -43,6 +44,7 @@ impl Sample {
         })
     }
 
+    /// Whether no rebalance is in progress.
     fn is_settled(&self) -> bool {
         self.state == GroupState::Stable || self.member_ids.is_empty()
     }
@@ -53,13 +55,13 @@ pub struct Poller<'a> {
     group: &'a Group,
     members_at_first: usize,
     last: Sample,
-    seen: Membership,
+    membership: Membership,
 }
 
 impl<'a> Poller<'a> {
     pub async fn start(admin: &'a Admin, group: &'a Group) -> Result<Self, ApiError> {
         let first = Sample::take(admin, group).await?;
-        let seen = Membership {
+        let membership = Membership {
             growth: 0,
             has_been_empty: first.member_ids.is_empty(),
             rebalances: usize::from(!first.is_settled()),
@@ -72,11 +74,11 @@ impl<'a> Poller<'a> {
             group,
             members_at_first: first.member_ids.len(),
             last: first,
-            seen,
+            membership,
         })
     }
 
-    /// Returns what has happened since the start.
+    /// Polls the group for `duration`. Returns what has happened since [`Self::start`].
     pub async fn watch(&mut self, duration: Duration) -> Result<Membership, ApiError> {
         let started = Instant::now();
 
@@ -86,18 +88,19 @@ impl<'a> Poller<'a> {
             let sample = Sample::take(self.admin, self.group).await?;
             self.add(sample);
         }
-        Ok(self.seen.clone())
+        Ok(self.membership.clone())
     }
 
     fn add(&mut self, sample: Sample) {
+        // Any change after a settled state begins a rebalance. Further changes belong to the same rebalance.
         if self.last.is_settled() && sample != self.last {
-            self.seen.rebalances += 1;
+            self.membership.rebalances += 1;
         }
 
-        self.seen.has_had_members |= !sample.member_ids.is_empty();
-        self.seen.has_been_empty |= sample.member_ids.is_empty();
-        self.seen.never_settled &= !sample.is_settled();
-        self.seen.growth = sample.member_ids.len().saturating_sub(self.members_at_first);
+        self.membership.has_had_members |= !sample.member_ids.is_empty();
+        self.membership.has_been_empty |= sample.member_ids.is_empty();
+        self.membership.never_settled &= !sample.is_settled();
+        self.membership.growth = sample.member_ids.len().saturating_sub(self.members_at_first);
         self.last = sample;
     }
 }

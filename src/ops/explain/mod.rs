@@ -1,6 +1,11 @@
-//! Why a group makes no progress: `kt groups explain` and a group's page in the console.
+//! Explains why a consumer group makes no progress, for `kt groups explain` and a group's page in the console.
 //!
-//! This module watches the group and gathers the evidence. The rules are those of all [findings](crate::findings).
+//! This module watches the group and gathers the evidence. The rules that interpret it are in
+//! [findings](crate::findings).
+//!
+//! Start with `observation`, which compares two rounds of the lag tracker. Between them, `membership` counts
+//! rebalances. Afterwards `next_record` inspects the offsets at which the group stands still, and `surroundings` looks
+//! for causes outside the group.
 
 mod membership;
 mod next_record;
@@ -23,17 +28,17 @@ use crate::findings::group::{Evidence, Progress, diagnose, doubts, rough_duratio
 /// Twice the default `auto.commit.interval.ms`.
 pub const DEFAULT_OBSERVATION: Duration = Duration::from_secs(10);
 
-/// It names topics, clients and transactional ids, but has no record data.
+/// The result of explaining a group. It names topics, clients and transactional ids, but contains no record data.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Explanation {
     /// The lag and the progress, in a sentence.
     pub summary: String,
-    /// The one to fix first comes first.
+    /// The causes, in the order in which to fix them.
     pub causes: Vec<Cause>,
     /// What could not be checked, and why.
     pub unknown: Vec<String>,
-    /// Whether a cause or a partition was left out at the user's wish.
+    /// Whether the user's ignore options have hidden a cause or a partition.
     pub is_partial: bool,
 }
 
@@ -44,7 +49,7 @@ impl Explanation {
         Self {
             summary: summary(evidence, &diagnosis.causes),
             unknown: doubts(evidence, &diagnosis),
-            is_partial: !diagnosis.ignored.is_empty() || evidence.wanted().count() < evidence.partitions.len(),
+            is_partial: !diagnosis.ignored.is_empty() || evidence.checked().count() < evidence.partitions.len(),
             causes: diagnosis.causes,
         }
     }
@@ -70,8 +75,8 @@ pub async fn explain(
     explain_with(admin, connect, group, Some(observation), &Ignored::default()).await
 }
 
-/// Like [`explain`]. Without a `duration`, a group that has caught up is not watched, and the default
-/// is extended if the group may only be between two commits.
+/// Like [`explain`], but the duration is optional. Without one, a group that has caught up is not watched at all, and
+/// the default duration is extended if the group may just be between two commits.
 ///
 /// # Errors
 /// No broker responds.
@@ -112,7 +117,9 @@ fn summary(evidence: &Evidence<'_>, causes: &[Cause]) -> String {
         text += &format!("; it runs about every {period}, and its last run caught up");
     }
 
-    let waiting = evidence.standing().filter(|progress| evidence.waits_its_turn(progress));
+    let waiting = evidence
+        .standing_still()
+        .filter(|progress| evidence.waits_its_turn(progress));
     let waiting: Vec<_> = waiting.map(|progress| &progress.row.partition).collect();
     if !waiting.is_empty() {
         text += &format!(

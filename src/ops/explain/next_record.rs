@@ -1,4 +1,4 @@
-//! Finds what lies ahead of a group where it does not move: a record, a damaged batch or an open transaction.
+//! Finds out what is at the offset where a group stands still: a record, a corrupt batch or an open transaction.
 
 use std::collections::BTreeMap;
 
@@ -11,13 +11,14 @@ use crate::findings::group::{Evidence, Next, OtherCause, Progress};
 use crate::lag::{self, Report};
 use crate::status::transactions::{Blocker, blockers};
 
+/// Sets `Progress::next` for each partition in which the group stands still. A lookup that fails is noted as a gap.
 pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Evidence<'_>) {
-    let still: Vec<_> = evidence
+    let standing: Vec<_> = evidence
         .partitions
         .iter_mut()
         .filter(|progress| !progress.is_ignored && progress.stands_still())
         .collect();
-    let positions: Vec<_> = still
+    let positions: Vec<_> = standing
         .iter()
         .map(|progress| (progress.row.partition.clone(), progress.position()))
         .collect();
@@ -30,7 +31,7 @@ pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Ev
     let ahead = admin.look_ahead(&positions, IsolationLevel::ReadCommitted).await;
     evidence.observation.other_causes.extend(unread_batches(&ahead));
 
-    for ((progress, (partition, stable_end)), (_, ahead)) in still.into_iter().zip(stable_ends).zip(ahead) {
+    for ((progress, (partition, stable_end)), (_, ahead)) in standing.into_iter().zip(stable_ends).zip(ahead) {
         let stable_end = match stable_end {
             Ok(found) => found.offset,
             Err(e) => {
@@ -59,26 +60,27 @@ pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Ev
             Err(_) => (committed, committed + 1 >= stable_end),
         };
 
-        // A group that is beyond the last stable offset reads uncommitted records.
+        // A group that has committed beyond the last stable offset reads uncommitted records, so no transaction blocks
+        // it.
         let has_transaction = Some(stable_end) < report.partition(&partition).and_then(|log| log.end);
-        progress.next = Some(if has_transaction && is_at_stable_end && committed <= stable_end {
-            Next::OpenTransaction {
+        if has_transaction && is_at_stable_end && committed <= stable_end {
+            progress.next = Some(Next::OpenTransaction {
                 offset: stable_end,
                 blocker: Blocker::default(),
-            }
+            });
         } else if may_be_marker {
             evidence.observation.gaps.push(format!(
                 "the last offset of {partition} cannot be read; it may be a record or a transaction marker"
             ));
-            continue;
         } else {
-            Next::Record(next)
-        });
+            progress.next = Some(Next::Record(next));
+        }
     }
 
     describe_transactions(admin, &mut evidence.partitions).await;
 }
 
+/// Looks up the transactional id and the start time of each transaction that blocks the group.
 async fn describe_transactions(admin: &Admin, partitions: &mut [Progress<'_>]) {
     let blocked: Vec<_> = partitions
         .iter()
@@ -100,7 +102,7 @@ fn unread_batches(ahead: &Items<TopicPartition, Ahead>) -> Vec<OtherCause> {
 
     for (partition, outcome) in ahead {
         match outcome {
-            // These have findings of their own.
+            // These errors are reported as findings of their own.
             Err(e) if is_corrupt(e) || e.code == ErrorCode::OFFSET_OUT_OF_RANGE => {}
             Err(e) => by_reason.entry(lag::why(e)).or_default().push(partition.clone()),
             Ok(_) => {}

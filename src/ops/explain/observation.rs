@@ -1,4 +1,7 @@
-//! Watches a group, and gathers what it did meanwhile.
+//! Watches one group for a while, and gathers the evidence about it.
+//!
+//! The watcher takes a round of the lag tracker before and after the wait, and compares the two. The more expensive
+//! checks run afterwards, and most of them only if the group stands still.
 
 use std::time::Duration;
 
@@ -25,7 +28,7 @@ const COMMIT_WINDOW: usize = 100;
 pub(super) struct Watcher<'a> {
     admin: &'a Admin,
     /// The same client with a short timeout.
-    prompt: Admin,
+    quick_admin: Admin,
     connect: &'a ConnectConfig,
     tracker: Tracker,
     name: &'a str,
@@ -54,7 +57,7 @@ impl<'a> Watcher<'a> {
 
         Self {
             admin,
-            prompt: admin.with_timeout(options.limit),
+            quick_admin: admin.with_timeout(options.limit),
             connect,
             tracker: Tracker::new(admin, connect, options),
             name,
@@ -63,9 +66,9 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// `None` if there is no such group.
+    /// Explains the group, and watches it first if that is needed. `None` if there is no such group.
     pub async fn explain(mut self) -> Result<Option<Explanation>, ApiError> {
-        let cluster = status::of_writes(&self.prompt).await?;
+        let cluster = status::of_writes(&self.quick_admin).await?;
 
         // Without a coordinator, every request about the group would only time out.
         let fault = coordinator_fault(&cluster, self.name);
@@ -85,9 +88,10 @@ impl<'a> Watcher<'a> {
             self.fail_if_refused().await?;
         }
 
-        // A consumer in a retry loop commits the end of its partition now and then.
+        // A lag of zero alone is not enough to skip the observation, because a consumer in a retry loop commits the end
+        // of its partition now and then.
         let history = Evidence::new(Snapshot::of(&cluster).with_groups(&before), group, self.ignored);
-        let has_caught_up = history.standing().count() == 0
+        let has_caught_up = history.standing_still().count() == 0
             && group.lag() == Some(0)
             && matches!(group.state, Some("Stable" | "Empty"));
         if (self.duration.is_some() || !has_caught_up) && group.state.is_some() {
@@ -102,7 +106,8 @@ impl<'a> Watcher<'a> {
         Ok(Some(Explanation::of(&evidence, self.ignored)))
     }
 
-    /// Extends the default observation once, if the group may only be between two commits.
+    /// Watches the group and explains it. The default duration is extended once if the group may just be between two
+    /// commits.
     async fn watch(
         &mut self,
         group: &Group,
@@ -121,9 +126,9 @@ impl<'a> Watcher<'a> {
             };
             evidence.observation.membership = membership;
 
-            next_record::look_ahead(&self.prompt, &after, &mut evidence).await;
-            surroundings::add_quotas(&self.prompt, &mut evidence).await;
-            surroundings::add_pending_offsets(&self.prompt, &mut evidence).await;
+            next_record::look_ahead(&self.quick_admin, &after, &mut evidence).await;
+            surroundings::add_quotas(&self.quick_admin, &mut evidence).await;
+            surroundings::add_pending_offsets(&self.quick_admin, &mut evidence).await;
 
             if may_extend && let Some(rest) = time_to_be_sure(&evidence, &diagnose(&evidence, self.ignored)) {
                 duration = rest;
@@ -131,8 +136,9 @@ impl<'a> Watcher<'a> {
                 continue;
             }
 
-            // The ACLs come after the wait, because a super user goes on whatever they say.
-            surroundings::add_acls(&self.prompt, &mut evidence).await;
+            // The ACLs are read only after the wait. A super user makes progress whatever they say, so they must not
+            // cut the observation short.
+            surroundings::add_acls(&self.quick_admin, &mut evidence).await;
 
             let diagnosis = diagnose(&evidence, self.ignored);
             self.add_other_causes(cluster, &after, &diagnosis, &mut evidence).await;
@@ -140,6 +146,7 @@ impl<'a> Watcher<'a> {
         }
     }
 
+    /// Adds the causes outside the group that cannot be ruled out.
     async fn add_other_causes(
         &self,
         cluster: &Status,
@@ -154,7 +161,7 @@ impl<'a> Watcher<'a> {
         }
 
         if evidence.observation.pending_offsets.is_some() {
-            let name = surroundings::pending_transaction(&self.prompt, cluster, self.name).await;
+            let name = surroundings::pending_transaction(&self.quick_admin, cluster, self.name).await;
             evidence.observation.pending_transaction = name;
         }
 
@@ -176,9 +183,10 @@ impl<'a> Watcher<'a> {
         evidence.observation.other_causes.extend(found);
     }
 
-    /// A fault may have begun during the observation, and the first check has left out what is slow on a large cluster.
+    /// Checks the cluster in full. A fault may have begun during the observation, and the first check skipped the steps
+    /// that are slow on a large cluster.
     async fn check_cluster_again(&self, at_start: &Status, report: &Report, evidence: &mut Evidence<'_>) {
-        let at_end = match status::without_groups(&self.prompt, None).await {
+        let at_end = match status::without_groups(&self.quick_admin, None).await {
             Ok(status) => status,
             Err(e) => {
                 add_cluster_faults(evidence, at_start, at_start, self.ignored);
@@ -201,10 +209,11 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// A report has a refusal only as a sentence. A timeout stays among its gaps.
+    /// Describes the group again to get the error if the coordinator refuses, because a report has that only as text. A
+    /// timeout is not an error here, and stays among the report's gaps.
     async fn fail_if_refused(&self) -> Result<(), ApiError> {
         let names = [self.name.to_owned()];
-        let (_, described) = self.prompt.once().describe_consumer_groups(&names).await.remove(0);
+        let (_, described) = self.quick_admin.once().describe_consumer_groups(&names).await.remove(0);
 
         match described {
             Err(e) if !e.is_retriable() => Err(e),
@@ -212,6 +221,7 @@ impl<'a> Watcher<'a> {
         }
     }
 
+    /// Builds the evidence from two rounds. `None` if either round lacks the group.
     fn compare<'r>(&self, cluster: &Status, before: &Report, after: &'r Report) -> Option<Evidence<'r>> {
         let earlier = before.group(self.name)?;
         let group = after.group(self.name)?;
@@ -248,7 +258,7 @@ impl<'a> Watcher<'a> {
                 },
             });
 
-            // A record is blamed only once it has been looked up.
+            // A record is blamed only after `next_record` has looked it up.
             progress.next = None;
 
             if let Some(leader) = log.and_then(|log| log.leader) {

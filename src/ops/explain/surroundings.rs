@@ -19,8 +19,9 @@ use crate::plan::quotas::all_quotas;
 use crate::status::Status;
 use crate::status::transactions::blockers;
 
+/// Adds the cluster's ACLs to the evidence, if the group stands still.
 pub(super) async fn add_acls(admin: &Admin, evidence: &mut Evidence<'_>) {
-    if evidence.standing().next().is_none() {
+    if evidence.standing_still().next().is_none() {
         return;
     }
 
@@ -39,7 +40,8 @@ pub(super) async fn add_acls(admin: &Admin, evidence: &mut Evidence<'_>) {
     }
 }
 
-/// Brokers list an authorizer's configs without their values, so only the absence of one tells anything.
+/// Whether `allow.everyone.if.no.acl.found` is known to be off. Brokers list an authorizer's configs without their
+/// values, so only the absence of that config proves anything.
 async fn denies_by_default(admin: &Admin, broker: i32) -> bool {
     const KAFKAS_AUTHORIZERS: [&str; 2] = [
         "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -58,7 +60,7 @@ async fn denies_by_default(admin: &Admin, broker: i32) -> bool {
         && !is_listed("allow.everyone.if.no.acl.found")
 }
 
-/// Finds nothing without a JMX port.
+/// Reads from the brokers' JMX metrics which requests they have refused recently. Finds nothing without a JMX port.
 pub(super) async fn refused_requests(props: &Properties, report: &Report) -> Vec<OtherCause> {
     let loads = broker_load::read(props, &report.brokers, None).await;
 
@@ -75,15 +77,16 @@ pub(super) async fn refused_requests(props: &Properties, report: &Report) -> Vec
     causes
 }
 
-/// A consumer does not start on a partition while a transaction has an offset for it (KIP-447).
+/// Checks whether an open transaction holds an offset commit for a partition that stands still. A consumer does not
+/// start on such a partition (KIP-447).
 pub(super) async fn add_pending_offsets(admin: &Admin, evidence: &mut Evidence<'_>) {
-    let still = evidence.standing();
-    let still: Vec<TopicPartition> = still.map(|progress| progress.row.partition.clone()).collect();
-    if still.is_empty() || evidence.group.kind() == Some("share") {
+    let standing = evidence.standing_still();
+    let standing: Vec<TopicPartition> = standing.map(|progress| progress.row.partition.clone()).collect();
+    if standing.is_empty() || evidence.group.kind() == Some("share") {
         return;
     }
 
-    let request = [(evidence.group.name.clone(), Some(still.clone()))];
+    let request = [(evidence.group.name.clone(), Some(standing.clone()))];
     let (_, listed) = admin.list_group_offsets(&request, true).await.remove(0);
 
     let observation = &mut evidence.observation;
@@ -91,7 +94,7 @@ pub(super) async fn add_pending_offsets(admin: &Admin, evidence: &mut Evidence<'
         // The result omits a partition with UNSTABLE_OFFSET_COMMIT.
         Ok(stable) => {
             let is_omitted = |partition: &TopicPartition| stable.iter().all(|(other, _)| other != partition);
-            observation.pending_offsets = still.into_iter().find(is_omitted);
+            observation.pending_offsets = standing.into_iter().find(is_omitted);
         }
         Err(e) if admin.tolerates(&e) => {}
         Err(e) => observation
@@ -100,7 +103,9 @@ pub(super) async fn add_pending_offsets(admin: &Admin, evidence: &mut Evidence<'
     }
 }
 
-/// Kafka does not tell whose offsets are pending. Other groups share the partition, but their transactions are short.
+/// Guesses the transactional id that holds the group's pending offsets, which Kafka does not report. The guess is the
+/// oldest open transaction in the group's partition of `__consumer_offsets`. Other groups share that partition, but
+/// their transactions are normally short.
 pub(super) async fn pending_transaction(admin: &Admin, cluster: &Status, group: &str) -> Option<String> {
     let topic = cluster.evidence.topics.get(GROUP_METADATA)?;
     let partition = TopicPartition::new(GROUP_METADATA, offsets_partition(group, topic.partitions));
@@ -109,10 +114,11 @@ pub(super) async fn pending_transaction(admin: &Admin, cluster: &Status, group: 
     oldest.transactional_id
 }
 
-/// Adds the quotas that may apply to the group's application, and what it takes to compare them with its progress.
+/// Adds the quotas that may apply to the group's application, and the record sizes needed to compare them with its
+/// progress.
 pub(super) async fn add_quotas(admin: &Admin, evidence: &mut Evidence<'_>) {
-    let all = match all_quotas(admin).await {
-        Ok(all) => all,
+    let quotas = match all_quotas(admin).await {
+        Ok(quotas) => quotas,
         Err(e) if admin.tolerates(&e) => return,
         Err(e) => {
             evidence
@@ -124,7 +130,7 @@ pub(super) async fn add_quotas(admin: &Admin, evidence: &mut Evidence<'_>) {
     };
 
     let observation = &mut evidence.observation;
-    for (entity, values) in all {
+    for (entity, values) in quotas {
         let names: BTreeMap<String, Option<String>> = entity.0.into_iter().collect();
 
         for (key, rate) in values {
@@ -147,6 +153,7 @@ pub(super) async fn add_quotas(admin: &Admin, evidence: &mut Evidence<'_>) {
     }
 }
 
+/// Whether the quota names a client id that none of the group's members has.
 fn is_of_other_client(quota: &Quota, group: &Group) -> bool {
     let Some(Some(client_id)) = &quota.client_id else {
         return false;

@@ -1,4 +1,5 @@
-//! Whether clients can connect, and whether the nodes do their work.
+//! The rules about brokers, controllers, disks, throttles and connectors: whether clients can connect, and whether the
+//! nodes do their work.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,30 +13,30 @@ use crate::status::Status;
 use crate::status::report::{connectors, disk_text, is_harmless};
 use crate::words::{count, shell_word};
 
-/// The causes come before what they can explain.
+/// Applies these rules. A root cause is listed before the findings that it can explain, as `nest` requires.
 pub(super) fn find(snapshot: Snapshot<'_>) -> Vec<Finding> {
     let status = snapshot.status;
-    let mut all = Vec::new();
+    let mut findings = Vec::new();
 
-    all.extend(split_cluster(status));
-    all.extend(outages(status));
-    all.extend(missing_brokers(status));
-    all.extend(failed_controllers(status));
-    all.extend(disks(status));
-    all.extend(snapshot.loads.iter().flat_map(of_load));
-    all.extend(leftover_throttles(status));
-    all.extend(stalled_move(status));
-    all.extend(failed_connectors(status));
-    all
+    findings.extend(split_cluster(status));
+    findings.extend(outages(status));
+    findings.extend(missing_brokers(status));
+    findings.extend(failed_controllers(status));
+    findings.extend(disks(status));
+    findings.extend(snapshot.loads.iter().flat_map(of_load));
+    findings.extend(leftover_throttles(status));
+    findings.extend(stalled_move(status));
+    findings.extend(failed_connectors(status));
+    findings
 }
 
 /// The faults of nodes that can stop any client.
 pub(super) fn outages(status: &Status) -> Vec<Finding> {
-    let mut all = shared_addresses(status);
+    let mut findings = shared_addresses(status);
 
-    all.extend(no_controller(status));
-    all.extend(unreachable_brokers(status));
-    all
+    findings.extend(no_controller(status));
+    findings.extend(unreachable_brokers(status));
+    findings
 }
 
 fn split_cluster(status: &Status) -> Option<Finding> {
@@ -98,7 +99,7 @@ fn no_controller(status: &Status) -> Option<Finding> {
     }
 }
 
-/// Only a leader could tell which voters are down.
+/// The finding does not name the voters that are down, because only a leader of the quorum could report them.
 fn no_quorum(status: &Status) -> Finding {
     let addresses = match &status.evidence.controller_addresses {
         Some(addresses) => format!(" ({})", printable::line(addresses)),
@@ -114,7 +115,7 @@ fn no_quorum(status: &Status) -> Finding {
         .running("metadata-quorum describe --status")
 }
 
-/// One finding has them all, so that it explains what they cause together.
+/// All unreachable brokers share one finding, so that it can explain the problems that they cause together.
 fn unreachable_brokers(status: &Status) -> Option<Finding> {
     let mut ids = Vec::new();
     let mut reasons = Vec::new();
@@ -149,12 +150,12 @@ fn missing_brokers(status: &Status) -> Option<Finding> {
     let what = format!("{} down: {}", count(missing.len(), "broker"), brief(missing));
     let finding = Finding::new(Id::BrokerDown, what, Subjects::Nodes(missing.clone()));
 
-    // The other brokers can take over only if each partition has one that it is not on yet.
+    // A drain is possible only if no partition has more replicas than there are live brokers.
     if status
         .evidence
         .degraded
         .iter()
-        .any(|one| one.replicas > status.brokers.len())
+        .any(|degraded| degraded.replicas > status.brokers.len())
     {
         let advice =
             format!("{START} If it is gone for good, start a new one with its id. This lists what waits for it:");
@@ -190,27 +191,27 @@ fn failed_controllers(status: &Status) -> Option<Finding> {
 }
 
 fn disks(status: &Status) -> Vec<Finding> {
-    let mut all = Vec::new();
+    let mut findings = Vec::new();
 
     for disk in &status.disks.all {
         let broker = Subjects::Nodes(vec![disk.broker]);
 
         if disk.is_offline {
             let what = format!("log directory {} of broker {} is offline", disk.log_dir, disk.broker);
-            all.push(
+            findings.push(
                 Finding::new(Id::LogDirOffline, what, broker)
                     .advising("Free or repair the disk, and restart the broker. Its log says what failed. On its machine, this checks the files:")
                     .running(format!("dump-log --verify {}", shell_word(&disk.log_dir))),
             );
         } else if disk.is_nearly_full() {
-            all.push(
+            findings.push(
                 Finding::new(Id::DiskFull, format!("the disk is nearly full: {}", disk_text(disk)), broker)
                     .advising("Lower retention.ms or retention.bytes of the largest topics, or move partitions away. This shows the broker's disks:")
                     .running(format!("brokers describe {}", disk.broker)),
             );
         }
     }
-    all
+    findings
 }
 
 fn of_load(entry: &BrokerLoad) -> Vec<Finding> {
@@ -218,10 +219,10 @@ fn of_load(entry: &BrokerLoad) -> Vec<Finding> {
         return Vec::new();
     };
     let id = entry.broker;
-    let mut all = Vec::new();
+    let mut findings = Vec::new();
 
     for pool in load.saturation() {
-        all.push(
+        findings.push(
             Finding::new(
                 Id::Saturated,
                 format!("broker {id} is saturated: its {pool}"),
@@ -236,7 +237,7 @@ fn of_load(entry: &BrokerLoad) -> Vec<Finding> {
     }
 
     for fault in &load.faults {
-        all.push(
+        findings.push(
             Finding::new(
                 Id::BrokerFault,
                 format!("broker {id} has {fault}"),
@@ -246,7 +247,7 @@ fn of_load(entry: &BrokerLoad) -> Vec<Finding> {
             .running(format!("brokers can-restart {id}")),
         );
     }
-    all
+    findings
 }
 
 fn stalled_move(status: &Status) -> Option<Finding> {
@@ -266,12 +267,12 @@ fn leftover_throttles(status: &Status) -> Option<Finding> {
     }
     let (first, _) = status.throttles.first()?;
 
-    let all: Vec<String> = status
+    let throttles: Vec<String> = status
         .throttles
         .iter()
         .map(|(id, name)| format!("{name} on broker {id}"))
         .collect();
-    let what = format!("replication is throttled, but nothing is moving: {}", brief(&all));
+    let what = format!("replication is throttled, but nothing is moving: {}", brief(&throttles));
     let brokers = status.throttles.iter().filter_map(|(id, _)| id.parse().ok());
 
     let mut by_broker = BTreeMap::<&String, BTreeSet<&str>>::new();
@@ -281,11 +282,11 @@ fn leftover_throttles(status: &Status) -> Option<Finding> {
 
     // The command fails for a broker that lacks one of the configs.
     let names = &by_broker[first];
-    let alike = by_broker.iter().filter(|(_, others)| others.is_superset(names));
+    let with_same_configs = by_broker.iter().filter(|(_, others)| others.is_superset(names));
     let entities: Vec<String> = if status.evidence.has_default_throttle {
         vec!["--broker-defaults".to_owned()]
     } else {
-        alike.map(|(id, _)| format!("--broker {id}")).collect()
+        with_same_configs.map(|(id, _)| format!("--broker {id}")).collect()
     };
 
     let names: Vec<&str> = names.iter().copied().collect();
@@ -296,27 +297,27 @@ fn leftover_throttles(status: &Status) -> Option<Finding> {
 }
 
 fn failed_connectors(status: &Status) -> Vec<Finding> {
-    let mut all = Vec::new();
+    let mut findings = Vec::new();
 
     for connector in connectors(status) {
         if let Some(failure) = connector.status.failure() {
             let what = format!("connector {} has failed: {failure}", printable::line(&connector.name));
-            all.push(
+            findings.push(
                 Finding::new(Id::ConnectorFailed, what, Subjects::Connector(connector.name.clone()))
                     .advising("Remove the cause, then:")
                     .running(format!("connect restart {} --failed", shell_word(&connector.name))),
             );
         }
     }
-    all
+    findings
 }
 
-/// The requests that a healthy cluster would have answered.
+/// The findings for checks that failed, although they would have succeeded on a healthy cluster.
 pub(super) fn failed_checks(status: &Status) -> Vec<Finding> {
-    let mut all = Vec::new();
+    let mut findings = Vec::new();
 
     if let Some(Err(e)) = status.connect.as_ref().map(|connect| &connect.connectors) {
-        all.push(
+        findings.push(
             Finding::new(
                 Id::CheckFailed,
                 format!("connectors: not known: {e}"),
@@ -328,10 +329,10 @@ pub(super) fn failed_checks(status: &Status) -> Vec<Finding> {
 
     for (part, e) in status.unknown.iter().filter(|(part, e)| !is_harmless(part, e)) {
         let what = format!("{part}: not fully known: {}", wording::obstacle(e));
-        all.push(
+        findings.push(
             Finding::new(Id::CheckFailed, what, Subjects::Cluster)
                 .advising("Try again when the cluster has recovered, or wait longer with --wait."),
         );
     }
-    all
+    findings
 }

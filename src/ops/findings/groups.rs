@@ -1,7 +1,7 @@
 //! Applies the rules of [`super::group`] to all groups, and lists those with the same trouble together.
 //!
-//! Only a group that somebody runs can fail a check of the cluster. Nothing tells an application that has crashed from a
-//! group that was left behind after debugging, so those without consumers are a risk.
+//! Only a group with running consumers can fail a check of the cluster. A crashed application looks the same as a group
+//! that was left behind after debugging, so a group without consumers is only a risk.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,6 +15,7 @@ use crate::words::{argument, count, shell_word};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Trouble {
     id: Id,
+    /// The finding about the cluster that explains this trouble, if any.
     follows: Option<Id>,
 }
 
@@ -43,12 +44,12 @@ pub(crate) fn may_be_stuck(snapshot: Snapshot<'_>, group: &Group) -> bool {
         return true;
     }
 
-    let nothing = Ignored::default();
+    let nothing_ignored = Ignored::default();
     group
         .partitions
         .iter()
         .any(|row| is_undecided(group, row, snapshot.now_ms))
-        && diagnose(&Evidence::new(snapshot, group, &nothing), &nothing)
+        && diagnose(&Evidence::new(snapshot, group, &nothing_ignored), &nothing_ignored)
             .causes
             .is_empty()
 }
@@ -69,7 +70,7 @@ fn troubles(causes: &[Cause], evidence: &Evidence<'_>, status: &Status) -> Vec<T
     troubles.collect()
 }
 
-/// `None` for a cause that no running consumer notices.
+/// The id under which a cause is reported. `None` for a cause that affects no running consumer.
 fn id_of(cause: &Cause, evidence: &Evidence<'_>) -> Option<Id> {
     let progress = cause.partition().and_then(|partition| evidence.progress_in(partition));
     let is_consumed = progress.is_none_or(|progress| evidence.is_consumed(progress));

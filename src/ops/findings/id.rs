@@ -1,9 +1,10 @@
-//! The kinds of findings. Users ignore findings and write alerts by these names, so a name never changes.
+//! The kinds of findings. Users ignore findings and write alerts by these names, so a name must never change.
 
 use std::str::FromStr;
 
 use super::Severity;
 
+/// Defines [`Id`] from a table. Each entry has the variant, its name, its severity, and the effect that clients notice.
 macro_rules! ids {
     ($($id:ident $name:literal $severity:ident $effect:literal;)*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,7 +22,7 @@ macro_rules! ids {
                 }
             }
 
-            /// A root cause becomes as severe as its consequences.
+            /// The default severity. A finding is raised to the severity of its worst consequence.
             pub fn severity(self) -> Severity {
                 match self {
                     $(Id::$id => Severity::$severity),*

@@ -1,8 +1,12 @@
-//! What is wrong with a cluster for its clients. `kt status`, `kt groups explain`, the monitor and the console all list
-//! these findings.
+//! Finds out what is wrong with a cluster from the point of view of its clients. `kt status`, `kt groups explain`, the
+//! monitor and the console all list these findings.
 //!
-//! [`crate::status`] gathers the evidence about a cluster, and [`crate::explain`] more about one group. The rules here only
-//! compute, so the same evidence gives the same findings everywhere.
+//! [`crate::status`] gathers the evidence about a cluster, and [`crate::explain`] more about one group. The rules here
+//! are pure functions, so the same evidence gives the same findings everywhere.
+//!
+//! [`find`] applies all rules, and nests each finding under its root cause. `id` lists the kinds of findings. The rules
+//! are in `brokers`, `partitions`, `refusals` (from JMX), `risks` (for the next failure) and `groups`, which applies
+//! the rules in the folder `group` to every consumer group.
 
 mod brokers;
 pub(crate) mod group;
@@ -31,7 +35,7 @@ use crate::broker_load::BrokerLoad;
 use crate::lag::{Group, Report, Visibility};
 use crate::status::Status;
 
-/// The evidence.
+/// The evidence that the rules work on.
 #[derive(Clone, Copy, Debug)]
 pub struct Snapshot<'a> {
     pub status: &'a Status,
@@ -55,7 +59,7 @@ impl<'a> Snapshot<'a> {
         }
     }
 
-    /// For a caller that follows the groups itself.
+    /// Uses the groups of a lag report, for a caller that tracks the groups itself.
     #[must_use]
     pub fn with_groups(self, report: &'a Report) -> Self {
         Snapshot {
@@ -100,7 +104,7 @@ pub struct Finding {
     /// What clients notice.
     pub effect: &'static str,
     pub advice: String,
-    /// Quoted for a shell, and without the options that choose the cluster. It is about the first of the subjects.
+    /// A command for the first of the subjects, quoted for a shell, and without the options that choose the cluster.
     pub command: Option<String>,
     /// The findings that follow from this one.
     pub consequences: Vec<Finding>,
@@ -135,7 +139,7 @@ impl Subjects {
     }
 }
 
-/// The findings that the user accepts.
+/// The findings, topics and groups that the user has chosen to ignore.
 #[derive(Default)]
 pub struct Ignored {
     pub ids: Vec<Id>,
@@ -152,7 +156,7 @@ impl std::fmt::Debug for Ignored {
 }
 
 impl Ignored {
-    /// Whether it does not matter what is unknown about a group.
+    /// Whether the user ignores the group, or every topic in which it may lag. Its lag then need not be known.
     pub fn covers(&self, group: &Group) -> bool {
         let mut behind = group.partitions.iter().filter(|row| row.lag != Some(0));
         let is_described = !group.partitions.is_empty() && group.findings.of_group.is_none();
@@ -208,7 +212,7 @@ impl Finding {
         self
     }
 
-    /// `command` follows `kt`.
+    /// Sets the suggested command. `command` is given without the leading `kt`.
     fn running(mut self, command: impl AsRef<str>) -> Self {
         self.command = Some(format!("kt {}", command.as_ref()));
         self
@@ -230,7 +234,7 @@ impl Finding {
         printable::line(&format!("{}: {names}", self.what)).into_owned()
     }
 
-    /// Whether it fails a check.
+    /// Whether this finding fails a health check.
     pub fn is_problem(&self) -> bool {
         self.severity > Severity::Risk
     }
@@ -271,24 +275,24 @@ impl Finding {
 
 /// Returns the root causes, the most severe first.
 pub fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
-    let mut all = brokers::find(snapshot);
-    all.extend(partitions::find(snapshot.status, ignored));
-    all.extend(groups::find(snapshot, ignored));
-    all.extend(refusals::find(snapshot.loads));
-    all.extend(risks::find(snapshot.status, ignored));
-    all.extend(brokers::failed_checks(snapshot.status));
-    all.retain(|finding| !ignored.ids.contains(&finding.id));
+    let mut findings = brokers::find(snapshot);
+    findings.extend(partitions::find(snapshot.status, ignored));
+    findings.extend(groups::find(snapshot, ignored));
+    findings.extend(refusals::find(snapshot.loads));
+    findings.extend(risks::find(snapshot.status, ignored));
+    findings.extend(brokers::failed_checks(snapshot.status));
+    findings.retain(|finding| !ignored.ids.contains(&finding.id));
 
-    let mut roots = nest(all);
+    let mut roots = nest(findings);
     roots.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     roots
 }
 
-/// Moves each finding below the one that explains it. Causes come first in `all`.
-fn nest(all: Vec<Finding>) -> Vec<Finding> {
+/// Moves each finding below the finding that explains it. In `findings`, causes must come before their consequences.
+fn nest(findings: Vec<Finding>) -> Vec<Finding> {
     let mut roots: Vec<Finding> = Vec::new();
 
-    for finding in all {
+    for finding in findings {
         let root = match finding.id {
             Id::CheckFailed => roots
                 .iter()
@@ -297,7 +301,8 @@ fn nest(all: Vec<Finding>) -> Vec<Finding> {
                 .iter()
                 .position(|root| root.with_consequences().any(|other| Some(other.id) == finding.follows)),
             _ if finding.culprits.is_empty() => None,
-            // What several failures cause together is blamed on none of them.
+            // One root must cover all culprits. A problem that several separate failures cause together is blamed on
+            // none of them.
             _ => roots
                 .iter()
                 .position(|root| finding.culprits.iter().all(|id| failed_nodes(root).contains(id))),

@@ -1,4 +1,5 @@
-//! Whether clients can write and read, and whether groups have a place for their offsets.
+//! The rules about partitions: whether clients can write and read, whether transactions hang, and whether groups can
+//! store their offsets.
 
 use std::collections::HashSet;
 
@@ -13,13 +14,13 @@ use crate::status::evidence::TopicFacts;
 use crate::words::{argument, count};
 
 pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<Finding> {
-    let mut all = Vec::new();
+    let mut findings = Vec::new();
 
-    all.extend(offsets_topic(status));
-    all.extend(write_failures(status, ignored));
-    all.extend(under_replicated(status, ignored));
-    all.extend(hanging(status, ignored));
-    all
+    findings.extend(offsets_topic(status));
+    findings.extend(write_failures(status, ignored));
+    findings.extend(under_replicated(status, ignored));
+    findings.extend(hanging(status, ignored));
+    findings
 }
 
 /// The findings about partitions that producers cannot write to.
@@ -48,9 +49,13 @@ pub(crate) fn coordinator_fault(status: &Status, group: &str) -> Option<Cause> {
     };
 
     let partition = TopicPartition::new(GROUP_METADATA, offsets_partition(group, topic.partitions));
-    let in_sync = match evidence.degraded.iter().find(|one| one.partition == partition) {
-        Some(one) if !one.has_leader => return Some(Cause::CoordinatorOffline { partition }),
-        Some(one) if evidence.is_below_min_isr(one) => one.in_sync,
+    let in_sync = match evidence
+        .degraded
+        .iter()
+        .find(|degraded| degraded.partition == partition)
+    {
+        Some(degraded) if !degraded.has_leader => return Some(Cause::CoordinatorOffline { partition }),
+        Some(degraded) if evidence.is_below_min_isr(degraded) => degraded.in_sync,
         _ if evidence.has_too_few_replicas(topic) => topic.replicas,
         _ => return None,
     };
@@ -62,7 +67,8 @@ pub(crate) fn coordinator_fault(status: &Status, group: &str) -> Option<Cause> {
     })
 }
 
-/// A broker creates the topic for the first group, and only with all the replicas that it is told to.
+/// The replication factor of `__consumer_offsets`, if the topic is missing and there are too few brokers to create it.
+/// A broker creates it for the first group, and only with its full replication factor.
 fn unmet_offsets_replicas(status: &Status) -> Option<usize> {
     let needed = status.evidence.replicas_to_create(GROUP_METADATA)?;
 
@@ -88,20 +94,20 @@ fn offsets_topic(status: &Status) -> Option<Finding> {
     Some(finding)
 }
 
-/// Those of users' topics come first.
-fn wanted(partitions: &[TopicPartition], ignored: &Ignored) -> Vec<TopicPartition> {
-    let mut wanted: Vec<TopicPartition> = partitions
+/// The partitions of the topics that are not ignored. Those of internal topics come last.
+fn without_ignored(partitions: &[TopicPartition], ignored: &Ignored) -> Vec<TopicPartition> {
+    let mut checked: Vec<TopicPartition> = partitions
         .iter()
-        .filter(|one| !ignored.has_topic(&one.topic))
+        .filter(|partition| !ignored.has_topic(&partition.topic))
         .cloned()
         .collect();
 
-    wanted.sort_by_key(|partition| partition.topic.starts_with('_'));
-    wanted
+    checked.sort_by_key(|partition| partition.topic.starts_with('_'));
+    checked
 }
 
 /// A finding about partitions, which the brokers of their lagging replicas may explain.
-fn about(status: &Status, id: Id, state: &str, partitions: Vec<TopicPartition>) -> Option<Finding> {
+fn partition_finding(status: &Status, id: Id, state: &str, partitions: Vec<TopicPartition>) -> Option<Finding> {
     if partitions.is_empty() {
         return None;
     }
@@ -111,14 +117,14 @@ fn about(status: &Status, id: Id, state: &str, partitions: Vec<TopicPartition>) 
         .evidence
         .degraded
         .iter()
-        .filter(|one| chosen.contains(&one.partition));
-    let culprits: Vec<i32> = degraded.flat_map(|one| one.lagging.iter().copied()).collect();
+        .filter(|degraded| chosen.contains(&degraded.partition));
+    let culprits: Vec<i32> = degraded.flat_map(|degraded| degraded.lagging.iter().copied()).collect();
 
     let what = format!("{} {state}", count(partitions.len(), "partition"));
     Some(Finding::new(id, what, Subjects::Partitions(partitions)).caused_by(culprits))
 }
 
-/// The internal topics affect clients that never name them.
+/// A more specific effect if the finding includes internal topics, which affect clients that never name them.
 fn internal_effect(finding: &Finding) -> Option<&'static str> {
     let topics = finding.subjects.topics();
 
@@ -131,11 +137,11 @@ fn internal_effect(finding: &Finding) -> Option<&'static str> {
 }
 
 fn offline(status: &Status, ignored: &Ignored) -> Option<Finding> {
-    let mut finding = about(
+    let mut finding = partition_finding(
         status,
         Id::OfflinePartition,
         "without a leader",
-        wanted(&status.offline, ignored),
+        without_ignored(&status.offline, ignored),
     )?;
     finding.effect = internal_effect(&finding).unwrap_or(finding.effect);
 
@@ -145,14 +151,17 @@ fn offline(status: &Status, ignored: &Ignored) -> Option<Finding> {
 
 fn below_min_isr(status: &Status, ignored: &Ignored) -> Option<Finding> {
     let evidence = &status.evidence;
-    let below = evidence.degraded.iter().filter(|one| evidence.is_below_min_isr(one));
-    let partitions: Vec<TopicPartition> = below.map(|one| one.partition.clone()).collect();
+    let below = evidence
+        .degraded
+        .iter()
+        .filter(|degraded| evidence.is_below_min_isr(degraded));
+    let partitions: Vec<TopicPartition> = below.map(|degraded| degraded.partition.clone()).collect();
 
-    let mut finding = about(
+    let mut finding = partition_finding(
         status,
         Id::BelowMinIsr,
         "below min.insync.replicas",
-        wanted(&partitions, ignored),
+        without_ignored(&partitions, ignored),
     )?;
     finding.effect = internal_effect(&finding).unwrap_or(finding.effect);
 
@@ -181,8 +190,8 @@ pub(super) fn set_min_isr(topic: &str, min_isr: usize) -> String {
 }
 
 fn under_replicated(status: &Status, ignored: &Ignored) -> Option<Finding> {
-    let partitions = wanted(&status.under_replicated, ignored);
-    let finding = about(
+    let partitions = without_ignored(&status.under_replicated, ignored);
+    let finding = partition_finding(
         status,
         Id::UnderReplicated,
         "with replicas that are not in sync",

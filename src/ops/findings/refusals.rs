@@ -1,4 +1,4 @@
-//! Finds the requests that brokers keep refusing, in their JMX metrics. Those do not name the client.
+//! Finds the requests that brokers keep refusing, from their JMX metrics. The metrics do not name the client.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -27,7 +27,8 @@ const REQUESTS: &[&str] = &[
     "OffsetCommit",
 ];
 
-/// Tools with few permissions have these refused all the time, and kt does too.
+/// Read requests never raise an alarm, because tools with few permissions, including kt, have them refused all the
+/// time.
 const READS: &[&str] = &["Metadata", "Fetch"];
 
 const CHECK_ACLS: &str = "The brokers' authorizer log names the user and the resource.";
@@ -98,12 +99,13 @@ const ERRORS: &[(&str, &str)] = &[
     ("UNKNOWN_SERVER_ERROR", "The brokers' logs have the exception."),
 ];
 
-/// A single mistyped command must not be an alarm. A new meter begins with the rate of its first five seconds, so the
-/// rate alone would not exclude that.
+/// An alarm needs both this count and the rate below, so that a single mistyped command raises none. The rate alone is
+/// not enough, because a new meter begins with the rate of its first five seconds.
 const ALARM_COUNT: f64 = 10.0;
 const ALARM_PER_MINUTE: f64 = 4.0;
 
-/// The rate that is left of a single error after a minute and a half. An application in a crash loop sends few requests.
+/// An error counts as recent down to this rate, which is what remains of a single error after a minute and a half. The
+/// threshold is low because an application in a crash loop sends few requests.
 const RECENT_PER_MINUTE: f64 = 0.2;
 
 /// Whether the rules need the metric of an error.
@@ -114,7 +116,7 @@ pub(crate) fn is_refusal(request: &str, error: &str) -> bool {
 /// One kind of refusal, on all brokers together.
 struct Refusal {
     id: Id,
-    /// Follows "the brokers refuse".
+    /// What is refused, in words that continue "the brokers refuse".
     what: String,
     advice: &'static str,
     command: String,
@@ -165,7 +167,8 @@ pub(super) fn find(loads: &[BrokerLoad]) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Describes every refusal that may be an application's. Reads are left out if kt's own have been refused.
+/// Describes every recent refusal that may concern an application. The caller excludes reads if kt's own reads have
+/// been refused.
 pub(crate) fn recent(loads: &[BrokerLoad], includes_reads: bool) -> Vec<String> {
     let mut requests = REQUESTS.to_vec();
     if includes_reads {
@@ -175,23 +178,23 @@ pub(crate) fn recent(loads: &[BrokerLoad], includes_reads: bool) -> Vec<String> 
     refusals(loads, &requests).iter().map(ToString::to_string).collect()
 }
 
-/// The most frequent first.
+/// All recent refusals of these requests, and the failed authentications, the most frequent first.
 fn refusals(loads: &[BrokerLoad], requests: &[&str]) -> Vec<Refusal> {
-    let mut all = vec![failed_authentications(loads)];
-    all.extend(
+    let mut found = vec![failed_authentications(loads)];
+    found.extend(
         ERRORS
             .iter()
             .map(|(error, advice)| with_error(loads, requests, error, advice)),
     );
 
-    all.retain(|refusal| !refusal.total.brokers.is_empty());
-    all.sort_by(|a, b| b.total.per_minute.total_cmp(&a.total.per_minute));
-    all
+    found.retain(|refusal| !refusal.total.brokers.is_empty());
+    found.sort_by(|a, b| b.total.per_minute.total_cmp(&a.total.per_minute));
+    found
 }
 
 fn with_error(loads: &[BrokerLoad], requests: &[&str], error: &str, advice: &'static str) -> Refusal {
     let mut total = Total::default();
-    for (broker, load) in known(loads) {
+    for (broker, load) in readable_loads(loads) {
         for rate in &load.errors {
             if rate.error == error && requests.contains(&rate.request.as_str()) {
                 total.add_if_recent(broker, &rate.request, rate.count, rate.per_minute);
@@ -217,7 +220,7 @@ fn failed_authentications(loads: &[BrokerLoad]) -> Refusal {
                            --attributes failed-authentication-total";
 
     let mut total = Total::default();
-    for (broker, load) in known(loads) {
+    for (broker, load) in readable_loads(loads) {
         for failures in &load.failed_authentications {
             total.add_if_recent(broker, &failures.listener, failures.count, failures.per_minute);
         }
@@ -232,7 +235,7 @@ fn failed_authentications(loads: &[BrokerLoad]) -> Refusal {
     }
 }
 
-fn known(loads: &[BrokerLoad]) -> impl Iterator<Item = (i32, &Load)> {
+fn readable_loads(loads: &[BrokerLoad]) -> impl Iterator<Item = (i32, &Load)> {
     loads
         .iter()
         .filter_map(|entry| Some((entry.broker, entry.load.as_ref().ok()?)))

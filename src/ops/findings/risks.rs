@@ -1,4 +1,4 @@
-//! What the next failure would break.
+//! The rules about risks: clients work now, but the next failure would stop them. A risk does not fail a health check.
 
 use kt_client::wording::{brief, obstacle};
 use kt_formats::topic_name::{self, TRANSACTION_STATE};
@@ -21,18 +21,18 @@ pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<Finding> {
         .iter()
         .filter(|(name, _)| !ignored.has_topic(name))
         .collect();
-    let mut all = Vec::new();
+    let mut findings = Vec::new();
 
-    all.extend(dead_bootstrap_servers(status));
-    all.extend(transactions_topic(status));
-    all.extend(unreplicated_internal_topics(status, &topics));
-    all.extend(min_isr_equals_replicas(&topics));
-    all.extend(single_rack(status, &topics));
-    all.extend(skewed_leaders(status));
-    all
+    findings.extend(dead_bootstrap_servers(status));
+    findings.extend(transactions_topic(status));
+    findings.extend(unreplicated_internal_topics(status, &topics));
+    findings.extend(min_isr_equals_replicas(&topics));
+    findings.extend(single_rack(status, &topics));
+    findings.extend(skewed_leaders(status));
+    findings
 }
 
-fn about(id: Id, state: &str, topics: &Topics<'_>) -> Finding {
+fn topic_finding(id: Id, state: &str, topics: &Topics<'_>) -> Finding {
     let names = topics.iter().map(|(name, _)| (*name).clone()).collect();
 
     Finding::new(
@@ -43,7 +43,7 @@ fn about(id: Id, state: &str, topics: &Topics<'_>) -> Finding {
 }
 
 /// The option that limits a plan to one topic. Only a dot in its name has a meaning in a regular expression.
-fn only(topic: &str) -> String {
+fn topics_option(topic: &str) -> String {
     argument("topics", &topic.replace('.', "[.]"))
 }
 
@@ -86,7 +86,7 @@ fn unreplicated_internal_topics(status: &Status, topics: &Topics<'_>) -> Option<
     topics.retain(|(name, topic)| topic_name::is_internal(name) && topic.replicas == 1 && brokers > 1);
 
     let (first, _) = topics.first()?;
-    let finding = about(
+    let finding = topic_finding(
         Id::InternalTopicUnreplicated,
         "of Kafka's own with a single replica",
         &topics,
@@ -95,7 +95,7 @@ fn unreplicated_internal_topics(status: &Status, topics: &Topics<'_>) -> Option<
     .running(format!(
         "reassign-partitions plan --replication-factor {} {} --execute --wait",
         brokers.min(3),
-        only(first)
+        topics_option(first)
     ));
     Some(finding)
 }
@@ -105,7 +105,7 @@ fn min_isr_equals_replicas(topics: &Topics<'_>) -> Option<Finding> {
     topics.retain(|(_, topic)| topic.replicas > 1 && topic.min_isr >= Some(topic.replicas));
 
     let (name, first) = topics.first()?;
-    let finding = about(
+    let finding = topic_finding(
         Id::MinIsrEqualsReplicas,
         "whose min.insync.replicas needs all replicas",
         &topics,
@@ -127,16 +127,16 @@ fn single_rack(status: &Status, topics: &Topics<'_>) -> Option<Finding> {
     topics.retain(|(_, topic)| topic.has_partition_in_one_rack && has_other_rack);
 
     let (first, _) = topics.first()?;
-    let finding = about(Id::SingleRack, "with all replicas of a partition in one rack", &topics)
+    let finding = topic_finding(Id::SingleRack, "with all replicas of a partition in one rack", &topics)
         .advising("Spread the replicas over the racks:")
         .running(format!(
             "reassign-partitions plan --balance count {} --execute --wait",
-            only(first)
+            topics_option(first)
         ));
     Some(finding)
 }
 
-/// A broker that leads half again as many partitions as its share.
+/// Finds a broker that leads more than 1.5 times its share of the partitions.
 fn skewed_leaders(status: &Status) -> Option<Finding> {
     let brokers = status.brokers.len();
     let is_settled = status.missing_brokers.is_empty() && status.moving.is_empty();

@@ -1,4 +1,5 @@
-//! Consumer groups, share groups and streams groups: which there are, their states, and their offsets.
+//! Lists consumer groups, share groups and streams groups, and reads their states and offsets. [`reset`] computes the
+//! new offsets for an offset reset.
 
 pub mod reset;
 
@@ -10,7 +11,7 @@ use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
-/// Kafka has a tool for each.
+/// The kind of a group. Kafka has a separate command-line tool for each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
@@ -42,7 +43,7 @@ impl Kind {
 /// The state of each group. `None` if the group does not exist.
 pub type GroupStates = Vec<(String, Option<GroupState>)>;
 
-/// Where a group goes on in each partition.
+/// The offset at which a group resumes in each partition.
 pub type Committed = HashMap<TopicPartition, i64>;
 
 /// The groups of a kind with one of the types and states. As in Kafka, an empty list means all.
@@ -89,9 +90,11 @@ pub async fn states(admin: &Admin, kind: Kind, groups: &[String]) -> Result<Grou
 #[boxed]
 pub async fn state_of_each(admin: &Admin, kind: Kind, groups: &[String]) -> Items<String, GroupState> {
     match kind {
-        Kind::Consumer => states_of(admin.describe_consumer_groups(groups).await, |d| d.state),
-        Kind::Share => states_of(admin.describe_share_groups(groups).await, |d| d.state),
-        Kind::Streams => states_of(admin.describe_streams_groups(groups).await, |d| d.state),
+        Kind::Consumer => states_of(admin.describe_consumer_groups(groups).await, |described| {
+            described.state
+        }),
+        Kind::Share => states_of(admin.describe_share_groups(groups).await, |described| described.state),
+        Kind::Streams => states_of(admin.describe_streams_groups(groups).await, |described| described.state),
     }
 }
 
@@ -108,15 +111,19 @@ fn states_of<D>(described: Items<String, D>, state: fn(D) -> GroupState) -> Item
 /// They cannot be fetched.
 #[boxed]
 pub async fn committed(admin: &Admin, kind: Kind, group: &str) -> Result<Committed, AdminError> {
-    let mut all = Committed::new();
+    let mut offsets_by_partition = Committed::new();
     if kind == Kind::Share {
         for (_, offsets) in admin.list_share_group_offsets(&[group.to_owned()]).await {
-            all.extend(offsets?.into_iter().filter_map(|(tp, o)| Some((tp, o?.start_offset))));
+            offsets_by_partition.extend(
+                offsets?
+                    .into_iter()
+                    .filter_map(|(tp, found)| Some((tp, found?.start_offset))),
+            );
         }
     } else {
         for (_, offsets) in admin.list_group_offsets(&[(group.to_owned(), None)], false).await {
-            all.extend(offsets?.into_iter().filter_map(|(tp, o)| Some((tp, o?.offset))));
+            offsets_by_partition.extend(offsets?.into_iter().filter_map(|(tp, found)| Some((tp, found?.offset))));
         }
     }
-    Ok(all)
+    Ok(offsets_by_partition)
 }

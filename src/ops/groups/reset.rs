@@ -27,10 +27,11 @@ pub enum To<'a> {
 pub struct NewOffset {
     pub partition: TopicPartition,
     pub offset: i64,
-    /// Why it is not the one that was asked for.
+    /// The requested position, if it does not exist and `offset` is used instead.
     pub instead_of: Option<Missed>,
 }
 
+/// A requested position that does not exist in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Missed {
     /// An offset outside of the log.
@@ -65,17 +66,7 @@ pub async fn new_offsets(
         To::Earliest => look_up(admin, partitions, OffsetSpec::Earliest).await?,
         To::Latest => look_up(admin, partitions, OffsetSpec::Latest).await?,
         To::Offset(offset) => in_range(admin, partitions.iter().map(|tp| (tp.clone(), offset)).collect()).await?,
-        To::Time(ms) => {
-            let found = look_up(admin, partitions, OffsetSpec::Timestamp(ms)).await?;
-            let (mut offsets, none): (Vec<_>, Vec<_>) = found.into_iter().partition(|new| new.offset != -1);
-            let none: Vec<TopicPartition> = none.into_iter().map(|new| new.partition).collect();
-            let ends = look_up(admin, &none, OffsetSpec::Latest).await?.into_iter();
-            offsets.extend(ends.map(|end| NewOffset {
-                instead_of: Some(Missed::Time),
-                ..end
-            }));
-            offsets
-        }
+        To::Time(ms) => at_time(admin, partitions, ms).await?,
         To::Current(committed) => {
             let (with, without): (Vec<_>, Vec<_>) =
                 partitions.iter().cloned().partition(|tp| committed.contains_key(tp));
@@ -93,26 +84,42 @@ pub async fn new_offsets(
     })
 }
 
+/// Finds the first record at or after a time in each partition. A partition without one is reset to its end.
+async fn at_time(admin: &Admin, partitions: &[TopicPartition], time_ms: i64) -> Result<Vec<NewOffset>, ApiError> {
+    let found = look_up(admin, partitions, OffsetSpec::Timestamp(time_ms)).await?;
+    let (mut offsets, missed): (Vec<_>, Vec<_>) = found.into_iter().partition(|new| new.offset != -1);
+
+    let missed: Vec<TopicPartition> = missed.into_iter().map(|new| new.partition).collect();
+    for end in look_up(admin, &missed, OffsetSpec::Latest).await? {
+        offsets.push(NewOffset {
+            instead_of: Some(Missed::Time),
+            ..end
+        });
+    }
+    Ok(offsets)
+}
+
 /// Moves offsets into the range of their logs (Kafka: `checkOffsetsRange`).
 ///
 /// # Errors
 /// A range cannot be looked up.
 #[boxed]
-pub async fn in_range(admin: &Admin, wanted: Vec<(TopicPartition, i64)>) -> Result<Vec<NewOffset>, ApiError> {
-    let partitions: Vec<TopicPartition> = wanted.iter().map(|(tp, _)| tp.clone()).collect();
+pub async fn in_range(admin: &Admin, requested: Vec<(TopicPartition, i64)>) -> Result<Vec<NewOffset>, ApiError> {
+    let partitions: Vec<TopicPartition> = requested.iter().map(|(tp, _)| tp.clone()).collect();
     let starts = look_up(admin, &partitions, OffsetSpec::Earliest).await?;
     let ends = look_up(admin, &partitions, OffsetSpec::Latest).await?;
-    let all = wanted.into_iter().zip(starts).zip(ends);
-    let moved = all.map(|(((partition, wanted), start), end)| {
-        let offset = if wanted > end.offset {
+
+    let with_bounds = requested.into_iter().zip(starts).zip(ends);
+    let moved = with_bounds.map(|(((partition, requested), start), end)| {
+        let offset = if requested > end.offset {
             end.offset
         } else {
-            wanted.max(start.offset)
+            requested.max(start.offset)
         };
         NewOffset {
             partition,
             offset,
-            instead_of: (offset != wanted).then_some(Missed::Offset(wanted)),
+            instead_of: (offset != requested).then_some(Missed::Offset(requested)),
         }
     });
     Ok(moved.collect())

@@ -1,4 +1,7 @@
-//! Whether nodes can be stopped together without an outage: `kt brokers can-restart`.
+//! Checks whether nodes can be stopped together without an outage, for `kt brokers can-restart`. A check that cannot be
+//! made gives an unknown result, never a safe one.
+//!
+//! [`assess`] combines the checks in `partitions` and `quorum`. [`roll`] has the other steps of a rolling restart.
 
 mod partitions;
 mod quorum;
@@ -25,16 +28,18 @@ pub enum Outage {
     UnderReplicated(TopicPartition),
 }
 
+/// A partition, or the controller quorum, that keeps the nodes from stopping.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Obstacle {
     pub outage: Outage,
     /// The replicas or voters that would stay in sync.
     pub remaining: Vec<i32>,
+    /// How many must stay in sync: `min.insync.replicas`, or a majority of the voters.
     pub needed: usize,
     /// The other replicas or voters, which are down or behind.
     pub lagging: Vec<i32>,
-    /// Those of them that the ISR lists, but that do not respond.
+    /// The lagging replicas that the ISR still lists, but whose brokers do not respond.
     pub unreachable: Vec<i32>,
     /// The number of all replicas or voters.
     pub total: usize,
@@ -48,7 +53,7 @@ impl Obstacle {
 }
 
 impl fmt::Display for Obstacle {
-    /// What would remove it.
+    /// Says what would remove the obstacle.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let would_suffice = self.is_temporary();
 
@@ -151,12 +156,14 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
     };
     partitions::check(admin, &metadata, &nodes, is_checked, &mut assessment).await;
 
+    // The metadata omits topics that ACLs hide. The log directories of the stopping brokers reveal them.
     let running: Vec<i32> = stopping.intersection(&known).copied().collect();
     let may_be_hidden = |topic: &str| is_checked(topic) && !listed.contains(topic);
     if let Truth::Unknown(why) = lag::sees_topics_on(admin, &running, may_be_hidden).await {
         assessment.unknown.insert(why);
     }
 
+    // An id is rejected only if nothing is unknown, because an unchecked part of the cluster might contain it.
     let all_partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
     known.extend(
         all_partitions

@@ -10,6 +10,7 @@ use kt_formats::wire::messages::metadata_response::MetadataResponsePartition;
 use super::{Assessment, Obstacle, Outage};
 use crate::configs::{TOPICS_AT_ONCE, configs, setting};
 
+/// The nodes that are to stop, and the state of the others.
 pub struct Nodes<'a> {
     pub stopping: &'a BTreeSet<i32>,
     pub responding: &'a BTreeSet<i32>,
@@ -18,7 +19,8 @@ pub struct Nodes<'a> {
 }
 
 impl Nodes<'_> {
-    /// A replica that is out of sync can restart, because that makes nothing worse, and may be the cure.
+    /// Whether the partition would lose an in-sync replica. A replica that is out of sync may always restart, because
+    /// that makes nothing worse, and may be the cure.
     fn affect(&self, partition: &MetadataResponsePartition) -> bool {
         partition.leader_id.0 >= 0 && partition.isr_nodes.iter().any(|id| self.stopping.contains(&id.0))
     }
@@ -52,6 +54,7 @@ impl Nodes<'_> {
     }
 }
 
+/// Adds an obstacle to the assessment for each partition that the stopping nodes would harm.
 pub async fn check(
     admin: &Admin,
     metadata: &MetadataResponse,

@@ -22,7 +22,8 @@ enum Unknown {
     Request(#[from] ApiError),
 }
 
-/// Returns the ids of the nodes that the quorum knows.
+/// Adds an obstacle to the assessment if the quorum would lose its majority. Returns the ids of all voters and
+/// observers.
 pub async fn check(
     admin: &Admin,
     stopping: &BTreeSet<i32>,
@@ -55,7 +56,8 @@ pub async fn check(
     ids
 }
 
-/// A voter that was stopped a moment ago still looks recent. So only one that catches up during this check counts.
+/// Waits briefly for a majority of the voters that stay to be in sync, and returns an obstacle otherwise. A voter that
+/// was stopped a moment ago still looks recent, so a voter counts only if it catches up during this check.
 async fn await_majority(
     admin: &Admin,
     mut quorum: QuorumInfo,
@@ -81,7 +83,7 @@ async fn await_majority(
         let is_last_try = started.elapsed() >= FETCH_TIMEOUT;
         quorum = admin.describe_metadata_quorum().await?;
 
-        let obstacle = without(&quorum, stopping, start_ms);
+        let obstacle = remaining_voters(&quorum, stopping, start_ms);
         if obstacle.remaining.len() >= obstacle.needed {
             return Ok(None);
         }
@@ -92,7 +94,8 @@ async fn await_majority(
     }
 }
 
-fn without(quorum: &QuorumInfo, stopping: &BTreeSet<i32>, start_ms: i64) -> Obstacle {
+/// Sorts the voters that are not stopping by whether they have caught up since `start_ms`.
+fn remaining_voters(quorum: &QuorumInfo, stopping: &BTreeSet<i32>, start_ms: i64) -> Obstacle {
     let mut obstacle = Obstacle {
         outage: Outage::Quorum,
         remaining: Vec::new(),

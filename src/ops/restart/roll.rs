@@ -1,4 +1,5 @@
-//! The steps of a rolling restart: which node is next, whether it has really restarted, and whether it is back.
+//! The steps of a rolling restart: [`nodes`] gives the order, a [`Witness`] proves that a node's process has ended,
+//! [`Return`] checks that the node is back in sync, and [`restore_leaders`] gives it its partitions back.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -39,7 +40,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// As `process.roles` has them.
+    /// The node's roles, spelled as in `process.roles`.
     pub fn roles(&self) -> &'static str {
         match (self.is_broker, self.is_controller) {
             (true, true) => "broker,controller",
@@ -51,8 +52,8 @@ impl Node {
 
 /// Returns the brokers and the controllers, in the order in which to restart them.
 ///
-/// Rack by rack, so that a bad release breaks only one replica of a partition before it shows. The active controller
-/// comes last, so that it changes only once.
+/// The order is rack by rack, so that a bad release breaks only one replica of a partition before it is noticed. The
+/// active controller comes last, so that the controller changes only once.
 ///
 /// # Errors
 /// The cluster or its quorum cannot be described.
@@ -80,7 +81,7 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
         .map(|voter| voter.replica_id)
         .collect();
 
-    // The restart command gets the host, and may pass it to a shell.
+    // An unusual host name is dropped, because the restart command gets the host and may pass it to a shell.
     let brokers = cluster.nodes.iter().map(|broker| Node {
         id: broker.id,
         address: Some(broker.address()).filter(|address| is_plain_host(&address.host)),
@@ -149,10 +150,10 @@ fn controller_address(quorum: &QuorumInfo, id: i32) -> Option<Address> {
     })
 }
 
-/// A connection to a node's process, which ends when that does.
+/// An idle connection to a node. It closes when the node's process ends, which proves a restart.
 ///
-/// Kafka tells no client when a node was started, and a quick restart can fall between two requests. A restart command
-/// may also return while the old process still runs, and is still in sync.
+/// Polling cannot prove that: Kafka does not report when a node was started, and a quick restart can fall between two
+/// requests. A restart command may also return while the old process still runs, and is still in sync.
 #[derive(Debug)]
 pub struct Witness {
     admin: Admin,
@@ -175,7 +176,7 @@ impl Witness {
     /// Waits until the process has ended.
     pub async fn ended(mut self) {
         loop {
-            // A node sends nothing unasked, so a read returns only when the connection is closed.
+            // A node sends nothing without a request, so a read returns only when the connection is closed.
             if tokio::time::timeout(RENEW_INTERVAL, self.connection.read_u8())
                 .await
                 .is_ok()
@@ -223,7 +224,7 @@ pub enum Absence {
 #[derive(Debug)]
 pub struct Return {
     node: Node,
-    /// The active controller's time when it was first asked. A voter that catches up after that is the new process.
+    /// The active controller's time at the first check. A voter that catches up after that must be the new process.
     since_ms: Option<i64>,
 }
 
@@ -249,7 +250,8 @@ impl Return {
         }
 
         if self.node.is_broker {
-            // Another broker may not have heard yet that this one has left the in-sync replicas.
+            // Another broker may not have heard yet that this one has left the ISR, so the broker's own metadata must
+            // agree.
             let cluster = identity::metadata(admin, None).await.map_err(silent)?;
             admin.update_cache(&cluster);
             self.check_replicas(&cluster, ignored)?;

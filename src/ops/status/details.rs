@@ -1,4 +1,5 @@
-//! Adds configs, reassignments and transactions to a status.
+//! Adds configs, hidden topics, reassignments and long-running transactions to a status that `nodes` has begun. A
+//! request that fails is recorded in [`Status::unknown`], and the other parts are still filled in.
 
 use std::collections::BTreeSet;
 
@@ -22,6 +23,7 @@ const THROTTLES: [&str; 3] = [
     "replica.alter.log.dirs.io.max.bytes.per.second",
 ];
 
+/// Adds all details. The requests are sent concurrently.
 pub(super) async fn add_all(admin: &Admin, status: &mut Status) {
     let names: Vec<String> = status.evidence.topics.keys().cloned().collect();
     let broker_ids: Vec<String> = status.responding_brokers().iter().map(ToString::to_string).collect();
@@ -63,8 +65,8 @@ pub(super) async fn add_all(admin: &Admin, status: &mut Status) {
         Err(e) if admin.tolerates(&e) => {}
         Err(e) => status.unknown.push(("reassignments", e)),
     }
-    let behind = status.evidence.degraded.iter().filter(|one| one.has_leader);
-    status.under_replicated = behind.map(|one| one.partition.clone()).collect();
+    let behind = status.evidence.degraded.iter().filter(|degraded| degraded.has_leader);
+    status.under_replicated = behind.map(|degraded| degraded.partition.clone()).collect();
 
     match long_running {
         Ok(listed) => status.add_transactions(admin, listed),
@@ -75,7 +77,10 @@ pub(super) async fn add_all(admin: &Admin, status: &mut Status) {
 /// Adds only the configs that decide whether writes and commits fail now.
 pub(super) async fn add_for_writes(admin: &Admin, status: &mut Status) -> Result<(), ApiError> {
     let evidence = &status.evidence;
-    let degraded = evidence.degraded.iter().map(|one| one.partition.topic.to_string());
+    let degraded = evidence
+        .degraded
+        .iter()
+        .map(|degraded| degraded.partition.topic.to_string());
     let internal = evidence.topics.keys().filter(|name| topic_name::is_internal(name));
     let mut names: Vec<String> = degraded.chain(internal.cloned()).collect();
     names.sort();
@@ -111,17 +116,18 @@ enum Visibility {
     Hidden(BTreeSet<String>),
 }
 
+/// Looks for hidden topics. Names that the disks or deny rules mention, but the metadata lacks, are probed.
 async fn visibility(admin: &Admin, status: &Status) -> Result<Visibility, ApiError> {
     let disks = &status.disks;
     let has_seen_disks = disks.error.is_none() && !disks.all.is_empty();
     let mut unlisted: BTreeSet<String> = disks.topic_sizes.iter().map(|(name, _)| name.clone()).collect();
 
     // The disks name every topic, but managed clusters do not show them, and neither does a broker that is down.
-    if !has_seen_disks || !status.missing_brokers.is_empty() || status.is_sick() {
+    if !has_seen_disks || !status.missing_brokers.is_empty() || status.is_unhealthy() {
         // Some of those clusters refuse this request too, which must not fail their status.
         let denied = denied_names(admin, AclResourceType::Topic).await.unwrap_or_default();
 
-        // Asking for an internal topic by name would create it.
+        // A Metadata request that names an internal topic would create it.
         unlisted.extend(denied.into_iter().filter(|name| !topic_name::is_internal(name)));
     }
     unlisted.retain(|name| !status.evidence.topics.contains_key(name));
@@ -161,8 +167,9 @@ impl Status {
         for (_, listed) in listed {
             match listed {
                 Ok(found) => {
-                    let ongoing = found.into_iter().filter(|t| t.state == "Ongoing");
-                    self.hanging.extend(ongoing.map(|t| t.transactional_id));
+                    let ongoing = found.into_iter().filter(|transaction| transaction.state == "Ongoing");
+                    self.hanging
+                        .extend(ongoing.map(|transaction| transaction.transactional_id));
                 }
                 // Brokers before Kafka 3.8 cannot say which transactions run for long.
                 Err(e) if admin.tolerates(&e) => {}

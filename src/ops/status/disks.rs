@@ -1,4 +1,4 @@
-//! The log directories of the brokers: whether they work, how full they are, and what fills them.
+//! Describes the brokers' log directories: whether they are online, how full they are, and which topics fill them.
 
 use std::collections::HashMap;
 
@@ -21,7 +21,8 @@ pub struct Disk {
 
 impl Disk {
     pub fn percent_full(&self) -> Option<i64> {
-        let (total, usable) = (self.total_bytes.filter(|&n| n > 0)?, self.usable_bytes?);
+        let total = self.total_bytes.filter(|&bytes| bytes > 0)?;
+        let usable = self.usable_bytes?;
         i64::try_from(i128::from(total - usable) * 100 / i128::from(total)).ok()
     }
 
@@ -46,8 +47,17 @@ pub struct Disks {
 pub async fn describe(admin: &Admin, brokers: &[i32]) -> Disks {
     let mut disks = Disks::default();
     let mut sizes: HashMap<String, i64> = HashMap::new();
+
     for (broker, dirs) in admin.describe_log_dirs(brokers).await {
-        for dir in dirs.map_err(|e| disks.error = Some(e)).unwrap_or_default() {
+        let dirs = match dirs {
+            Ok(dirs) => dirs,
+            Err(e) => {
+                disks.error = Some(e);
+                continue;
+            }
+        };
+
+        for dir in dirs {
             let used_bytes = dir.replicas.iter().map(|(_, replica)| replica.size).sum();
             for (tp, replica) in dir.replicas {
                 *sizes.entry(tp.topic.to_string()).or_default() += replica.size;
@@ -62,6 +72,7 @@ pub async fn describe(admin: &Admin, brokers: &[i32]) -> Disks {
             });
         }
     }
+
     disks.all.sort_by_key(|disk| std::cmp::Reverse(disk.percent_full()));
     disks.topic_sizes = sizes.into_iter().collect();
     disks.topic_sizes.sort_by(|a, b| (b.1, &a.0).cmp(&(a.1, &b.0)));

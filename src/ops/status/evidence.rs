@@ -1,4 +1,4 @@
-//! What the rules in [`crate::findings`] need to know beyond the released fields of a status.
+//! The facts that the rules in [`crate::findings`] need in addition to the stable public fields of a status.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -23,7 +23,7 @@ const FIRST_TO_LIMIT_MIN_ISR: i16 = 10;
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Evidence {
-    /// Empty unless there are several.
+    /// The cluster id that each bootstrap server reports. Empty if there is only one server.
     pub bootstrap_servers: Vec<BootstrapServer>,
     pub topics: BTreeMap<String, TopicFacts>,
     /// The topics on the brokers' disks, or in deny rules, that the user may not describe.
@@ -32,7 +32,7 @@ pub struct Evidence {
     pub(crate) unread_min_isrs: Vec<String>,
     /// The partitions that lack a leader or an in-sync replica.
     pub degraded: Vec<Degraded>,
-    /// By broker.
+    /// How many partitions each broker leads, by broker id.
     pub leaders: BTreeMap<i32, Leaders>,
     /// The voters of the controller quorum.
     pub controllers: Vec<i32>,
@@ -74,26 +74,27 @@ pub struct BootstrapServer {
 #[non_exhaustive]
 pub struct TopicFacts {
     pub partitions: usize,
-    /// Of the partition that has the fewest.
+    /// The lowest number of replicas of any partition.
     pub replicas: usize,
     /// `None` if it could not be read.
     pub min_isr: Option<usize>,
     pub has_partition_in_one_rack: bool,
 }
 
+/// A partition that has no leader, or has replicas that are out of sync.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Degraded {
     pub partition: TopicPartition,
     pub has_leader: bool,
-    /// Without those that a reassignment is adding.
+    /// The number of replicas, without any that a reassignment is adding.
     pub replicas: usize,
     pub in_sync: usize,
     /// The brokers whose replicas are out of sync. Without a leader, those that were last in sync.
     pub lagging: Vec<i32>,
 }
 
-/// Numbers of partitions.
+/// How many partitions a broker leads, and of how many it is the preferred leader.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Leaders {
@@ -102,7 +103,7 @@ pub struct Leaders {
 }
 
 impl Evidence {
-    /// `None` if the topic exists, or may.
+    /// The replication factor with which an internal topic would be created. `None` unless it is known not to exist.
     pub fn replicas_to_create(&self, topic: &str) -> Option<usize> {
         self.uncreated_topics.get(topic).copied()
     }
@@ -114,12 +115,12 @@ impl Evidence {
         degraded.has_leader && min_isr.is_some_and(|min_isr| degraded.in_sync < min_isr.min(degraded.replicas))
     }
 
-    /// Whether it refuses writes even with all replicas in sync. Since Kafka 3.7, no topic does.
+    /// Whether a topic refuses writes even with all replicas in sync. Since Kafka 3.7, no topic does.
     pub(crate) fn has_too_few_replicas(&self, topic: &TopicFacts) -> bool {
         self.enforces_any_min_isr && topic.min_isr > Some(topic.replicas)
     }
 
-    /// The last stable offset, if a group has got there.
+    /// The partition's last stable offset, if it has an open transaction and the group has reached it.
     pub(crate) fn awaited_stable_end(&self, row: &PartitionLag) -> Option<i64> {
         let offset = *self.stable_ends.get(&row.partition)?;
 
@@ -160,16 +161,17 @@ impl Evidence {
         let moving: HashMap<&TopicPartition, &PartitionReassignment> =
             moving.iter().map(|(partition, to)| (partition, to)).collect();
 
-        self.degraded.retain_mut(|one| {
-            if let Some(reassignment) = moving.get(&one.partition) {
-                one.replicas = one.replicas.saturating_sub(reassignment.adding_replicas.len());
-                one.lagging.retain(|id| !reassignment.adding_replicas.contains(id));
+        self.degraded.retain_mut(|degraded| {
+            if let Some(reassignment) = moving.get(&degraded.partition) {
+                degraded.replicas = degraded.replicas.saturating_sub(reassignment.adding_replicas.len());
+                degraded.lagging.retain(|id| !reassignment.adding_replicas.contains(id));
             }
-            !one.has_leader || one.in_sync < one.replicas
+            !degraded.has_leader || degraded.in_sync < degraded.replicas
         });
     }
 
-    /// The caller knows that the user can see every topic.
+    /// Notes the internal topics that do not exist yet. The user must be able to see every topic, or a hidden topic
+    /// would count as missing.
     pub(super) fn add_uncreated_topics(&mut self, broker_configs: &[ConfigEntry]) {
         let settings = [
             (GROUP_METADATA, "offsets.topic.replication.factor"),
@@ -194,11 +196,12 @@ impl Evidence {
         }
     }
 
-    /// The release matters only for a topic that may ask for the impossible, so it is looked up only then.
+    /// Sets `enforces_any_min_isr`. That takes requests to the brokers, so it is done only if some topic's
+    /// `min.insync.replicas` exceeds its replicas, or is unknown.
     pub(super) async fn add_min_isr_rule(&mut self, admin: &Admin) {
-        let asks_too_much = self.topics.values().any(|topic| topic.min_isr > Some(topic.replicas));
+        let exceeds_replicas = self.topics.values().any(|topic| topic.min_isr > Some(topic.replicas));
 
-        if asks_too_much || !self.unread_min_isrs.is_empty() {
+        if exceeds_replicas || !self.unread_min_isrs.is_empty() {
             self.enforces_any_min_isr = enforces_any_min_isr(admin).await;
         }
     }
@@ -240,7 +243,8 @@ fn is_in_one_rack(partition: &TopicPartitionInfo) -> bool {
     }
 }
 
-/// Asks each bootstrap server for its cluster's id. A client asks only one, and so never notices a difference.
+/// Requests the cluster id from each bootstrap server. A normal client uses only one server, and so never notices if
+/// they belong to different clusters.
 pub(super) async fn bootstrap_servers(connect: &ConnectConfig, limit: Duration) -> Vec<BootstrapServer> {
     let list = match &connect.bootstrap {
         Bootstrap::Servers(list) => list.as_str(),
@@ -257,7 +261,7 @@ pub(super) async fn bootstrap_servers(connect: &ConnectConfig, limit: Duration) 
         return Vec::new();
     }
 
-    let asks = addresses.into_iter().map(|address| async move {
+    let requests = addresses.into_iter().map(|address| async move {
         let cluster_id = tokio::time::timeout(limit, cluster_id_at(connect, address)).await;
 
         BootstrapServer {
@@ -265,13 +269,14 @@ pub(super) async fn bootstrap_servers(connect: &ConnectConfig, limit: Duration) 
             cluster_id: cluster_id.unwrap_or_else(|_| Err(ApiError::kafka("no response"))),
         }
     });
-    join_all(asks).await
+    join_all(requests).await
 }
 
 async fn cluster_id_at(connect: &ConnectConfig, address: &str) -> Result<Option<String>, ApiError> {
     let only_this = ConnectConfig {
         bootstrap: Bootstrap::Servers(address.to_owned()),
-        // Clients with one observer share their metadata, and report their failures to the user.
+        // This client gets its own observer, because clients with the same observer share their metadata and report
+        // their failures to the user.
         props: connect.props.clone().observed_by(&Observer::default()),
     };
 

@@ -1,4 +1,5 @@
-//! Reads the groups for a status. That takes the most round trips, so it runs beside all other checks.
+//! Reads the lag of all groups for a status. This takes the most round trips, so it runs concurrently with the other
+//! checks.
 
 use std::time::Duration;
 
@@ -13,17 +14,20 @@ use crate::lag::{Options, Report, Tracker};
 #[derive(Clone, Copy)]
 pub(super) enum Groups<'a> {
     Skipped,
+    /// Only the current lags.
     Amounts,
+    /// Also the commit history, which shows whether the groups advance.
     Progress(&'a ConnectConfig),
 }
 
 impl Groups<'_> {
-    /// Starts again with a short timeout if the other checks find the cluster unhealthy.
+    /// Reads the groups. If the other checks signal that the cluster is unhealthy, it starts again with a short
+    /// timeout.
     pub async fn read(
         self,
         admin: &Admin,
         timeouts: Timeouts,
-        is_sick: oneshot::Receiver<()>,
+        is_unhealthy: oneshot::Receiver<()>,
     ) -> Result<Report, ApiError> {
         if let Groups::Skipped = self {
             return Ok(Report::default());
@@ -31,10 +35,10 @@ impl Groups<'_> {
 
         tokio::select! {
             report = self.round(admin, timeouts.groups) => return report,
-            Ok(()) = is_sick => {}
+            Ok(()) = is_unhealthy => {}
         }
 
-        self.round(admin, timeouts.when_sick).await
+        self.round(admin, timeouts.when_unhealthy).await
     }
 
     async fn round(self, admin: &Admin, limit: Duration) -> Result<Report, ApiError> {

@@ -1,5 +1,8 @@
-//! Finds transactions that are open in a partition although no coordinator is going to end them (KIP-664). They block
-//! every `read_committed` consumer.
+//! Finds transactions that are open in a partition although no coordinator is going to end them (KIP-664). Such
+//! *orphans* block every `read_committed` consumer.
+//!
+//! The search narrows in three steps: the partitions whose last stable offset is below their end, then the producers
+//! there that have been silent for long (the *suspects*), and then the suspects that no coordinator knows.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -47,13 +50,18 @@ pub(super) struct Blocked {
 }
 
 impl Blocked {
+    /// Whether this is the transaction at the last stable offset, and a coordinator is known to be going to end it.
     fn is_coordinated(&self, open: &OpenTransaction) -> bool {
         let is_blocker = self.stable_ends.get(&open.partition) == Some(&open.start_offset);
 
-        is_blocker && self.blockers.get(&open.partition).is_some_and(|one| one.is_coordinated)
+        is_blocker
+            && self
+                .blockers
+                .get(&open.partition)
+                .is_some_and(|blocker| blocker.is_coordinated)
     }
 
-    /// A missing permission must not hide a failure.
+    /// Keeps the first error, but lets any later error replace an authorization error, which must not mask a failure.
     fn note_error(&mut self, error: ApiError) {
         if self.error.as_ref().is_none_or(ApiError::is_authorization) {
             self.error = Some(error);
@@ -77,37 +85,38 @@ impl Status {
     }
 }
 
-/// Starts as soon as the partitions are known. If the other checks find the cluster unhealthy, it starts again with a
-/// short timeout, and with the partitions whose leaders respond.
+/// Searches all partitions as soon as they are known. If the other checks find the cluster unhealthy, the search starts
+/// again with a short timeout, and only in the partitions whose leaders respond.
 pub(super) async fn read(
     admin: &Admin,
     timeouts: Timeouts,
     partitions: oneshot::Receiver<Vec<TopicPartition>>,
-    reachable_if_sick: oneshot::Receiver<Vec<TopicPartition>>,
+    reachable_if_unhealthy: oneshot::Receiver<Vec<TopicPartition>>,
 ) -> Blocked {
     // Without metadata, the whole status fails.
     let partitions = partitions.await.unwrap_or_default();
-    let in_all = Box::pin(find(admin, &partitions));
+    let first_attempt = Box::pin(find(admin, &partitions));
 
-    let reachable = match select(in_all, reachable_if_sick).await {
+    let reachable = match select(first_attempt, reachable_if_unhealthy).await {
         Either::Left((blocked, _)) if blocked.error.is_none() => return blocked,
-        // A broker that does not respond is reported once, by the other checks.
-        Either::Left((blocked, reachable_if_sick)) => match reachable_if_sick.await {
+        // The search has failed. If the cluster is unhealthy, it is repeated without the silent brokers, so that only
+        // the other checks report them.
+        Either::Left((blocked, reachable_if_unhealthy)) => match reachable_if_unhealthy.await {
             Ok(reachable) => reachable,
             Err(_healthy) => return blocked,
         },
         Either::Right((Ok(reachable), _)) => reachable,
-        Either::Right((Err(_healthy), in_all)) => return in_all.await,
+        Either::Right((Err(_healthy), first_attempt)) => return first_attempt.await,
     };
 
-    find(&admin.with_timeout(timeouts.when_sick), &reachable).await
+    find(&admin.with_timeout(timeouts.when_unhealthy), &reachable).await
 }
 
 async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
     let mut blocked = with_open_transactions(admin, partitions).await;
 
-    let names: Vec<TopicPartition> = blocked.stable_ends.keys().cloned().collect();
-    let (blockers, described) = blockers_and_producers(admin, &names).await;
+    let blocked_partitions: Vec<TopicPartition> = blocked.stable_ends.keys().cloned().collect();
+    let (blockers, described) = blockers_and_producers(admin, &blocked_partitions).await;
     blocked.blockers = blockers;
 
     let mut suspects = Vec::new();
@@ -118,7 +127,8 @@ async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
         }
     }
 
-    // A backfill writes old timestamps in healthy transactions. Those that a coordinator has just described need no check.
+    // A backfill writes old timestamps in healthy transactions. A transaction that a coordinator has just described
+    // needs no further check.
     suspects.retain(|open| !blocked.is_coordinated(open));
     if !suspects.is_empty() {
         match orphans(admin, partitions, suspects).await {
@@ -129,6 +139,7 @@ async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
     blocked
 }
 
+/// Returns the suspects that no coordinator knows. Fails if ACLs may hide their transactional ids.
 async fn orphans(
     admin: &Admin,
     partitions: &[TopicPartition],
@@ -156,11 +167,12 @@ async fn orphans(
     }
 }
 
+/// Returns the suspects that no coordinator lists, and that are still open afterwards.
 async fn uncoordinated(admin: &Admin, mut suspects: Vec<OpenTransaction>) -> Result<Vec<OpenTransaction>, ApiError> {
     let coordinated = coordinated(admin, &suspects).await?;
     suspects.retain(|open| !coordinated.contains(&(open.producer_id, open.partition.clone())));
 
-    // A coordinator also forgets a transaction that has ended in the meantime.
+    // A coordinator also forgets a transaction that has ended in the meantime, so the producers are described again.
     let mut blocked: Vec<TopicPartition> = suspects.iter().map(|open| open.partition.clone()).collect();
     blocked.dedup();
 
@@ -195,7 +207,8 @@ async fn ensure_ids_are_visible(admin: &Admin) -> Result<(), ApiError> {
     }
 }
 
-/// Offsets need only the Describe permission, whereas DescribeProducers needs Read.
+/// Finds the partitions whose last stable offset is below their end. This uses ListOffsets, which needs only the
+/// Describe permission, whereas DescribeProducers needs Read.
 async fn with_open_transactions(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
     let mut blocked = Blocked::default();
 
@@ -227,6 +240,7 @@ async fn with_open_transactions(admin: &Admin, partitions: &[TopicPartition]) ->
     blocked
 }
 
+/// The open transactions of the producers whose last record is older than [`HANGING_MS`].
 fn old_transactions(partition: &TopicPartition, producers: &[ProducerState]) -> Vec<OpenTransaction> {
     let silent = producers
         .iter()

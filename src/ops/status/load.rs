@@ -1,4 +1,4 @@
-//! What the brokers' load adds to a status.
+//! Adds the brokers' load, as read over JMX, to a status.
 
 use kt_client::ApiError;
 use kt_formats::printable;

@@ -1,4 +1,11 @@
-//! Asks the cluster for everything that `kt status` reports. Independent questions are asked at the same time.
+//! Gathers everything that `kt status` reports about a cluster. [`crate::findings`] then decides what is wrong.
+//!
+//! Independent requests are sent concurrently. A part that cannot be read is listed in [`Status::unknown`], and does
+//! not fail the whole status. Once the cluster is known to be unhealthy, requests get a short timeout.
+//!
+//! `nodes` runs first and checks the brokers, the controllers and the partitions, with `disks`. `details`, `moves` and
+//! `load` add to its result. `groups` and `hanging` (with `transactions`) run concurrently with them. `evidence` has
+//! the facts that only the rules need, and `report` summarizes a status and renders it as JSON.
 
 mod details;
 pub mod disks;
@@ -30,14 +37,14 @@ use kt_formats::boxed;
 pub use nodes::check_new_connections;
 use tokio::sync::oneshot;
 
-/// How long brokers may take to list their replicas. Some managed clusters never answer.
+/// How long brokers may take to list their replicas. Some managed clusters never respond.
 const DISKS_LIMIT: Duration = Duration::from_secs(5);
 
 /// Transactions that run longer than this are hanging, as brokers abort them after at most 15 minutes by default.
 pub(crate) const HANGING_MS: i64 = 15 * 60 * 1000;
 
-/// How long each question may take in a cluster that is known to be sick, where some get no answer.
-const SICK_LIMIT: Duration = Duration::from_secs(2);
+/// The request timeout for a cluster that is known to be unhealthy, where some requests get no response.
+const UNHEALTHY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The parts of [`Status::unknown`] that need DescribeConfigs.
 #[doc(hidden)]
@@ -51,14 +58,14 @@ pub(crate) const TOPICS: &str = "topics";
 /// The state of a cluster.
 #[derive(Debug, Default)]
 pub struct Status {
-    /// The bootstrap servers, and what named them.
+    /// The bootstrap servers. `chosen_by` says where they were configured.
     pub servers: String,
     pub chosen_by: String,
     pub cluster_id: Option<String>,
     pub brokers: Vec<NodeInfo>,
     pub controller: Option<i32>,
     pub quorum: Quorum,
-    /// Brokers that the cluster counts as running, but that do not answer, and why.
+    /// Brokers that the cluster counts as running, but that do not respond, and why.
     pub silent_brokers: Vec<(NodeInfo, String)>,
     /// Brokers that should have replicas but are down.
     pub missing_brokers: Vec<i32>,
@@ -70,17 +77,18 @@ pub struct Status {
     pub moving: Vec<TopicPartition>,
     /// Replication throttles: broker and configuration.
     pub throttles: Vec<(String, String)>,
-    /// Those whose lag is known, the furthest behind first.
+    /// The groups whose lag is known, the furthest behind first.
     pub groups: Vec<GroupLag>,
-    /// All groups, in that order after those whose lag is not known.
+    /// All groups: first those whose lag is unknown, and then the others in the order of `groups`.
     #[doc(hidden)]
     pub lags: Vec<lag::Group>,
     #[doc(hidden)]
     pub visibility: lag::Visibility,
     pub disks: Disks,
-    /// Transactions that run for too long: by transactional id, or by producer and partition if no coordinator knows them.
+    /// Transactions that run for too long: by transactional id, or by producer and partition if no coordinator knows
+    /// them.
     pub hanging: Vec<String>,
-    /// For the caller to add, if it knows workers.
+    /// The health of Kafka Connect. The caller sets this if it knows any workers.
     pub connect: Option<crate::connect::status::Health>,
     /// Parts that could not be determined, and why.
     pub unknown: Vec<(&'static str, ApiError)>,
@@ -98,16 +106,17 @@ pub struct GroupLag {
     pub lag_ms: Option<i64>,
 }
 
-/// `wait` replaces the short timeouts that keep a sick cluster from delaying its status.
+/// Reads the status of a cluster. `wait` replaces the short timeouts that keep an unhealthy cluster from delaying it.
 ///
 /// # Errors
 /// The cluster or its topics cannot be described. Other failures leave out a part of the status.
 #[boxed]
 pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, ApiError> {
-    find(admin, wait, Groups::Amounts).await
+    gather(admin, wait, Groups::Amounts).await
 }
 
-/// Like [`status`], with what takes further connections: the bootstrap servers, the commits of groups, and JMX.
+/// Like [`status`], with the checks that need further connections: the bootstrap servers, the commits of groups, and
+/// JMX.
 ///
 /// # Errors
 /// See [`status`].
@@ -122,7 +131,7 @@ pub async fn for_clients(admin: &Admin, connect: &ConnectConfig, wait: Option<Du
     Ok(status)
 }
 
-/// Like [`for_clients`], for services, which follow the groups and JMX themselves.
+/// Like [`for_clients`], for services, which track the groups and JMX themselves.
 ///
 /// # Errors
 /// See [`status`].
@@ -142,7 +151,7 @@ async fn with_servers(
     groups: Groups<'_>,
 ) -> Result<Status, ApiError> {
     let servers = evidence::bootstrap_servers(connect, Timeouts::new(admin, wait).ping);
-    let (status, servers) = tokio::join!(find(admin, wait, groups), servers);
+    let (status, servers) = tokio::join!(gather(admin, wait, groups), servers);
 
     let mut status = status?;
     status.evidence.bootstrap_servers = servers;
@@ -156,7 +165,7 @@ struct Timeouts {
     /// `None` skips the disks.
     disks: Option<Duration>,
     groups: Duration,
-    when_sick: Duration,
+    when_unhealthy: Duration,
 }
 
 impl Timeouts {
@@ -168,18 +177,18 @@ impl Timeouts {
             ping: timeout(health::ANSWER_LIMIT),
             disks: Some(timeout(DISKS_LIMIT)),
             groups: timeout(admin.timeout().min(lag::Options::default().limit)),
-            when_sick: timeout(SICK_LIMIT),
+            when_unhealthy: timeout(UNHEALTHY_TIMEOUT),
         }
     }
 }
 
-/// Like [`status`], for callers that know the groups.
+/// Like [`status`], but does not read the groups.
 ///
 /// # Errors
 /// See [`status`].
 #[boxed]
 pub async fn without_groups(admin: &Admin, wait: Option<Duration>) -> Result<Status, ApiError> {
-    find(admin, wait, Groups::Skipped).await
+    gather(admin, wait, Groups::Skipped).await
 }
 
 /// The part of a status that tells which nodes do not respond, and which partitions are offline or refuse writes.
@@ -195,28 +204,31 @@ pub(crate) async fn of_writes(admin: &Admin) -> Result<Status, ApiError> {
     Ok(status)
 }
 
-async fn find(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Result<Status, ApiError> {
+/// Runs three checks concurrently: of the groups, of the transactions, and of the cluster itself. The last one tells
+/// the other two, through channels, when the cluster is unhealthy, so that they start again with a short timeout.
+async fn gather(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Result<Status, ApiError> {
     let brokers = known_brokers(admin).await?;
     let timeouts = Timeouts::new(admin, wait);
-    let (report_sickness, is_sick) = oneshot::channel();
+    let (report_unhealthy, is_unhealthy) = oneshot::channel();
     let (report_partitions, partitions) = oneshot::channel();
-    let (report_reachable, reachable_if_sick) = oneshot::channel();
+    let (report_reachable, reachable_if_unhealthy) = oneshot::channel();
 
     // The leaders are looked up once, however long the checks take at a distance.
     let with_leaders = admin.with_leader_max_age(timeouts.groups);
 
-    let of_groups = async { Ok(groups.read(admin, timeouts, is_sick).await) };
-    let of_transactions = async { Ok(hanging::read(&with_leaders, timeouts, partitions, reachable_if_sick).await) };
+    let of_groups = async { Ok(groups.read(admin, timeouts, is_unhealthy).await) };
+    let of_transactions =
+        async { Ok(hanging::read(&with_leaders, timeouts, partitions, reachable_if_unhealthy).await) };
     let of_cluster = async {
         let on_metadata = |partitions| drop(report_partitions.send(partitions));
         let (mut status, reachable) = nodes::check(admin, &brokers, timeouts, on_metadata).await?;
 
         let mut admin = with_leaders.clone();
-        if status.is_sick() {
-            admin = admin.with_timeout(timeouts.when_sick);
+        if status.is_unhealthy() {
+            admin = admin.with_timeout(timeouts.when_unhealthy);
 
             // A check that has ended no longer listens.
-            let _ = report_sickness.send(());
+            let _ = report_unhealthy.send(());
             let _ = report_reachable.send(reachable);
         }
 
@@ -240,8 +252,8 @@ async fn known_brokers(admin: &Admin) -> Result<Vec<NodeInfo>, ApiError> {
 }
 
 impl Status {
-    /// Whether some questions may get no answer.
-    fn is_sick(&self) -> bool {
+    /// Whether some requests may get no response.
+    fn is_unhealthy(&self) -> bool {
         let has_offline_disk = self.disks.all.iter().any(|disk| disk.is_offline);
         self.controller.is_none() || has_offline_disk || !self.silent_brokers.is_empty() || !self.offline.is_empty()
     }
@@ -257,16 +269,19 @@ impl Status {
         self.unknown.extend(report.failure.map(|e| ("groups", e)));
         self.evidence.groups_time_ms = report.time_ms;
         self.evidence.lacks_commit_history = report.is_sampled;
-        (self.lags, self.visibility) = (report.groups, report.visibility);
+        self.visibility = report.visibility;
+
+        self.lags = report.groups;
         self.lags
             .sort_by_cached_key(|group| (group.lag().is_some(), std::cmp::Reverse((group.lag_ms(), group.lag()))));
+
         let known = |group: &lag::Group| {
             let lag = group.lag()?;
             Some(GroupLag {
                 group: group.name.clone(),
                 state: group.state?.to_owned(),
                 lag,
-                lag_ms: group.lag_ms().filter(|_| lag > 0),
+                lag_ms: if lag > 0 { group.lag_ms() } else { None },
             })
         };
         self.groups = self.lags.iter().filter_map(known).collect();

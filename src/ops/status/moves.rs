@@ -1,4 +1,5 @@
-//! Finds out whether throttles do harm: to replicas that fall behind, or to a running move.
+//! Checks whether replication throttles do harm: by slowing replicas down although nothing is moving, or by stalling a
+//! running move.
 
 use kt_client::admin::Admin;
 
@@ -7,6 +8,7 @@ use crate::configs::topic_values;
 use crate::plan::throttles::{FOLLOWER_RATE, FOLLOWERS, LEADER_RATE, LEADERS};
 use crate::reassign::stall::{self, WatchTime};
 
+/// Finds out whether throttle rates that are set while no partition moves are harmless.
 pub(super) async fn check_idle_throttles(admin: &Admin, status: &mut Status) {
     if status.throttles.is_empty() || !status.moving.is_empty() {
         return;
@@ -19,7 +21,8 @@ pub(super) async fn check_idle_throttles(admin: &Admin, status: &mut Status) {
     status.evidence.has_harmless_throttles = !(of_leaders || of_followers) || moves_between_dirs(admin, status).await;
 }
 
-/// A broker's rate limits only the replicas that a topic lists as throttled.
+/// Whether the config `rate` is set on a broker, and some topic has a non-empty `list` of throttled replicas. A rate
+/// limits only the replicas in such a list.
 async fn may_apply(admin: &Admin, status: &Status, rate: &str, list: &'static str) -> bool {
     if status.throttles.iter().all(|(_, name)| name != rate) {
         return false;
@@ -39,8 +42,9 @@ async fn moves_between_dirs(admin: &Admin, status: &Status) -> bool {
     dirs.flat_map(|dir| dir.replicas).any(|(_, replica)| replica.is_future)
 }
 
+/// Looks for a running move that its throttle keeps from finishing.
 pub(super) async fn check_progress(admin: &Admin, status: &mut Status, watch_time: WatchTime) {
-    if !status.throttles.is_empty() && !status.moving.is_empty() && !status.is_sick() {
+    if !status.throttles.is_empty() && !status.moving.is_empty() && !status.is_unhealthy() {
         status.evidence.stalled_move = stall::find(admin, watch_time).await;
     }
 }

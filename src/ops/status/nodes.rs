@@ -1,4 +1,5 @@
-//! Finds the brokers, disks, controllers and partitions that work.
+//! The first step of a status: finds out which brokers respond, whether there is a controller, and which disks and
+//! partitions are offline.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +15,8 @@ use crate::health::{self, Quorum};
 /// The descriptions of all topics of a large cluster would take much memory.
 const TOPICS_AT_ONCE: usize = 1000;
 
-/// Also returns the partitions whose leaders respond. `known` has the brokers of the cached metadata.
+/// Returns the beginning of a status, and the partitions whose leaders respond. `known` has the brokers of the cached
+/// metadata.
 ///
 /// `on_metadata` gets all partitions that have a leader, without waiting for the connections to those leaders.
 pub(super) async fn check(
@@ -23,8 +25,9 @@ pub(super) async fn check(
     timeouts: Timeouts,
     on_metadata: impl FnOnce(Vec<TopicPartition>),
 ) -> Result<(Status, Vec<TopicPartition>), ApiError> {
-    // A broker handles the requests of a connection in order. These checks count a timeout as a fault, so they must not
-    // wait behind large responses. A request for the quorum blocks its connection while there is no controller.
+    // These checks get separate connections. They count a timeout as a fault, so they must not wait behind large
+    // responses, and a broker handles the requests of a connection in order. The quorum gets its own, because that
+    // request blocks its connection while there is no controller.
     let for_brokers = admin.with_separate_connections().with_timeout(timeouts.ping);
     let for_quorum = admin.with_separate_connections().with_timeout(timeouts.ping);
 
@@ -107,8 +110,8 @@ async fn describe(admin: &Admin) -> Result<(Status, Vec<(TopicPartition, i32)>),
 
     let names: Vec<String> = topics.into_iter().map(|topic| topic.name).collect();
     let mut leaders = Vec::new();
-    for some in names.chunks(TOPICS_AT_ONCE) {
-        let topics = describe_existing(admin, some).await?;
+    for chunk in names.chunks(TOPICS_AT_ONCE) {
+        let topics = describe_existing(admin, chunk).await?;
         status.add_topics(&topics, &live);
         leaders.extend(topics.iter().flat_map(partition_leaders));
     }
@@ -135,15 +138,22 @@ async fn describe_existing(admin: &Admin, names: &[String]) -> Result<Vec<TopicD
 
 impl Status {
     fn add_topics(&mut self, topics: &[TopicDescription], live: &BTreeSet<i32>) {
-        let mut missing = BTreeSet::from_iter(self.missing_brokers.drain(..));
+        let mut missing: BTreeSet<i32> = self.missing_brokers.drain(..).collect();
         self.topics += topics.len();
         for topic in topics {
             self.evidence.add_topic(topic);
-            for p in &topic.partitions {
+            for partition in &topic.partitions {
                 self.partitions += 1;
-                missing.extend(p.replicas.iter().map(|n| n.id).filter(|id| !live.contains(id)));
-                if p.leader.is_none() {
-                    self.offline.push(TopicPartition::new(topic.name.as_str(), p.partition));
+                missing.extend(
+                    partition
+                        .replicas
+                        .iter()
+                        .map(|node| node.id)
+                        .filter(|id| !live.contains(id)),
+                );
+                if partition.leader.is_none() {
+                    self.offline
+                        .push(TopicPartition::new(topic.name.as_str(), partition.partition));
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! What is wrong with a cluster, and its status as JSON.
+//! Summarizes a status: its problems, what could not be checked, and its JSON form.
 
 use std::collections::BTreeMap;
 
@@ -30,19 +30,19 @@ pub fn problems(status: &Status) -> Vec<Problem> {
 /// The findings that fail a check, each followed by its consequences.
 #[doc(hidden)]
 pub fn problems_among(findings: &[Finding]) -> Vec<Problem> {
-    let all = findings
+    let findings_with_consequences = findings
         .iter()
         .filter(|finding| finding.is_problem())
         .flat_map(Finding::with_consequences);
 
-    let problems = all.map(|finding| Problem {
+    let problems = findings_with_consequences.map(|finding| Problem {
         what: finding.evidence(),
         next: finding.command.clone().unwrap_or_else(|| finding.advice.clone()),
     });
     problems.collect()
 }
 
-/// Whether a healthy cluster gives this error, too.
+/// Whether a healthy cluster can give this error too, so that it counts as unchecked and not as a problem.
 pub(crate) fn is_harmless(part: &str, e: &ApiError) -> bool {
     part == super::load::PART || e.is_authorization() || e.is_not_offered()
 }
@@ -56,30 +56,30 @@ pub fn is_healthy(status: &Status, problems: &[Problem]) -> Truth<Vec<String>> {
     }
 }
 
-/// What could not be checked, though that is no problem of the cluster, in a sentence each.
+/// One sentence for each thing that could not be checked for a reason that is not a fault of the cluster.
 #[doc(hidden)]
 pub fn unchecked(status: &Status) -> Vec<String> {
     unchecked_in(Snapshot::of(status))
 }
 
-/// Like [`unchecked`], for a caller that follows the groups itself.
+/// Like [`unchecked`], for a caller that tracks the groups itself.
 #[doc(hidden)]
 pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
     let status = snapshot.status;
     let refused = status.unknown.iter().filter(|(part, e)| is_harmless(part, e));
-    let mut all: Vec<String> = refused
+    let mut sentences: Vec<String> = refused
         .map(|(part, e)| format!("{part}: {}", refusal_text(e)))
         .collect();
-    all.extend(snapshot.visibility.caveat().map(str::to_owned));
+    sentences.extend(snapshot.visibility.caveat().map(str::to_owned));
 
     let ignored = &status.evidence.ignored_groups;
     let groups = snapshot.groups.iter().filter(|group| !ignored.contains(&group.name));
 
     let behind: Vec<&Group> = groups.clone().filter(|group| group.lag() > Some(0)).collect();
     if !snapshot.lacks_commit_history {
-        all.extend(unread_evidence(&behind));
+        sentences.extend(unread_evidence(&behind));
     } else if behind.iter().any(|group| !group.members.is_empty()) {
-        all.push(
+        sentences.push(
             "whether the groups with lag are stuck: that needs Read on __consumer_offsets, or kt lag --interval 1m"
                 .to_owned(),
         );
@@ -90,7 +90,7 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
             "whether group {} is stuck: it makes no progress, which may be harmless; see kt groups explain",
             group.name
         );
-        all.push(printable::line(&text).into_owned());
+        sentences.push(printable::line(&text).into_owned());
     }
 
     for group in groups.filter(|group| group.lag().is_none()) {
@@ -98,12 +98,13 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
         let mut causes = group.findings.causes.iter().filter(|(_, cause)| cause.hides_lag());
         let cause = cause.or_else(|| causes.next().map(|(tp, cause)| format!("{cause} in {tp}")));
         let text = format!("the lag of group {}: {}", group.name, cause.unwrap_or_default());
-        all.push(printable::line(&text).into_owned());
+        sentences.push(printable::line(&text).into_owned());
     }
-    all
+    sentences
 }
 
-/// The default texts of these codes blame the client.
+/// The text of a refusal. For an API that the cluster does not offer, the default text is replaced, because it blames
+/// the client.
 fn refusal_text(error: &ApiError) -> &str {
     if error.is_not_offered() && error.text() == error.code.message() {
         return "this cluster does not offer that";
@@ -156,7 +157,7 @@ pub fn connectors(status: &Status) -> impl Iterator<Item = &Connector> {
     status.connect.iter().flat_map(|connect| &connect.connectors).flatten()
 }
 
-/// `broker 1, /var/lib/kafka: 43% full, 80.00 GiB free`
+/// Describes a log directory, as in `broker 1, /var/lib/kafka: 43% full, 80.00 GiB free`.
 pub fn disk_text(disk: &Disk) -> String {
     let state = match (disk.percent_full(), disk.usable_bytes) {
         _ if disk.is_offline => "offline".to_owned(),
@@ -175,57 +176,86 @@ pub fn as_json_with(status: &Status, findings: &[Finding]) -> serde_json::Value 
     json
 }
 
-pub fn as_json(s: &Status, problems: &[Problem]) -> serde_json::Value {
-    let names = |all: &[TopicPartition]| all.iter().map(ToString::to_string).collect::<Vec<_>>();
-    let brokers = s
+/// The status as JSON, as `kt status` prints it.
+pub fn as_json(status: &Status, problems: &[Problem]) -> serde_json::Value {
+    let names = |partitions: &[TopicPartition]| partitions.iter().map(ToString::to_string).collect::<Vec<_>>();
+
+    let problems_json = problems
+        .iter()
+        .map(|problem| json!({"what": problem.what, "next": problem.next}));
+    let brokers = status
         .brokers
         .iter()
-        .map(|n| json!({"id": n.id, "host": n.host, "port": n.port, "rack": n.rack}));
-    let group = |g: &Group| {
-        let lag_ms = g.lag_ms().filter(|_| g.lag() > Some(0));
-        json!({"group": g.name, "state": g.state, "lag": g.lag(), "lag_ms": lag_ms, "lost": g.lost()})
-    };
-    let groups = s.lags.iter().map(group);
-    let disk = |d: &Disk| {
-        json!({
-            "broker": d.broker,
-            "log_dir": d.log_dir,
-            "offline": d.is_offline,
-            "total_bytes": d.total_bytes,
-            "usable_bytes": d.usable_bytes,
-        })
-    };
-    let failed = connectors(s).flat_map(|connector| {
-        let failed = connector.status.failed();
-        failed.map(
-            |one| json!({"connector": connector.name, "task": one.task, "worker": one.worker, "cause": one.cause()}),
-        )
-    });
-    let is_known = s.connect.as_ref().is_some_and(|connect| connect.connectors.is_ok());
+        .map(|node| json!({"id": node.id, "host": node.host, "port": node.port, "rack": node.rack}));
+    let throttles = status
+        .throttles
+        .iter()
+        .map(|(id, name)| json!({"broker": id, "name": name}));
+    let topic_sizes = status
+        .disks
+        .topic_sizes
+        .iter()
+        .map(|(topic, bytes)| json!({"topic": topic, "bytes": bytes}));
+
     json!({
         "ok": problems.is_empty(),
-        "problems": problems.iter().map(|p| json!({"what": p.what, "next": p.next})).collect::<Vec<_>>(),
-        "cluster_id": s.cluster_id,
-        "controller": s.controller,
+        "problems": problems_json.collect::<Vec<_>>(),
+        "cluster_id": status.cluster_id,
+        "controller": status.controller,
         "brokers": brokers.collect::<Vec<_>>(),
-        "missing_brokers": s.missing_brokers,
-        "topics": s.topics,
-        "partitions": s.partitions,
-        "offline_partitions": names(&s.offline),
-        "under_replicated_partitions": names(&s.under_replicated),
-        "moving_partitions": names(&s.moving),
-        "throttles": s.throttles.iter().map(|(id, name)| json!({"broker": id, "name": name})).collect::<Vec<_>>(),
-        "groups": groups.collect::<Vec<_>>(),
-        "topic_sizes": s.disks.topic_sizes.iter().map(|(t, n)| json!({"topic": t, "bytes": n})).collect::<Vec<_>>(),
-        "hanging_transactions": s.hanging,
-        "bootstrap_server": s.servers,
-        "chosen_by": s.chosen_by,
-        "silent_brokers": s.silent_brokers.iter().map(|(node, _)| node.id).collect::<Vec<_>>(),
-        "disks": s.disks.all.iter().map(disk).collect::<Vec<_>>(),
-        "connect_url": s.connect.as_ref().map(|connect| &connect.urls),
-        "failed_tasks": is_known.then(|| failed.collect::<Vec<_>>()),
-    "unchecked": unchecked(s),
+        "missing_brokers": status.missing_brokers,
+        "topics": status.topics,
+        "partitions": status.partitions,
+        "offline_partitions": names(&status.offline),
+        "under_replicated_partitions": names(&status.under_replicated),
+        "moving_partitions": names(&status.moving),
+        "throttles": throttles.collect::<Vec<_>>(),
+        "groups": status.lags.iter().map(group_json).collect::<Vec<_>>(),
+        "topic_sizes": topic_sizes.collect::<Vec<_>>(),
+        "hanging_transactions": status.hanging,
+        "bootstrap_server": status.servers,
+        "chosen_by": status.chosen_by,
+        "silent_brokers": status.silent_brokers.iter().map(|(node, _)| node.id).collect::<Vec<_>>(),
+        "disks": status.disks.all.iter().map(disk_json).collect::<Vec<_>>(),
+        "connect_url": status.connect.as_ref().map(|connect| &connect.urls),
+        "failed_tasks": failed_tasks_json(status),
+        "unchecked": unchecked(status),
     })
+}
+
+fn group_json(group: &Group) -> serde_json::Value {
+    let lag = group.lag();
+    let lag_ms = if lag > Some(0) { group.lag_ms() } else { None };
+
+    json!({"group": group.name, "state": group.state, "lag": lag, "lag_ms": lag_ms, "lost": group.lost()})
+}
+
+fn disk_json(disk: &Disk) -> serde_json::Value {
+    json!({
+        "broker": disk.broker,
+        "log_dir": disk.log_dir,
+        "offline": disk.is_offline,
+        "total_bytes": disk.total_bytes,
+        "usable_bytes": disk.usable_bytes,
+    })
+}
+
+/// The failures in Kafka Connect. `None` unless the connectors could be read.
+fn failed_tasks_json(status: &Status) -> Option<Vec<serde_json::Value>> {
+    let connectors = status.connect.as_ref()?.connectors.as_ref().ok()?;
+
+    let mut tasks = Vec::new();
+    for connector in connectors {
+        for failed in connector.status.failed() {
+            tasks.push(json!({
+                "connector": connector.name,
+                "task": failed.task,
+                "worker": failed.worker,
+                "cause": failed.cause(),
+            }));
+        }
+    }
+    Some(tasks)
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
-//! Asks the coordinators about the transactions at which `read_committed` consumers wait.
+//! Identifies the open transactions at which `read_committed` consumers wait.
 //!
-//! The timestamps of its records do not tell the age of a transaction. Flink and Kafka Streams copy them from their input.
+//! The age of a transaction comes from its coordinator. The timestamps of its records are unreliable, because Flink and
+//! Kafka Streams copy them from their input.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,8 @@ use kt_java::lang::now_ms;
 
 /// The transaction at the last stable offset of a partition.
 ///
-/// Nothing is known of one that its coordinator has forgotten, before Kafka 3.0, or if the user lacks a permission.
+/// The fields stay empty if the coordinator has forgotten the transaction, before Kafka 3.0, or if the user lacks a
+/// permission.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Blocker {
     pub transactional_id: Option<String>,
@@ -23,10 +25,12 @@ pub(crate) struct Blocker {
 /// The producers that have written to each partition.
 pub(super) type Producers = Items<TopicPartition, Vec<ProducerState>>;
 
+/// Identifies the oldest open transaction in each of these partitions.
 pub(crate) async fn blockers(admin: &Admin, blocked: &[TopicPartition]) -> BTreeMap<TopicPartition, Blocker> {
     blockers_and_producers(admin, blocked).await.0
 }
 
+/// Like [`blockers`], and also returns the DescribeProducers responses, so that the caller need not request them again.
 pub(super) async fn blockers_and_producers(
     admin: &Admin,
     blocked: &[TopicPartition],
@@ -49,7 +53,7 @@ pub(super) async fn blockers_and_producers(
                 transactional_id: ids.get(&producer.producer_id).cloned(),
                 ..Blocker::default()
             },
-            // It has just ended, so it must not look old.
+            // The transaction has just ended, so it must not look old.
             None => Blocker {
                 start_ms: Some(now_ms()),
                 ..Blocker::default()
@@ -62,7 +66,7 @@ pub(super) async fn blockers_and_producers(
     (found, described)
 }
 
-/// The command must not end with the hint that it needs a later release of Kafka.
+/// Discards an error. It is marked as tolerated, so that the command does not end with a hint to upgrade Kafka.
 fn optional<T>(admin: &Admin, outcome: Result<T, ApiError>) -> Option<T> {
     if let Err(e) = &outcome {
         admin.tolerates(e);
@@ -95,7 +99,7 @@ async fn ongoing_ids(admin: &Admin) -> BTreeMap<i64, String> {
 async fn add_start_times(admin: &Admin, blockers: &mut BTreeMap<TopicPartition, Blocker>) {
     let mut ids: Vec<String> = blockers
         .values()
-        .filter_map(|one| one.transactional_id.clone())
+        .filter_map(|blocker| blocker.transactional_id.clone())
         .collect();
     ids.sort();
     ids.dedup();
@@ -109,7 +113,7 @@ async fn add_start_times(admin: &Admin, blockers: &mut BTreeMap<TopicPartition, 
 
         blocker.is_coordinated = transaction.partitions.contains(partition);
         if transaction.state == "Ongoing" && !blocker.is_coordinated {
-            // The producer has left this one hanging, and aborting its present transaction would not help.
+            // The producer has left this transaction hanging, and aborting its current transaction would not help.
             blocker.transactional_id = None;
         } else {
             blocker.start_ms = transaction.start_time_ms;

@@ -1,4 +1,5 @@
-//! The causes of a stuck group, with their evidence.
+//! The reasons why a group can be stuck or slow. Each variant of [`Cause`] carries its evidence. `description` words it
+//! for the user, and `remedy` says what to do.
 
 use kt_client::admin::AclBinding;
 use kt_formats::TopicPartition;
@@ -6,18 +7,21 @@ use kt_formats::TopicPartition;
 use super::Quota;
 use crate::findings::{Id, Severity};
 
-/// In the order in which to fix them: an earlier one can cause a later one.
+/// Why a group is stuck or slow. The variants are in the order in which to fix them: an earlier one can cause a later
+/// one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Cause {
+    /// `__consumer_offsets` cannot be created, because its replication factor exceeds the number of brokers.
     OffsetsTopicMissing {
         needed: usize,
         brokers: usize,
     },
-    /// With the partition of `__consumer_offsets` that stores the group.
+    /// The partition of `__consumer_offsets` that stores the group has no leader.
     CoordinatorOffline {
         partition: TopicPartition,
     },
+    /// The partition of `__consumer_offsets` that stores the group is below `min.insync.replicas`.
     CommitsRefused {
         partition: TopicPartition,
         in_sync: usize,
@@ -30,7 +34,7 @@ pub enum Cause {
     AclDenied {
         acl: AclBinding,
     },
-    /// With the host, if the user may read from others.
+    /// The user has no Read permission on the topic. `host` is set if the user may read from other hosts.
     #[non_exhaustive]
     AclMissing {
         principal: String,
@@ -75,10 +79,11 @@ pub enum Cause {
         partition: TopicPartition,
         offset: i64,
     },
+    /// An open transaction holds an offset commit for the partition, so no consumer can start there.
     PendingOffsets {
         partition: TopicPartition,
     },
-    /// Pending offsets, with the transaction that most likely has them.
+    /// Like `PendingOffsets`, with the transaction that most likely holds the offsets.
     #[non_exhaustive]
     PendingTransaction {
         partition: TopicPartition,
@@ -134,7 +139,7 @@ pub enum Cause {
     SharedGroupId {
         partition: TopicPartition,
     },
-    /// The members have the topic's other partitions.
+    /// The partition has no member, although the topic's other partitions are assigned.
     OverlookedPartition {
         partition: TopicPartition,
     },
@@ -147,7 +152,7 @@ pub enum Cause {
         received: i64,
         consumed: i64,
     },
-    /// Its consumer works on the backlogs of other partitions.
+    /// The partition waits while its consumer works on the backlogs of other partitions.
     Starved {
         partition: TopicPartition,
         waiting_ms: i64,
@@ -188,7 +193,8 @@ impl Cause {
         }
     }
 
-    /// In a check of the whole cluster, nobody has looked at the record, or has said that this group should advance.
+    /// The id under which `kt status` reports this cause. It is vaguer or milder for some causes, because a check of
+    /// the whole cluster has not inspected the record, and does not know that this group is meant to advance.
     pub(in crate::findings) fn id_in_status(&self) -> Id {
         match self {
             Self::StuckRecord { .. } | Self::Evicted { .. } => Id::StuckGroup,
@@ -198,12 +204,12 @@ impl Cause {
         }
     }
 
-    /// Whether it fails a check.
+    /// Whether this cause fails a health check.
     pub fn is_problem(&self) -> bool {
         self.id().severity() > Severity::Risk
     }
 
-    /// Whether it only says that the consumers are slow or stand still.
+    /// Whether this cause only says that the consumers are slow or stand still, and not why.
     pub(super) fn is_symptom(&self) -> bool {
         matches!(
             self,
@@ -211,7 +217,7 @@ impl Cause {
         )
     }
 
-    /// Whether consumers that may not read could look like this. Most exit, and some lose their assignment.
+    /// Whether consumers without the Read permission could look like this. Most exit, and some lose their assignment.
     pub(super) fn may_follow_from_acls(&self) -> bool {
         matches!(
             self,
@@ -230,6 +236,7 @@ impl Cause {
         self.may_follow_from_acls() || self.id() == Id::Rebalancing
     }
 
+    /// Whether this cause can stop all of the group's partitions, and so explains any symptom.
     pub(super) fn holds_back_everything(&self) -> bool {
         matches!(
             self,
@@ -248,6 +255,7 @@ impl Cause {
         )
     }
 
+    /// Withdraws the suggestion to skip the record.
     pub(super) fn forbid_skip(&mut self) {
         if let Self::StuckRecord { can_skip, .. } | Self::CrashLoop { can_skip, .. } = self {
             *can_skip = false;
@@ -299,7 +307,7 @@ impl Cause {
         }
     }
 
-    /// The record to show with it.
+    /// The partition and offset of the record to show with this cause.
     pub fn record(&self) -> Option<(&TopicPartition, i64)> {
         match self {
             Self::StuckRecord { partition, offset, .. }

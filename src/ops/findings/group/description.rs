@@ -1,4 +1,4 @@
-//! The evidence of each cause, in words.
+//! Describes each [`Cause`] and its evidence in sentences for the user.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! What an observation of a group leaves open, and how much longer it would have to be.
+//! Lists what the observation of a group could not establish, and computes how much longer to watch it. A group that
+//! has no cause but has doubts is reported as unknown, not as healthy.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,13 +10,13 @@ use kt_formats::TopicPartition;
 use super::{Cause, Diagnosis, Evidence, OtherCause, Progress, skip};
 use crate::findings::Id;
 
-/// Kafka Streams commits every 30 seconds.
+/// Kafka Streams commits every 30 seconds by default. This adds a margin.
 const LONGEST_USUAL_PAUSE: Duration = Duration::from_secs(35);
 
 /// An observation is extended for a group that commits at least once a minute.
 const LONGEST_EXTENSION: Duration = Duration::from_secs(60);
 
-/// What the causes do not explain, in a sentence each.
+/// Returns a sentence for each thing that could not be checked, or that the causes do not explain.
 pub fn doubts(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Vec<String> {
     let mut doubts = evidence.observation.gaps.clone();
     doubts.extend(evidence.group.findings.of_group.iter().map(ToString::to_string));
@@ -26,6 +27,8 @@ pub fn doubts(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Vec<String> {
             by_reason.entry(reason).or_default().push(&progress.row.partition);
         }
     }
+
+    // A stuck record is in doubt while a healthy consumer could still look the same.
     for cause in &diagnosis.causes {
         if let Cause::StuckRecord { partition, .. } = cause
             && evidence.observation.other_causes.is_empty()
@@ -35,6 +38,7 @@ pub fn doubts(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Vec<String> {
             by_reason.entry(reason.to_string()).or_default().push(partition);
         }
     }
+
     for (reason, partitions) in by_reason {
         doubts.push(format!("{}: {reason}", brief(&partitions)));
     }
@@ -43,6 +47,7 @@ pub fn doubts(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Vec<String> {
         doubts.push("the coordinator does not respond".to_owned());
     }
 
+    // A possible cause outside the group is mentioned only if something is in doubt, or if it could explain a cause.
     let has_doubts = !doubts.is_empty();
     for other in &evidence.observation.other_causes {
         if has_doubts || diagnosis.causes.iter().any(|cause| may_explain(evidence, other, cause)) {
@@ -52,6 +57,7 @@ pub fn doubts(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Vec<String> {
     doubts
 }
 
+/// Whether a possible cause outside the group could be behind a cause that was found.
 fn may_explain(evidence: &Evidence<'_>, other: &OtherCause, cause: &Cause) -> bool {
     if let OtherCause::Acl(_) | OtherCause::RefusedRequests(_) | OtherCause::MissingTopics(_) = other {
         return cause.may_follow_from_errors();
@@ -66,7 +72,7 @@ fn may_explain(evidence: &Evidence<'_>, other: &OtherCause, cause: &Cause) -> bo
     }
 }
 
-/// The partitions that may have lag, for which nothing accounts.
+/// The partitions that may have lag, and that no cause accounts for.
 fn unexplained<'e>(evidence: &'e Evidence<'e>, diagnosis: &Diagnosis) -> Vec<&'e Progress<'e>> {
     let causes = diagnosis.causes.iter().chain(&diagnosis.ignored);
     let is_all_explained = causes
@@ -78,7 +84,7 @@ fn unexplained<'e>(evidence: &'e Evidence<'e>, diagnosis: &Diagnosis) -> Vec<&'e
 
     let explained: BTreeSet<_> = causes.filter_map(Cause::partition).collect();
     evidence
-        .wanted()
+        .checked()
         .filter(|progress| progress.row.lag != Some(0) && !explained.contains(&progress.row.partition))
         .filter(|progress| !(progress.stands_still() && evidence.waits_its_turn(progress)))
         .collect()
@@ -123,7 +129,7 @@ pub fn time_to_be_sure(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Option
             }
             Cause::NeverCommitted { .. } => times.extend(rest_of_usual_pause(evidence.observation.duration_ms)),
             Cause::NoMembers { .. } if evidence.may_have_standalone_consumers() => {
-                times.extend(evidence.standing().filter_map(Progress::next_commit_in))
+                times.extend(evidence.standing_still().filter_map(Progress::next_commit_in))
             }
             _ => {}
         }

@@ -1,5 +1,5 @@
-//! Finds a consumer that hangs. It leaves its group when its `max.poll.interval.ms` is over, while its process lives on.
-//! Only that timing tells it from one that was stopped.
+//! Detects a consumer that hangs. Such a consumer leaves its group when its `max.poll.interval.ms` expires, while its
+//! process keeps running. Only that timing distinguishes it from a consumer that was stopped.
 
 use std::ops::RangeInclusive;
 
@@ -11,10 +11,11 @@ const ABANDONED_MS: i64 = 60 * 60 * 1000;
 /// How long before a hang the last automatic commit may have been.
 const COMMIT_DELAY_MS: i64 = 15_000;
 
-/// How long after its poll interval a member is gone. A static one only stops its heartbeats, and stays for the default
-/// `session.timeout.ms`.
+/// How long after its poll interval expires a member leaves the group. A dynamic member leaves at once. A static member
+/// only stops its heartbeats, and stays for the default `session.timeout.ms`.
 const LEAVE_DELAYS_MS: [RangeInclusive<i64>; 2] = [-1000..=1000, 39_000..=46_000];
 
+/// Returns `Cause::Evicted` if the last member left about one poll interval after it stopped making progress.
 pub(super) fn cause(evidence: &Evidence<'_>) -> Option<Cause> {
     let generations = &evidence.group.findings.generations;
     let last_with_members = generations.iter().rposition(|generation| generation.members > 0)?;
@@ -22,7 +23,9 @@ pub(super) fn cause(evidence: &Evidence<'_>) -> Option<Cause> {
     let left_ms = generations.get(last_with_members + 1)?.time_ms;
 
     let ago_ms = evidence.now_ms - left_ms;
-    let read = evidence.wanted().filter(|progress| !progress.is_leftover);
+    let read = evidence.checked().filter(|progress| !progress.is_leftover);
+
+    // This is how long the oldest unread record had been waiting when the member left.
     let waited_ms = read.filter_map(|progress| progress.row.lag_ms).max()? - ago_ms;
     if !evidence.group.members.is_empty() || ago_ms > ABANDONED_MS || waited_ms < limit_ms / 2 {
         return None;

@@ -1,4 +1,6 @@
-//! What the rules know about one group.
+//! The evidence about one group, from which the rules in this folder draw their conclusions.
+//!
+//! [`Evidence::new`] derives it from the commit history alone. `kt groups explain` then fills in the [`Observation`].
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -16,7 +18,7 @@ pub struct Evidence<'a> {
     pub group: &'a Group,
     pub now_ms: i64,
     pub partitions: Vec<Progress<'a>>,
-    /// Known for a job that runs at regular times, while it keeps them.
+    /// The schedule of a job that runs at regular times, as long as the job keeps to it.
     pub schedule: Option<Schedule>,
     pub observation: Observation,
     /// For each member that works on backlogs, the age of the oldest record in them.
@@ -30,17 +32,19 @@ pub struct Observation {
     /// Whether the user has chosen the duration, and so expects a commit within it.
     pub exceeds_commit_interval: bool,
     pub membership: Membership,
-    /// For each partition of the group's topics.
+    /// The traffic in each partition of the group's topics.
     pub traffic: BTreeMap<TopicPartition, Traffic>,
     /// What could not be checked.
     pub gaps: Vec<String>,
+    /// Why the group's partition of `__consumer_offsets` cannot take commits, if it cannot.
     pub coordinator_fault: Option<Cause>,
-    /// The quotas that may apply to its members. Kafka does not tell which user a member is.
+    /// The `consumer_byte_rate` quotas that may apply to the members. Kafka does not report which user a member is.
     pub quotas: Vec<Quota>,
     /// The low `producer_byte_rate` quotas. Any of them may apply to the application's producer.
     pub producer_quotas: Vec<Quota>,
-    /// Known only for a group that stands still.
+    /// The cluster's ACLs. They are read only for a group that stands still.
     pub authorizer: Authorizer,
+    /// The causes outside the group that could not be ruled out.
     pub other_causes: Vec<OtherCause>,
     /// A partition that stands still, and whose offset an open transaction is about to change.
     pub pending_offsets: Option<TopicPartition>,
@@ -60,6 +64,7 @@ pub struct Traffic {
     pub retained: i64,
 }
 
+/// How the members of a group have changed during the observation.
 #[derive(Clone, Debug, Default)]
 pub struct Membership {
     pub rebalances: usize,
@@ -82,7 +87,7 @@ pub struct Quota {
 }
 
 impl Quota {
-    /// The kinds and names of its owners. A default has no name.
+    /// The parts of the quota's entity, each as a kind and a name. A default has no name.
     pub(super) fn entity(&self) -> impl Iterator<Item = (&'static str, Option<&str>)> {
         let parts = [("user", &self.user), ("client", &self.client_id)];
 
@@ -93,7 +98,7 @@ impl Quota {
 }
 
 impl<'a> Evidence<'a> {
-    /// The evidence that needs no observation.
+    /// Gathers the evidence that needs no observation.
     pub fn new(snapshot: Snapshot<'_>, group: &'a Group, ignored: &Ignored) -> Self {
         let last_commits = group.partitions.iter().filter_map(|row| row.commits.last());
         let last_commit_of_group_ms = last_commits.map(|commit| commit.time_ms).max();
@@ -123,7 +128,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// The partitions of the topics that the user does not ignore.
-    pub fn wanted(&self) -> impl Iterator<Item = &Progress<'a>> {
+    pub fn checked(&self) -> impl Iterator<Item = &Progress<'a>> {
         self.partitions.iter().filter(|progress| !progress.is_ignored)
     }
 
@@ -135,8 +140,9 @@ impl<'a> Evidence<'a> {
         found.ok().map(|index| &self.partitions[index])
     }
 
-    pub fn standing(&self) -> impl Iterator<Item = &Progress<'a>> {
-        self.wanted().filter(|progress| progress.stands_still())
+    /// The checked partitions in which the group stands still.
+    pub fn standing_still(&self) -> impl Iterator<Item = &Progress<'a>> {
+        self.checked().filter(|progress| progress.stands_still())
     }
 
     /// Whether any offset has advanced during the observation.
@@ -156,7 +162,8 @@ impl<'a> Evidence<'a> {
             && (self.has_moved() || is_simple && self.partitions.iter().any(Progress::commits_regularly))
     }
 
-    /// Whether a client that was no member has committed recently, but too rarely to tell a consumer from a reset.
+    /// Whether a client that was not a member has committed recently, but too rarely to tell a consumer from an offset
+    /// reset.
     pub fn may_have_standalone_consumers(&self) -> bool {
         self.group.protocol_type.is_empty() && self.partitions.iter().any(Progress::may_commit_again)
     }
@@ -175,30 +182,17 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// A consumer works through a backlog one partition at a time, so its others stand still meanwhile.
+    /// Whether a partition stands still only because its consumer is busy with an older backlog in another partition.
     ///
-    /// Each fetch covers all partitions. A consumer that has got to records which arrived after this partition began to
-    /// wait has therefore passed it over.
+    /// A consumer works through a backlog one partition at a time, but each fetch covers all its partitions. So if it
+    /// has reached records that arrived after this partition began to wait, it has passed this partition over.
     pub fn waits_its_turn(&self, progress: &Progress<'_>) -> bool {
         /// Fetches from different brokers are not in step, nor are the clocks of producers.
         const MARGIN_MS: i64 = 15_000;
         /// The time from a rebalance to the first commit of a partition's new member.
         const HANDOVER_MS: i64 = 20_000;
 
-        let ages_ms = self.backlog_ages_ms.get_or_init(|| {
-            let mut ages_ms = BTreeMap::new();
-            for busy in self.partitions.iter().filter(|other| other.is_catching_up()) {
-                let is_skipped = self.group.findings.skipped_ages.contains(&busy.row.partition);
-                let age_ms = busy.row.lag_ms.or((!is_skipped).then_some(i64::MAX));
-
-                let oldest_ms = ages_ms.entry(busy.row.member).or_insert(None);
-                *oldest_ms = age_ms.max(*oldest_ms);
-            }
-
-            // The ages that the download budget has left stand for the others. Without any, the backlog may be of any age.
-            let known_or_oldest = |(member, age_ms): (_, Option<i64>)| (member, age_ms.unwrap_or(i64::MAX));
-            ages_ms.into_iter().map(known_or_oldest).collect()
-        });
+        let ages_ms = self.backlog_ages_ms.get_or_init(|| self.oldest_backlogs_ms());
 
         // Just after a rebalance, the partition has spent its wait with another member.
         let age_ms = match self.group.findings.generations.last() {
@@ -207,8 +201,32 @@ impl<'a> Evidence<'a> {
         };
         age_ms.is_some_and(|age_ms| *age_ms >= progress.waiting_ms() - MARGIN_MS)
     }
+
+    /// For each member that is catching up in some partition, the age of the oldest unread record in those partitions.
+    fn oldest_backlogs_ms(&self) -> BTreeMap<Option<usize>, i64> {
+        let mut ages_ms = BTreeMap::new();
+
+        for busy in self.partitions.iter().filter(|other| other.is_catching_up()) {
+            // A backlog of unknown age may be of any age. But if the download budget has skipped it, the member's
+            // other backlogs stand in for it.
+            let is_skipped = self.group.findings.skipped_ages.contains(&busy.row.partition);
+            let age_ms = match busy.row.lag_ms {
+                None if !is_skipped => Some(i64::MAX),
+                age_ms => age_ms,
+            };
+
+            let oldest_ms = ages_ms.entry(busy.row.member).or_insert(None);
+            *oldest_ms = age_ms.max(*oldest_ms);
+        }
+
+        ages_ms
+            .into_iter()
+            .map(|(member, age_ms)| (member, age_ms.unwrap_or(i64::MAX)))
+            .collect()
+    }
 }
 
+/// Infers what the group would read next from the offsets alone, without fetching a record.
 fn next_by_offsets(snapshot: Snapshot<'_>, row: &PartitionLag) -> Next {
     let facts = &snapshot.status.evidence;
 
@@ -234,6 +252,7 @@ fn last_advances_ms(group: &Group) -> BTreeMap<&str, i64> {
     times_ms
 }
 
+/// Whether a row is an old offset in a topic that the group no longer reads.
 fn is_leftover(group: &Group, row: &PartitionLag, advances_ms: &BTreeMap<&str, i64>) -> bool {
     let topic = &*row.partition.topic;
     let subscribed = &group.findings.subscribed;
@@ -241,7 +260,8 @@ fn is_leftover(group: &Group, row: &PartitionLag, advances_ms: &BTreeMap<&str, i
         return !subscribed.contains(topic);
     }
 
-    // A group shows no subscription while it is empty or rebalances. It has left a topic if it has gone on without it.
+    // A group shows no subscription while it is empty or rebalances. It has then left a topic if it has advanced in
+    // another topic since its last commit in this one.
     let last_commit_ms = row.commits.last().map(|commit| commit.time_ms);
     advances_ms
         .iter()

@@ -1,4 +1,4 @@
-//! Whether a group has consumers, and whether they stay.
+//! The rules about a group's members: whether the group has any, and whether they keep rebalancing.
 
 use kt_formats::TopicPartition;
 
@@ -8,11 +8,13 @@ use super::{Cause, Evidence, Next, Progress, eviction};
 use crate::findings::Ignored;
 use crate::lag;
 
-/// Members that have committed this often were an application, and no quick look at a topic.
+/// Members that have committed this often were an application, and not someone taking a quick look at a topic.
 const STEADY_COMMITS: usize = 10;
 
 pub(super) fn causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
     let mut causes = Vec::new();
+
+    // A scheduled job is expected to have no members between its runs.
     if evidence.schedule.is_some() {
         return causes;
     }
@@ -38,6 +40,7 @@ fn rebalances(evidence: &Evidence<'_>) -> Option<Cause> {
         return Some(Cause::UnfinishedRebalance { observed_ms });
     }
 
+    // Each member that a healthy, advancing group has added accounts for one rebalance.
     let times = membership.rebalances;
     let scale_outs = if has_moved { membership.growth } else { 0 };
     (times >= MIN_REBALANCES + scale_outs).then_some(Cause::RepeatedRebalances { times, observed_ms })
@@ -50,11 +53,12 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
     }
 
     let has_not_started = group.findings.of_group == Some(lag::Cause::NeverCommitted);
-    if !has_not_started && !evidence.wanted().any(|progress| needs_a_consumer(group, progress)) {
+    if !has_not_started && !evidence.checked().any(|progress| needs_a_consumer(group, progress)) {
         return None;
     }
 
-    // An application that waits for its next restart may have crashed on this record.
+    // The oldest unread record is named, because an application that waits for its next restart may have crashed on it.
+    // That does not apply if the observation has seen members.
     let oldest_unread = if evidence.has_had_members() {
         None
     } else {
@@ -63,6 +67,8 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
     Some(Cause::NoMembers { oldest_unread })
 }
 
+/// Whether a partition's unread records justify reporting that the group has no members. Without an observation (no
+/// `sample`), the records must have been waiting for a while.
 fn needs_a_consumer(group: &lag::Group, progress: &Progress<'_>) -> bool {
     match progress.sample {
         Some(_) if progress.stands_still() => progress.next.is_some(),
@@ -79,7 +85,8 @@ fn needs_a_consumer(group: &lag::Group, progress: &Progress<'_>) -> bool {
     }
 }
 
-/// Consumers that come and go without getting past a record may be crashing on it.
+/// Turns repeated rebalances into a crash loop if there is an unread record to blame. Consumers that come and go
+/// without getting past a record may be crashing on it.
 fn with_blocking_record(evidence: &Evidence<'_>, cause: Cause) -> Cause {
     let can_skip = evidence.observation.other_causes.is_empty() && do_members_leave_early(evidence.group);
 
@@ -97,7 +104,7 @@ fn with_blocking_record(evidence: &Evidence<'_>, cause: Cause) -> Cause {
 
 fn oldest_unread(evidence: &Evidence<'_>) -> Option<(TopicPartition, i64)> {
     let oldest = evidence
-        .wanted()
+        .checked()
         .filter(|progress| evidence.group.lost_in(progress.row).unwrap_or(0) == 0)
         .max_by_key(|progress| progress.row.lag_ms)?;
 

@@ -1,7 +1,16 @@
-//! The rules for one consumer group.
+//! The rules that diagnose one consumer group. [`diagnose`] is the entry point.
 //!
-//! `kt status`, the monitor and the console apply them to the history of every group's commits. `kt groups explain` adds
-//! an [`Observation`] of one group, with which the same rules find more, and sooner.
+//! `kt status`, the monitor and the console apply them to the history of every group's commits. `kt groups explain`
+//! adds an [`Observation`] of one group, with which the same rules find more, and sooner.
+//!
+//! Read the files in this order:
+//!
+//! - `evidence` and `progress` are the input, for the group and for one partition. `cause` is the output.
+//! - `partition` finds the cause in one partition, and `pace` why an advancing group is too slow.
+//! - `members`, `rebalances` and `eviction` find problems with the members.
+//! - `acls`, `quotas` and `other_causes` look outside the group.
+//! - `schedule`, `undecided` and `skip` hold back conclusions that may be premature, and `doubts` lists what is open.
+//! - `description` and `remedy` word the causes, and `verdicts` applies the rules to the verdicts of `kt lag`.
 
 mod acls;
 mod cause;
@@ -43,9 +52,9 @@ use super::{Id, Ignored};
 
 #[derive(Debug)]
 pub(crate) struct Diagnosis {
-    /// The one to fix first comes first.
+    /// The causes, in the order in which to fix them.
     pub causes: Vec<Cause>,
-    /// Those that the user has accepted.
+    /// The causes that the user has chosen to ignore.
     pub ignored: Vec<Cause>,
 }
 
@@ -54,7 +63,7 @@ impl Diagnosis {
         self.causes.iter().any(|cause| cause.id() == id)
     }
 
-    /// Whether running consumers do not get on, which a fault elsewhere in the cluster could explain.
+    /// Whether running consumers make no progress, which a fault elsewhere in the cluster could explain.
     pub fn has_standstill(&self) -> bool {
         self.causes.iter().any(|cause| {
             matches!(
@@ -65,25 +74,27 @@ impl Diagnosis {
     }
 }
 
+/// Finds the causes of a group's trouble, and drops any that are only symptoms of another.
 pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis {
-    let mut all = all_causes(evidence, ignored);
-    all.sort();
+    let mut found = all_causes(evidence, ignored);
+    found.sort();
 
     // Skipping a record loses it, so that is not offered beside another explanation, even an ignored one.
-    let explanations = all.iter().filter(|cause| cause.holds_back_everything()).count();
-    for cause in &mut all {
+    let explanations = found.iter().filter(|cause| cause.holds_back_everything()).count();
+    for cause in &mut found {
         if explanations > usize::from(cause.holds_back_everything()) {
             cause.forbid_skip();
         }
     }
 
     // The symptoms of an ignored cause stay, because the group is stuck all the same.
-    let (ignored, mut causes): (Vec<_>, Vec<_>) = all.into_iter().partition(|cause| ignored.has_cause(cause));
+    let (ignored, mut causes): (Vec<_>, Vec<_>) = found.into_iter().partition(|cause| ignored.has_cause(cause));
     if causes.iter().any(Cause::holds_back_everything) {
         causes.retain(|cause| !cause.is_symptom());
     }
 
-    // An application that has exited must still be started.
+    // An ACL fault explains the causes that can follow from it. `NoMembers` stays, because an application that has
+    // exited must still be restarted.
     if causes.iter().any(|cause| cause.id() == Id::NotAuthorized) {
         causes.retain(|cause| !cause.may_follow_from_acls() || matches!(cause, Cause::NoMembers { .. }));
     }
@@ -94,7 +105,7 @@ pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis 
 fn all_causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
     let group = evidence.group;
     let mut causes: Vec<_> = evidence
-        .wanted()
+        .checked()
         .filter_map(|progress| partition::cause(evidence, progress))
         .collect();
 
@@ -140,7 +151,8 @@ fn pending_offsets(evidence: &Evidence<'_>) -> Option<Cause> {
     })
 }
 
-/// The offsets in a topic that members still subscribe to are no leftovers.
+/// Replaces the `Unassigned` causes in subscribed topics with one `UnassignedTopics`. The remedy for `Unassigned`
+/// deletes the offset as a leftover, which is wrong while members still subscribe to the topic.
 fn merge_unassigned_topics(evidence: &Evidence<'_>, causes: &mut Vec<Cause>) {
     let subscribed = &evidence.group.findings.subscribed;
 
@@ -159,7 +171,7 @@ fn merge_unassigned_topics(evidence: &Evidence<'_>, causes: &mut Vec<Cause>) {
     }
 }
 
-/// Without milliseconds, unless it is shorter than a second.
+/// Formats a duration without its milliseconds, unless it is shorter than a second.
 pub(crate) fn rough_duration(ms: i64) -> String {
     crate::time::short_duration(if ms < 1000 { ms } else { ms - ms % 1000 })
 }

@@ -1,7 +1,8 @@
-//! The causes outside a group that could hold it up. No record is skipped while one of them remains possible.
+//! Finds the causes outside a group that could hold it up. While one of them remains possible, kt does not suggest
+//! skipping a record.
 //!
-//! An application that cannot write its results stops consuming, too. Kafka does not tell where a consumer writes, so
-//! every topic counts.
+//! An application that cannot write its results stops consuming, too. Kafka does not report where a consumer writes, so
+//! a fault in any topic counts.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +20,7 @@ use crate::lag::{self, Group, Report, Visibility};
 use crate::status::{self, Status};
 use crate::words::size;
 
-/// Half the default limit, because the data of the assignors comes on top.
+/// Half the default `max.message.bytes`, because the estimate omits the data of the assignors.
 const LARGE_METADATA_BYTES: usize = 512 * 1024;
 
 /// A cause that could not be ruled out.
@@ -90,7 +91,7 @@ pub enum OtherCause {
 }
 
 impl OtherCause {
-    /// `what` follows "cannot check".
+    /// A check that has failed. `what` continues the words "cannot check".
     pub fn failed(what: &'static str, error: &ApiError) -> Self {
         Self::CheckFailed {
             what,
@@ -102,7 +103,7 @@ impl OtherCause {
         matches!(self, Self::Outage { .. } | Self::WritesRefused(_) | Self::JustRecovered)
     }
 
-    /// Whether it leaves open if the coordinators can end transactions.
+    /// Whether this leaves it unknown if `__transaction_state` takes writes, without which no transaction can end.
     pub(super) fn hides_transaction_log(&self) -> bool {
         match self {
             Self::UnknownMinIsr(topics) | Self::HiddenTopics(topics) => {
@@ -149,7 +150,8 @@ fn faults(cluster: &Status, ignored: &Ignored) -> Vec<OtherCause> {
     causes
 }
 
-/// The partition of `__consumer_offsets` that stores the group has a rule of its own.
+/// Whether an application may write to a topic. `__consumer_offsets` is left out, because `coordinator_fault` checks
+/// the group's partition of it.
 fn may_hold_results(topic: &str) -> bool {
     topic == TRANSACTION_STATE || !topic_name::is_internal(topic)
 }
@@ -164,8 +166,8 @@ pub fn unchecked_writes(cluster: &Status, visibility: Visibility, ignored: &Igno
     let mut causes = Vec::new();
 
     // Since Kafka 3.7, a partition with all replicas in sync takes writes whatever the setting is.
-    let with_leader = facts.degraded.iter().filter(|one| one.has_leader);
-    let degraded: BTreeSet<&str> = with_leader.map(|one| &*one.partition.topic).collect();
+    let with_leader = facts.degraded.iter().filter(|partition| partition.has_leader);
+    let degraded: BTreeSet<&str> = with_leader.map(|partition| &*partition.partition.topic).collect();
 
     let mut unread = facts.unread_min_isrs.clone();
     unread.retain(|name| facts.enforces_any_min_isr || degraded.contains(name.as_str()));
@@ -190,7 +192,7 @@ pub fn unchecked_writes(cluster: &Status, visibility: Visibility, ignored: &Igno
     causes
 }
 
-/// Some applications cannot run without all their topics.
+/// Reports subscribed topics that do not exist. Some applications cannot run without all their topics.
 pub fn missing_topics(group: &Group, report: &Report, ignored: &Ignored) -> Option<OtherCause> {
     if group.reads_only_missing_topics() || ignored.ids.contains(&Id::MissingTopic) {
         return None;
@@ -203,7 +205,8 @@ pub fn missing_topics(group: &Group, report: &Report, ignored: &Ignored) -> Opti
     (!names.is_empty()).then_some(OtherCause::MissingTopics(names))
 }
 
-/// The coordinator stores all members of a classic group in one record, at the end of each rebalance.
+/// Reports a rebalancing group whose metadata may be too large to store. At the end of each rebalance, the coordinator
+/// writes all members of a classic group in one record.
 pub fn large_metadata(group: &Group) -> Option<OtherCause> {
     /// The UUID in its id, its timeouts, and the lengths of its fields.
     const BYTES_PER_MEMBER: usize = 80;

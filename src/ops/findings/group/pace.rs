@@ -1,4 +1,5 @@
-//! Why a group that advances is too slow. These rules need an observation.
+//! Finds out why a group that advances is too slow: one partition is hot, or the whole group falls behind. These rules
+//! need an observation.
 
 use super::progress::median;
 use super::{Cause, Evidence, Progress, Traffic};
@@ -9,7 +10,8 @@ const HOT_FACTOR: i64 = 3;
 /// A smaller lag says nothing about skew or speed.
 const SIGNIFICANT_LAG: i64 = 100;
 
-/// Between two commits, the lag of a healthy consumer rises to about what it commits at once.
+/// Whether a lag is a real backlog. Between two commits, the lag of a healthy consumer rises to about what it commits
+/// at once, so the lag must be at least twice what was consumed.
 fn is_backlog(lag: i64, consumed: i64) -> bool {
     consumed > 0 && lag >= SIGNIFICANT_LAG.max(2 * consumed)
 }
@@ -29,6 +31,8 @@ pub(super) fn hot_partition(evidence: &Evidence<'_>, progress: &Progress<'_>) ->
             .filter(|(other, _)| other.topic == partition.topic)
             .map(|(_, traffic)| traffic)
     };
+
+    // Partitions are compared by the records that arrived during the observation, or by their size if too few arrived.
     let is_written = siblings().map(|traffic| traffic.received).sum::<i64>() >= SIGNIFICANT_LAG;
     let amount = |traffic: &Traffic| if is_written { traffic.received } else { traffic.retained };
 
@@ -38,6 +42,8 @@ pub(super) fn hot_partition(evidence: &Evidence<'_>, progress: &Progress<'_>) ->
         .iter()
         .filter(|row| row.partition.topic == partition.topic);
     let mut lags: Vec<_> = rows.filter_map(|row| row.lag).collect();
+
+    // A partition without a row has no lag.
     lags.resize(siblings().count(), 0);
 
     let records = amount(observation.traffic.get(partition)?);
@@ -51,17 +57,17 @@ pub(super) fn hot_partition(evidence: &Evidence<'_>, progress: &Progress<'_>) ->
 
 pub(super) fn too_slow(evidence: &Evidence<'_>) -> Option<Cause> {
     let observation = &evidence.observation;
-    let consumed = evidence.wanted().map(Progress::consumed).sum();
+    let consumed = evidence.checked().map(Progress::consumed).sum();
     let traffic = evidence
-        .wanted()
+        .checked()
         .filter_map(|progress| observation.traffic.get(&progress.row.partition));
     let received = traffic.map(|traffic| traffic.received).sum();
 
     // A partition whose commit is not due yet would count as unread.
     let has_all_commits = evidence
-        .wanted()
+        .checked()
         .all(|progress| !progress.stands_still() || evidence.waits_its_turn(progress));
-    let lag = evidence.wanted().filter_map(|progress| progress.row.lag).sum();
+    let lag = evidence.checked().filter_map(|progress| progress.row.lag).sum();
 
     (has_all_commits && received > consumed && is_backlog(lag, consumed))
         .then_some(Cause::TooSlow { received, consumed })

@@ -1,4 +1,7 @@
-//! Why a group does not advance in one partition.
+//! Finds out why a group does not advance in one partition.
+//!
+//! [`cause`] first checks for faults of the partition itself. If the group stands still there, the cause depends on
+//! what it would read next, and on whether a consumer is assigned.
 
 use super::progress::LONGEST_INTERVAL_MS;
 use super::{Cause, Evidence, Next, Progress, is_undecided, pace, skip};
@@ -58,7 +61,8 @@ fn is_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
     progress.row.member.is_none() && is_settled
 }
 
-/// Such a partition may have no commit by which to tell that it stands still.
+/// Whether a partition has had unread records but no member for longer than consumers need to discover it. Such a
+/// partition may have no commit, so `stands_still` cannot detect it.
 fn has_long_been_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
     let group = evidence.group;
     let age_ms = match group.findings.first_record_times_ms.get(&progress.row.partition) {
@@ -73,7 +77,8 @@ fn has_long_been_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) ->
         && group.members.iter().any(|member| !member.assignment.is_empty())
 }
 
-/// The rules for lag take the offset of such a consumer for a leftover, so it never counts as stopped.
+/// Whether a consumer with manual assignment has been locked out, because members have joined under its group id. The
+/// lag rules take its offset for a leftover, so it never counts as stopped.
 fn is_locked_out(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
     progress.row.lag > Some(0)
         && progress.is_leftover
@@ -94,19 +99,21 @@ fn unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Cause {
     }
 }
 
-/// Whether the regular commits of a client that was no member ended when the first member joined.
+/// Whether the regular commits of a client that was not a member ended when the first member joined.
 fn was_stopped_by_join(group: &lag::Group, progress: &Progress<'_>) -> bool {
     let Some(commit) = progress.row.commits.last() else {
         return false;
     };
 
-    let all = &group.findings.generations;
-    let (earlier, later) = all.split_at(all.partition_point(|generation| generation.time_ms <= commit.time_ms));
+    let generations = &group.findings.generations;
+    let (earlier, later) =
+        generations.split_at(generations.partition_point(|generation| generation.time_ms <= commit.time_ms));
     let Some(next) = later.first() else {
         return false;
     };
 
-    // Earlier members may have joined before the part of the log that was read. A check of all groups reads only a little.
+    // Without an earlier generation, members may still have joined before the part of `__consumer_offsets` that was
+    // read. That is likely in a check of all groups, which reads only a short tail.
     let was_empty = match earlier.last() {
         Some(generation) => generation.members == 0,
         None => next.is_first || progress.sample.is_some(),

@@ -1,4 +1,7 @@
-//! How a group's offset in one partition has moved, judged by its recent commits, and by an earlier sample if there is one.
+//! Describes how a group's offset in one partition has moved. The rules use these measures instead of the raw commits.
+//!
+//! Every measure works from the recent commits. If the group was observed, a [`Sample`] also has the state at the start
+//! of the observation.
 
 use std::time::Duration;
 
@@ -11,7 +14,7 @@ pub const MISSED_COMMITS: i64 = 3;
 /// Kafka's default `max.poll.interval.ms`.
 pub const MAX_POLL_INTERVAL_MS: i64 = 5 * 60 * 1000;
 
-/// The longest commit interval that is taken for a habit. Flink's checkpoints are usually closer together.
+/// The longest commit interval that counts as normal. Flink's checkpoints are usually closer together.
 pub const LONGEST_INTERVAL_MS: i64 = 10 * 60 * 1000;
 
 /// A consumer commits at the first poll after its interval.
@@ -20,9 +23,10 @@ const COMMIT_JITTER_MS: i64 = 3000;
 /// A retry loop has ended once the offset has not gone back for this long.
 const RETRY_PAUSE_MS: i64 = 30_000;
 
-/// The usual pause is the median of this many.
+/// The usual pause between commits is the median of this many recent pauses.
 const RECENT_PAUSES: usize = 9;
 
+/// A group's progress in one partition.
 #[derive(Debug)]
 pub struct Progress<'a> {
     pub row: &'a PartitionLag,
@@ -34,7 +38,7 @@ pub struct Progress<'a> {
     /// Whether the group no longer reads the topic.
     pub is_leftover: bool,
     pub sample: Option<Sample>,
-    /// `None` if that could not be read.
+    /// What the group would read next. `None` if that could not be read.
     pub next: Option<Next>,
 }
 
@@ -45,7 +49,7 @@ pub struct Sample {
     pub first_offset: Option<i64>,
     pub first_lag: Option<i64>,
     pub is_offline: bool,
-    /// The log start offset, if there have been records but no commit throughout.
+    /// The log start offset, if the partition had records but no commit during the whole observation.
     pub uncommitted_from: Option<i64>,
 }
 
@@ -53,7 +57,7 @@ pub struct Sample {
 #[derive(Clone, Debug)]
 pub enum Next {
     Record(i64),
-    /// With the error.
+    /// A batch that is corrupt, with the text of the error.
     CorruptBatch(String),
     OpenTransaction {
         offset: i64,
@@ -65,16 +69,16 @@ impl Progress<'_> {
     /// How far the offset has advanced during the observation.
     pub fn consumed(&self) -> i64 {
         let first_offset = self.sample.and_then(|sample| sample.first_offset);
-        let both = first_offset.zip(self.row.committed());
+        let pair = first_offset.zip(self.row.committed());
 
-        both.map_or(0, |(before, after)| (after - before).max(0))
+        pair.map_or(0, |(before, after)| (after - before).max(0))
     }
 
     pub(super) fn uncommitted_from(&self) -> Option<i64> {
         self.sample?.uncommitted_from
     }
 
-    /// The furthest that the group gets.
+    /// The offset that the group does not get past.
     pub fn position(&self) -> i64 {
         self.uncommitted_from()
             .or(self.retry_limit())
@@ -82,7 +86,8 @@ impl Progress<'_> {
             .unwrap_or(self.row.offset)
     }
 
-    /// The age of the transaction at which the group waits. Without its start, that of its first record has to do.
+    /// The age of the transaction at which the group waits. If its start time is unknown, the age of its first record
+    /// is used.
     pub fn transaction_age_ms(&self) -> Option<i64> {
         let Some(Next::OpenTransaction { blocker, .. }) = &self.next else {
             return None;
@@ -94,6 +99,7 @@ impl Progress<'_> {
         }
     }
 
+    /// Whether records are waiting and the offset does not advance. A retry loop counts as standing still.
     pub fn stands_still(&self) -> bool {
         let Some(sample) = self.sample else {
             return matches!(self.row.verdict, Verdict::Stall | Verdict::Stop)
@@ -108,14 +114,15 @@ impl Progress<'_> {
         has_not_moved || self.has_stopped_early() || sample.uncommitted_from.is_some() || is_retrying
     }
 
-    /// Burrow's rules notice a stop only after as much time as the known commits span, which can be days.
+    /// Whether the partition has a member and an old unread record, and the group has not committed for a whole poll
+    /// interval. Burrow's rules notice a stop only after as much time as the known commits span, which can be days.
     fn has_long_been_silent(&self) -> bool {
         let silence_ms = self.last_commit_of_group_ms.map(|time_ms| self.now_ms - time_ms);
 
         self.row.member.is_some() && silence_ms.min(self.row.lag_ms) > Some(MAX_POLL_INTERVAL_MS)
     }
 
-    /// Whether it has stopped in the first half of the observation.
+    /// Whether the offset stopped advancing in the first half of the observation.
     fn has_stopped_early(&self) -> bool {
         let Some((sample, allowed_ms)) = self.sample.zip(self.allowed_pause_ms()) else {
             return false;
@@ -126,7 +133,7 @@ impl Progress<'_> {
             && self.waiting_ms() > allowed_ms.max(sample.duration_ms / 2)
     }
 
-    /// Whether it advances, and has at least as much left as it has just consumed.
+    /// Whether the offset advances, and at least as much is left as was just consumed.
     pub(super) fn is_catching_up(&self) -> bool {
         if self.row.lag <= Some(0) || self.stands_still() {
             return false;
@@ -145,19 +152,21 @@ impl Progress<'_> {
         step > 0 && lag >= Some(step.max(2))
     }
 
-    /// The last two steps back, each with the commits before and after it. A single one is a reset, and no loop.
-    fn last_falls(&self) -> Option<[&[Commit]; 2]> {
+    /// The last two times that the offset moved backwards, the latest first, each as the commits before and after. A
+    /// single rewind is an offset reset, not a retry loop.
+    fn last_rewinds(&self) -> Option<[&[Commit]; 2]> {
         let steps = self.row.commits.windows(2).rev();
-        let mut falls = steps.filter(|pair| pair[1].offset < pair[0].offset);
+        let mut rewinds = steps.filter(|pair| pair[1].offset < pair[0].offset);
 
-        Some([falls.next()?, falls.next()?])
+        Some([rewinds.next()?, rewinds.next()?])
     }
 
-    /// The offset to which a member keeps seeking back. An automatic commit between its poll and its seek can be anywhere.
+    /// The offset to which a member keeps seeking back. An automatic commit between its poll and its seek can be
+    /// anywhere.
     pub(super) fn retried_offset(&self) -> Option<i64> {
-        let [last, previous] = self.last_falls()?.map(|fall| fall[1]);
+        let [last, previous] = self.last_rewinds()?.map(|rewind| rewind[1]);
 
-        // A reset needs an empty group, so two falls since the members' start are their own.
+        // An offset reset needs an empty group, so two rewinds since the members started must come from the members.
         let is_by_members = self.row.member.is_some() && self.started_ms < Some(previous.time_ms);
         let is_recent = self.row.offset == last.offset || self.now_ms - last.time_ms < RETRY_PAUSE_MS;
         (is_by_members && is_recent && last.offset == previous.offset).then_some(last.offset)
@@ -165,7 +174,7 @@ impl Progress<'_> {
 
     /// The offset from which a consumer keeps seeking back.
     fn retry_limit(&self) -> Option<i64> {
-        let [last, previous] = self.last_falls()?.map(|fall| fall[0]);
+        let [last, previous] = self.last_rewinds()?.map(|rewind| rewind[0]);
 
         let is_recent = self.now_ms - last.time_ms <= self.sample?.duration_ms;
         let has_more = last.offset < self.row.offset + self.row.lag?;
@@ -187,13 +196,15 @@ impl Progress<'_> {
         Some(first.time_ms)
     }
 
-    /// How long the next record has been waiting with the group right before it, as far as the commits show.
+    /// How long the next record has been waiting: since the group reached its offset or since it was written, whichever
+    /// is later.
     pub(super) fn waiting_ms(&self) -> i64 {
         let since_arrival_ms = self.arrival_ms().map_or(0, |time_ms| self.now_ms - time_ms);
 
         since_arrival_ms.min(self.row.lag_ms.unwrap_or(i64::MAX))
     }
 
+    /// How long the group has stood still. An observation without progress counts in full.
     pub(super) fn standing_ms(&self) -> i64 {
         match self.sample {
             Some(sample) if !self.has_stopped_early() => self.waiting_ms().max(sample.duration_ms),
@@ -206,6 +217,7 @@ impl Progress<'_> {
         self.standing_ms().min(self.running_ms())
     }
 
+    /// How long the consumers have been running, or `i64::MAX` if their start is unknown.
     fn running_ms(&self) -> i64 {
         self.started_ms.map_or(i64::MAX, |time_ms| self.now_ms - time_ms)
     }
@@ -215,6 +227,7 @@ impl Progress<'_> {
             .is_some_and(|silence_ms| silence_ms < LONGEST_INTERVAL_MS)
     }
 
+    /// The time since the last commit.
     fn silence_ms(&self) -> Option<i64> {
         Some(self.now_ms - self.row.commits.last()?.time_ms)
     }
@@ -226,13 +239,14 @@ impl Progress<'_> {
         median(recent.map(|pair| pair[1].time_ms - pair[0].time_ms).collect())
     }
 
-    /// `None` if too few commits are known to tell how often the group commits.
+    /// The longest pause between commits that is still normal for this group. `None` if too few commits are known.
     pub(super) fn allowed_pause_ms(&self) -> Option<i64> {
         if self.row.commits.len() < 3 {
             return None;
         }
 
-        // A consumer can poll all the time, and commit rarely. Such a one may miss only two commits.
+        // The pause is capped at the poll interval. But a consumer can poll all the time and commit rarely, so it may
+        // always miss two commits.
         let usual_ms = self.usual_pause_ms()?.min(LONGEST_INTERVAL_MS);
         Some((MISSED_COMMITS * usual_ms).min(MAX_POLL_INTERVAL_MS).max(2 * usual_ms))
     }
@@ -245,7 +259,7 @@ impl Progress<'_> {
         u64::try_from(left_ms).ok().map(Duration::from_millis)
     }
 
-    /// Whether the group has paused as long before, or was started too recently to have committed.
+    /// Whether the present pause is normal for the group, or the consumers started too recently to have committed.
     pub(super) fn is_usual_pause(&self) -> bool {
         // After STOP, the silence is longer than all known pauses together.
         let pause_ms = match self.row.verdict {
@@ -267,7 +281,7 @@ impl Progress<'_> {
     }
 }
 
-/// Of an even number of values, the lower one.
+/// The median. Of an even number of values, it is the lower of the middle two.
 pub fn median(mut values: Vec<i64>) -> Option<i64> {
     values.sort_unstable();
     values.get(values.len().checked_sub(1)? / 2).copied()

@@ -1,4 +1,4 @@
-//! Whether a quota holds a group back. These rules need an observation.
+//! Finds out whether a client quota holds a group back. These rules need an observation.
 
 use std::collections::BTreeMap;
 
@@ -16,37 +16,41 @@ const FETCH_BYTES: f64 = 1_048_576.0;
 
 /// Finds the quota that explains the group's pace.
 pub(super) fn throttled(evidence: &Evidence<'_>) -> Option<Cause> {
-    let observation = &evidence.observation;
     let consumed_bytes = most_bytes_from_one_broker(evidence);
+    let quotas = evidence.observation.quotas.iter();
 
-    let explains = |quota: &&Quota| {
-        // Only members show their client ids.
-        let names_a_client = matches!(quota.client_id, Some(Some(_)));
-        if names_a_client && evidence.group.members.is_empty() {
-            return false;
-        }
-
-        // Commits come in steps, so the rate is rough. A quota of some user must fit better than one of this client.
-        let allowed_bytes = bytes_in(quota, observation.duration_ms);
-        if consumed_bytes < allowed_bytes / 2.0 && !can_stall(evidence, quota) {
-            return false;
-        }
-
-        match is_of_groups_user(evidence, quota) {
-            Some(is_theirs) => is_theirs,
-            None if names_a_client || quota.user.is_none() => true,
-            None => (allowed_bytes / 2.0..=allowed_bytes * 3.0).contains(&consumed_bytes),
-        }
-    };
-
-    // Kafka applies the most specific quota, and those with names are sorted last.
-    let quota = observation.quotas.iter().filter(explains).max()?;
+    // Kafka applies the most specific quota, and quotas with names are sorted last.
+    let quota = quotas
+        .filter(|quota| explains_pace(evidence, quota, consumed_bytes))
+        .max()?;
     Some(Cause::Throttled { quota: quota.clone() })
 }
 
-/// The quotas that would stop the application, and that may be its own or somebody else's.
+/// Whether a quota may apply to the group, and fits the bytes that it has consumed from its busiest broker.
+fn explains_pace(evidence: &Evidence<'_>, quota: &Quota, consumed_bytes: f64) -> bool {
+    // Only members show their client ids.
+    let names_a_client = matches!(quota.client_id, Some(Some(_)));
+    if names_a_client && evidence.group.members.is_empty() {
+        return false;
+    }
+
+    // Commits come in steps, so the measured rate is rough.
+    let allowed_bytes = bytes_in(quota, evidence.observation.duration_ms);
+    if consumed_bytes < allowed_bytes / 2.0 && !can_stall(evidence, quota) {
+        return false;
+    }
+
+    match is_of_groups_user(evidence, quota) {
+        Some(applies) => applies,
+        None if names_a_client || quota.user.is_none() => true,
+        // The quota may belong to another user, so the rate must match it more closely.
+        None => (allowed_bytes / 2.0..=allowed_bytes * 3.0).contains(&consumed_bytes),
+    }
+}
+
+/// The quotas that are low enough to stop the application, but may belong to somebody else.
 ///
-/// The size of its results is not known, so that of its input stands for it.
+/// The size of the application's output is unknown, so the size of its input is used for producer quotas too.
 pub fn possible_quotas(evidence: &Evidence<'_>) -> Vec<OtherCause> {
     let observation = &evidence.observation;
     let mut causes = Vec::new();
@@ -70,10 +74,12 @@ pub fn possible_quotas(evidence: &Evidence<'_>) -> Vec<OtherCause> {
     causes
 }
 
+/// Whether the quota names the group's user. `None` if it names no user, or the ACLs leave that open.
 fn is_of_groups_user(evidence: &Evidence<'_>, quota: &Quota) -> Option<bool> {
     is_user_of_group(evidence, quota.user.as_ref()?.as_ref()?)
 }
 
+/// Names the quota's entity in words, as in `user alice with the default client`.
 fn owner(quota: &Quota) -> String {
     let names = quota.entity().map(|(kind, name)| match name {
         Some(name) => format!("{kind} {name}"),
@@ -93,7 +99,7 @@ fn can_stall(evidence: &Evidence<'_>, quota: &Quota) -> bool {
     bytes_in_window(quota, evidence.observation.duration_ms) < FETCH_BYTES.min(unread_bytes(evidence))
 }
 
-/// For the quota's window, or for the whole observation if that is shorter.
+/// The bytes that a quota allows in its window, or in the whole observation if that is shorter.
 fn bytes_in_window(quota: &Quota, observed_ms: i64) -> f64 {
     bytes_in(quota, observed_ms.min(QUOTA_WINDOW_MS))
 }

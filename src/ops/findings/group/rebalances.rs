@@ -1,4 +1,4 @@
-//! Finds a rebalance loop in the generations that `__consumer_offsets` has of a group.
+//! Finds a rebalance loop in the generations of a group, as `__consumer_offsets` records them.
 //!
 //! With the default `max.poll.interval.ms`, the rebalances of such a loop are five minutes apart, so watching the group
 //! for a few seconds sees none.
@@ -10,7 +10,7 @@ use crate::lag::{self, Generation, Group};
 /// Replacing one consumer takes two rebalances.
 pub(super) const MIN_REBALANCES: usize = 3;
 
-/// A loop goes on if its last rebalance is younger than this, or than two poll intervals.
+/// A loop counts as ongoing if its last rebalance is younger than this, or than two poll intervals.
 const RECENT_MS: i64 = 10 * 60 * 1000;
 
 /// An application may be away for this long while it restarts.
@@ -23,20 +23,22 @@ const EXCUSED_MS: i64 = 3 * 60 * 1000;
 pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
     let Evidence { group, now_ms, .. } = *evidence;
 
+    // Only the generations since the longest-waiting partition began to wait count.
     let waiting = evidence
-        .wanted()
+        .checked()
         .filter_map(|progress| waiting_since_ms(evidence, progress));
     let since_ms = waiting.min()?;
 
-    let all = &group.findings.generations;
-    let generations = &all[all.partition_point(|generation| generation.time_ms <= since_ms)..];
+    let known = &group.findings.generations;
+    let generations = &known[known.partition_point(|generation| generation.time_ms <= since_ms)..];
     let last = generations.last()?;
     let max_poll_interval_ms = latest_poll_interval_ms(generations);
     if now_ms - last.time_ms > RECENT_MS.max(2 * max_poll_interval_ms.unwrap_or(0)) {
         return None;
     }
 
-    // Supervisors double the pause between restarts. After a much longer one, somebody has stopped the application.
+    // Supervisors double the pause between restarts. If the group has been empty for much longer than before, somebody
+    // has stopped the application.
     let absences = generations.windows(2).filter(|pair| pair[0].members == 0);
     let longest_absence_ms = absences
         .map(|pair| pair[1].time_ms - pair[0].time_ms)
@@ -62,7 +64,7 @@ pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
             limit_ms,
         }),
         // A group without commits may just have nothing to read.
-        None if evidence.wanted().any(|progress| progress.row.lag > Some(0)) => Some(Cause::RepeatedRebalances {
+        None if evidence.checked().any(|progress| progress.row.lag > Some(0)) => Some(Cause::RepeatedRebalances {
             times: rebalances,
             observed_ms: now_ms - generations[0].time_ms,
         }),
@@ -79,7 +81,8 @@ pub(super) fn latest_poll_interval_ms(generations: &[Generation]) -> Option<i64>
 
 /// Whether the group keeps losing all members long before `max.poll.interval.ms` is over, which rules out a slow batch.
 ///
-/// While other members stay, the generations do not show how long the one that left had been there.
+/// Only generations that end with an empty group count. While other members stay, the generations do not show how long
+/// the member that left had been there.
 pub(super) fn do_members_leave_early(group: &Group) -> bool {
     let pairs = group.findings.generations.windows(2);
     let recent = pairs.rev().filter(|pair| pair[0].members > 0).take(MIN_REBALANCES);
@@ -122,7 +125,8 @@ fn waiting_since_ms(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
     Some(progress.arrival_ms()?.max(written_ms))
 }
 
-/// Counts the generations with members, except those that made the group larger, or smaller, than it has been.
+/// Counts the generations with members. A generation in which the group is larger or smaller than ever before is not
+/// counted, because that is scaling.
 fn count_rebalances(generations: &[Generation]) -> usize {
     let mut fewest_members = usize::MAX;
     let mut most_members = 0;

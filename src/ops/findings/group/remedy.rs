@@ -1,4 +1,4 @@
-//! What to do about each cause.
+//! Says what to do about each [`Cause`]: a piece of advice, and a command to run.
 
 use kt_formats::TopicPartition;
 use kt_formats::topic_name::GROUP_METADATA;
@@ -9,17 +9,17 @@ use crate::words::argument;
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Remedy {
-    /// Its last sentence says what the command does.
+    /// What to do. The last sentence says what the command does.
     pub advice: &'static str,
-    /// Quoted for a shell, and without the options that choose the cluster.
+    /// A `kt` command, quoted for a shell, and without the options that choose the cluster.
     pub command: String,
 }
 
 impl Cause {
     pub fn remedy(&self, group: &str) -> Remedy {
         let group = argument("group", group);
-        let members = format!("groups describe {group} --members");
-        let one =
+        let list_members = format!("groups describe {group} --members");
+        let partition_option =
             |partition: &TopicPartition| argument("topic", &format!("{}:{}", partition.topic, partition.partition));
 
         let (advice, command) = match self {
@@ -45,7 +45,7 @@ impl Cause {
             ),
             Self::PollIntervalExceeded { .. } => (
                 "A batch takes too long, so its offsets are never committed. Lower max.poll.records, or raise max.poll.interval.ms. This lists the members:",
-                members,
+                list_members,
             ),
             Self::Throttled { quota } => (
                 "More consumers will not help if they share the quota. Raise it, and check again. This removes it:",
@@ -63,7 +63,7 @@ impl Cause {
             ),
             Self::OffsetDeleted { partition, .. } | Self::OffsetBeyondEnd { partition, .. } => (
                 "Stop the consumers, and choose a new offset. With --execute, this resumes at the oldest record:",
-                format!("groups reset {group} {} --to-earliest", one(partition)),
+                format!("groups reset {group} {} --to-earliest", partition_option(partition)),
             ),
             Self::OpenTransaction {
                 transactional_id: Some(id),
@@ -103,7 +103,7 @@ impl Cause {
             ),
             Self::UnfinishedRebalance { .. } => (
                 "A member that has stopped polling delays a rebalance for up to max.poll.interval.ms. Find it in the consumers' logs, and restart it. If all of them poll, read the coordinator's log. This lists the members:",
-                members,
+                list_members,
             ),
             Self::CrashLoop {
                 partition,
@@ -112,15 +112,19 @@ impl Cause {
                 ..
             } => (
                 "The consumers leave soon after they join, as in a crash loop. Read their logs: a new configuration or a refused write looks the same. Only if they fail on this record, stop them and run this with --execute:",
-                format!("groups reset {group} {} --to-offset {}", one(partition), offset + 1),
+                format!(
+                    "groups reset {group} {} --to-offset {}",
+                    partition_option(partition),
+                    offset + 1
+                ),
             ),
             Self::RepeatedRebalances { .. } | Self::CrashLoop { .. } => (
                 "Look for consumers that crash or exceed max.poll.interval.ms. A lower max.poll.records often helps. This lists the members:",
-                members,
+                list_members,
             ),
             Self::NeverCommitted { .. } => (
                 "This is harmless with auto.offset.reset=latest until a new record arrives, and for an application that stores its offsets elsewhere. Otherwise, check the consumer's log for a failure in its first batch, or for NoOffsetForPartitionException. This lists the members:",
-                members,
+                list_members,
             ),
             Self::CorruptBatch { partition, .. } => (
                 "The leader's copy is damaged. Run kt dump-log --verify on its log directory, which tells how to restore the partition. This names the leader and the other replicas:",
@@ -128,7 +132,7 @@ impl Cause {
             ),
             Self::OverlookedPartition { .. } => (
                 "Consumers notice a new partition after metadata.max.age.ms, and some clients never do. Restart them. This lists the members:",
-                members,
+                list_members,
             ),
             Self::NoMembers { .. } => (
                 "Start the application, or check its log for why it stopped. This shows when it resumes:",
@@ -141,7 +145,11 @@ impl Cause {
                 ..
             } => (
                 "Check the consumer's log: it may fail on this record or a later one in its batch, wait for something else, or have its writes or commits refused. One record can hold up all its partitions, so skip only the one that fails. To do so, stop the consumers and run this with --execute:",
-                format!("groups reset {group} {} --to-offset {}", one(partition), offset + 1),
+                format!(
+                    "groups reset {group} {} --to-offset {}",
+                    partition_option(partition),
+                    offset + 1
+                ),
             ),
             Self::Evicted { .. } => (
                 "If the application still runs, its consumer hangs: take a thread dump. Then restart it. This shows when it resumes:",
@@ -149,23 +157,23 @@ impl Cause {
             ),
             Self::Starved { .. } => (
                 "Add consumers, or lower max.partition.fetch.bytes so that the partitions take turns sooner. Also check that the application has not paused it. This lists the members:",
-                members,
+                list_members,
             ),
             Self::StuckRecord { .. } => (
                 "Check the consumers' logs, and that they poll and can commit. This lists them:",
-                members,
+                list_members,
             ),
             Self::UnassignedTopics { .. } => (
                 "Some clients assign only the topics of the group's leader, so give applications with different subscriptions different group ids. A topic that is new is assigned after metadata.max.age.ms. This lists the members:",
-                members,
+                list_members,
             ),
             Self::SharedGroupId { .. } => (
                 "A consumer with manual assignment may use the same group id. Kafka refuses its commits while the group has members, so give each application its own id. Once it has moved, remove its old offsets with 'kt groups delete-offsets'. This lists the members:",
-                members,
+                list_members,
             ),
             Self::Unassigned { partition } => (
                 "Check the consumers' subscriptions. If the group no longer needs the topic, this removes the leftover offset:",
-                format!("groups delete-offsets {group} {}", one(partition)),
+                format!("groups delete-offsets {group} {}", partition_option(partition)),
             ),
             Self::HotPartition { partition, .. } => (
                 "More consumers will not help, because only one reads a partition. Spread the keys. This finds the hot keys:",
@@ -173,7 +181,7 @@ impl Cause {
             ),
             Self::TooSlow { .. } => (
                 "Add consumers, up to one per partition, or make them faster. This shows the partitions of each:",
-                members,
+                list_members,
             ),
         };
         Remedy {

@@ -15,7 +15,8 @@ struct Run {
 }
 
 impl Schedule {
-    /// Returns `None` unless the last three runs were regular, the last complete one caught up, and none is late.
+    /// The schedule that a group keeps. `None` unless the last three runs were regular and brief, the last complete run
+    /// caught up, and the next run is not late.
     pub fn kept_by(group: &Group, partitions: &[Progress<'_>], now_ms: i64) -> Option<Self> {
         let runs = runs(&group.findings.generations);
         let [.., first, second, last] = &runs[..] else {

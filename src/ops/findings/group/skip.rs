@@ -1,10 +1,11 @@
-//! Whether to suggest skipping the record at which a consumer stands. That loses the record, so it is the last resort.
+//! Decides whether to suggest skipping the record at which a consumer is stuck. Skipping loses the record, so it is the
+//! last resort.
 
 use super::progress::LONGEST_INTERVAL_MS;
 use super::undecided::max_poll_interval_ms;
 use super::{Evidence, Progress, rough_duration};
 
-/// Why a healthy consumer could look the same.
+/// Why it is too early to suggest a skip: a healthy consumer could still look the same.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum TooEarly {
     #[error("too few commits are known to tell that one is overdue; give a --for that exceeds the commit interval")]
@@ -21,6 +22,7 @@ pub(super) enum TooEarly {
     RecoveredBefore { length_ms: i64 },
 }
 
+/// Whether to suggest skipping the next record of this partition.
 pub(super) fn is_offered(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
     let observation = &evidence.observation;
 

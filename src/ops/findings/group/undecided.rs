@@ -1,5 +1,5 @@
-//! Finds the consumers that Burrow's rules take for stuck too early: those that have just started, and those that often
-//! stand still for a while.
+//! Finds the consumers that Burrow's rules would call stuck too early: those that have just started, and those that
+//! often stand still for a while.
 
 use super::progress::{MAX_POLL_INTERVAL_MS, MISSED_COMMITS};
 use super::rebalances::{RESTART_MS, do_members_leave_early, latest_poll_interval_ms};
@@ -16,12 +16,12 @@ pub(super) fn started_ms(group: &Group) -> Option<i64> {
     generations.get(last_empty + 1).map(|generation| generation.time_ms)
 }
 
-/// That of the latest members, or else Kafka's default.
+/// The `max.poll.interval.ms` of the latest members, or else Kafka's default.
 pub(super) fn max_poll_interval_ms(group: &Group) -> i64 {
     latest_poll_interval_ms(&group.findings.generations).unwrap_or(MAX_POLL_INTERVAL_MS)
 }
 
-/// Whether records have long been waiting in a partition, but its history cannot tell that the group is stuck.
+/// Whether a partition seems stuck, but its history is not enough to be sure.
 pub fn is_undecided(group: &Group, row: &PartitionLag, now_ms: i64) -> bool {
     // A share group writes no commits, so its progress shows only from the second sample on.
     if group.kind() == Some("share") {
@@ -46,11 +46,13 @@ pub fn may_crash_at_start(group: &Group, now_ms: i64) -> bool {
     group.partitions.is_empty() && is_recent && do_members_leave_early(group)
 }
 
-/// `None` unless the consumer is new.
+/// When the next commit of a consumer that has just started or restarted is due. `None` for any other consumer.
 fn next_commit_due_ms(group: &Group, row: &PartitionLag) -> Option<i64> {
     let last_commit_ms = row.commits.last()?.time_ms;
     let generations = group.findings.generations.iter();
-    let mut joins_ms = generations.filter(|one| one.members > 0).map(|one| one.time_ms);
+    let mut joins_ms = generations
+        .filter(|generation| generation.members > 0)
+        .map(|generation| generation.time_ms);
 
     // After a restart, the backlog fills the first batch, which then takes longer than the earlier ones did.
     if let Some(started_ms) = started_ms(group)

@@ -1,6 +1,8 @@
-//! Lets the rules of the findings decide whether a running consumer is stuck, so that `kt lag` agrees with `kt status`.
+//! Revises the verdicts of a lag report with the rules of this folder, so that `kt lag` and `kt status` agree on
+//! whether a running consumer is stuck.
 //!
-//! A report comes with Burrow's verdicts, which see one partition at a time. They are evidence for those rules.
+//! A report comes with Burrow's verdicts, which see one partition at a time. The rules here also see the rest of the
+//! group, so they can excuse a stall, or find one that Burrow's rules miss.
 
 use super::progress::MISSED_COMMITS;
 use super::{Cause, Evidence, Progress, partition};
@@ -11,10 +13,11 @@ use crate::status::Status;
 /// The default `commit.interval.ms` of Kafka Streams.
 const SLOW_COMMIT_INTERVAL_MS: i64 = 30_000;
 
-/// What two equal samples of an offset show, where `__consumer_offsets` cannot be read.
+/// How to interpret two equal samples of an offset, when `__consumer_offsets` cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Sampling {
+    /// The samples may be closer together than the group's commits, so equal offsets prove nothing.
     MayMissCommits,
     /// The user has chosen the interval, and so expects a commit within it.
     ExceedsCommitInterval,
@@ -60,6 +63,7 @@ pub fn revise_verdicts(report: &mut Report, policy: &Policy, sampling: Sampling)
     report.groups = groups;
 }
 
+/// The new verdict of a partition, or `None` if its verdict stands.
 fn revise(
     evidence: &Evidence<'_>,
     progress: &Progress<'_>,
@@ -98,7 +102,7 @@ fn revise(
     })
 }
 
-/// `None` if nothing harmless explains why the partition stands still.
+/// A milder verdict for a partition that stands still. `None` if nothing harmless explains the standstill.
 fn excuse(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_commits: bool) -> Option<Revision> {
     let is_running = evidence.is_consumed(progress) || evidence.schedule.is_some();
     let is_stuck = partition::cause(evidence, progress).is_some_and(|cause| cause.is_problem());

@@ -1,11 +1,11 @@
-//! The faults of ACLs, in words and as commands.
+//! The ACL problems that can stop a consumer, with their descriptions and the commands that fix them.
 
 use kt_client::admin::{AclBinding, AclResourceType, PatternType, ResourcePattern};
 
 use super::users::ANY_HOST;
 use crate::words::argument;
 
-/// The most likely cause comes first.
+/// An ACL problem that may stop a consumer. The variants are ordered by likelihood, the most likely first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum AclFault {
     #[error("an ACL denies {}; see {}", denial_text(.0), list_matches(&.0.pattern))]
@@ -19,7 +19,7 @@ pub enum AclFault {
     ReadMissing {
         principal: String,
         topic: String,
-        /// Known if the user may read from other hosts.
+        /// The consumer's host, if the user is allowed to read only from other hosts.
         host: Option<String>,
     },
 
@@ -73,7 +73,7 @@ impl AclFault {
     }
 }
 
-/// Follows "an ACL denies".
+/// Describes a deny rule, in words that continue "an ACL denies".
 pub fn denial_text(acl: &AclBinding) -> String {
     let entry = &acl.entry;
     let mut text = format!(

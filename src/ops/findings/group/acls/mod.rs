@@ -1,7 +1,10 @@
 //! Looks for an ACL that stops a consumer, which from outside looks just like a poison pill.
 //!
-//! Kafka does not tell which user a member is, or where it writes its results. So a fault is a finding only if it keeps
-//! every user that the group's ACLs name from reading. Any other fault is a possible cause.
+//! Kafka does not report which user a member is, or where the application writes its results. So a fault is a certain
+//! cause ([`not_authorized`]) only if it keeps every user that the group's ACLs name from reading. Any other fault is
+//! only a possible cause ([`possible_acl_faults`]).
+//!
+//! `users` evaluates the ACLs for each user, and `fault` has the wording of the results.
 
 mod fault;
 #[cfg(test)]
@@ -19,13 +22,14 @@ use self::users::{ANY_HOST, Resource, User, Users};
 use super::{Cause, Diagnosis, Evidence, OtherCause};
 use crate::findings::{Id, Ignored};
 
+/// The ACL faults that certainly stop the group's consumers.
 pub(super) fn not_authorized(evidence: &Evidence<'_>) -> BTreeSet<Cause> {
     let mut accesses = standing_accesses(evidence);
 
     // Progress in another partition shows that some member may read the topic.
     accesses.retain(|access| {
         let mut advancing = evidence
-            .wanted()
+            .checked()
             .filter(|progress| progress.consumed() > 0 && !progress.stands_still());
 
         !advancing.any(|progress| *progress.row.partition.topic == *access.topic.name)
@@ -34,6 +38,7 @@ pub(super) fn not_authorized(evidence: &Evidence<'_>) -> BTreeSet<Cause> {
     accesses.iter().filter_map(Access::cause).collect()
 }
 
+/// The ACL faults that may stop the application. Empty if a certain one was already found.
 pub fn possible_acl_faults(evidence: &Evidence<'_>, diagnosis: &Diagnosis, ignored: &Ignored) -> Vec<OtherCause> {
     if diagnosis.has(Id::NotAuthorized) || ignored.ids.contains(&Id::NotAuthorized) {
         return Vec::new();
@@ -50,7 +55,7 @@ pub fn possible_acl_faults(evidence: &Evidence<'_>, diagnosis: &Diagnosis, ignor
     faults.into_iter().map(OtherCause::Acl).collect()
 }
 
-/// Whether the group's consumers are this user. `None` if its ACLs do not tell.
+/// Whether the group's consumers authenticate as this user. `None` if the ACLs leave that open.
 pub(super) fn is_user_of_group(evidence: &Evidence<'_>, name: &str) -> Option<bool> {
     let authorizer = &evidence.observation.authorizer;
     let users = authorizer.users(None);
@@ -67,6 +72,7 @@ pub(super) fn is_user_of_group(evidence: &Evidence<'_>, name: &str) -> Option<bo
     }
 }
 
+/// The pairs of topic and consumer host for the partitions in which the group stands still.
 fn standing_accesses<'a>(evidence: &'a Evidence<'_>) -> Vec<Access<'a>> {
     let group = evidence.group;
     let authorizer = &evidence.observation.authorizer;
@@ -74,8 +80,8 @@ fn standing_accesses<'a>(evidence: &'a Evidence<'_>) -> Vec<Access<'a>> {
         return Vec::new();
     }
 
-    let mut places = BTreeSet::new();
-    for progress in evidence.standing() {
+    let mut topics_and_hosts = BTreeSet::new();
+    for progress in evidence.standing_still() {
         let topic = &*progress.row.partition.topic;
         let members = match progress.row.member {
             Some(index) => std::slice::from_ref(&group.members[index]),
@@ -84,13 +90,13 @@ fn standing_accesses<'a>(evidence: &'a Evidence<'_>) -> Vec<Access<'a>> {
         };
 
         // Brokers report a host as `name/address`, usually without the name.
-        places.extend(members.iter().map(|member| (topic, member.host.rsplit('/').next())));
+        topics_and_hosts.extend(members.iter().map(|member| (topic, member.host.rsplit('/').next())));
         if members.is_empty() {
-            places.insert((topic, None));
+            topics_and_hosts.insert((topic, None));
         }
     }
 
-    let accesses = places
+    let accesses = topics_and_hosts
         .into_iter()
         .map(|(topic, host)| Access::new(authorizer, &group.name, topic, host));
     accesses.collect()
@@ -115,6 +121,7 @@ impl<'a> Access<'a> {
         }
     }
 
+    /// Returns a cause only if every user that the group's ACLs name is certainly kept from reading.
     fn cause(&self) -> Option<Cause> {
         let users = self.authorizer.users(self.host);
         let named = users.named_readers(self.group);
@@ -136,6 +143,7 @@ impl<'a> Access<'a> {
         }
     }
 
+    /// Every fault that could stop this consumer, whichever user it is.
     fn faults(&self) -> Vec<AclFault> {
         let users = self.authorizer.users(self.host);
         let mut faults = Vec::new();
@@ -149,7 +157,7 @@ impl<'a> Access<'a> {
             faults.extend(outputs.map(AclFault::write_missing));
         }
 
-        // Tools and other teams often may use every group. Of them, only a deny rule is suspicious.
+        // Tools and other teams are often allowed to use every group. For such users, only a deny rule is suspicious.
         let is_unprotected = !self.authorizer.protects(self.group);
         for user in users.all().filter(|user| is_unprotected || user.may_read(self.group)) {
             faults.extend(user.read_denial(self.topic).cloned().map(AclFault::ReadDenied));
@@ -166,6 +174,8 @@ impl<'a> Access<'a> {
         faults
     }
 
+    /// The users that the consumers most likely are: those who may read the group, or, if the group is open to
+    /// everyone, those who may read the topic.
     fn likely_users<'u>(&self, users: &'u Users<'_>) -> Vec<User<'u>> {
         let is_open_to_all = users.everyone().may_read(self.group);
 
@@ -186,6 +196,7 @@ impl<'a> Access<'a> {
         Some(AclFault::ReadDenied(acl.clone()))
     }
 
+    /// Why a user cannot consume: a deny rule on the topic or the group, or no grant on the topic.
     fn read_fault(&self, user: User<'_>) -> Option<AclFault> {
         let denial = self.read_denial(user);
         if denial.is_some() || user.is_granted(AclOperation::Read, self.topic) {
@@ -204,7 +215,7 @@ impl<'a> Access<'a> {
         })
     }
 
-    /// The faults that leave no ACL by which to tell the consumers' user.
+    /// Looks for a fault when no ACL on the group names a user, so that the consumers' user is unknown.
     fn fault_of_unnamed_user(&self, users: &Users<'_>) -> Option<AclFault> {
         if !users.named_readers(self.group).is_empty() {
             return None;
@@ -218,7 +229,7 @@ impl<'a> Access<'a> {
             return self.read_fault(everyone);
         }
 
-        // A super user needs no ACL on the group, so that is missed only if nobody has joined.
+        // A super user needs no ACL on the group, so a missing ACL is reported only if no member has joined.
         let may_any_join = readers.iter().any(|user| user.may_read(self.group));
         let is_acl_expected = !readers.is_empty() || self.authorizer.protects(self.group);
         if self.host.is_none() && is_acl_expected && !may_any_join {

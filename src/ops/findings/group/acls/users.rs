@@ -1,4 +1,5 @@
-//! What the ACLs allow each user, by the rules of Kafka's `StandardAuthorizer`. Brokers do not reveal their super users.
+//! Evaluates what the ACLs allow each user, by the rules of Kafka's `StandardAuthorizer`. Brokers do not reveal their
+//! super users, so a user may be allowed more than this module concludes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +21,7 @@ impl<'a> Resource<'a> {
         Self { resource_type, name }
     }
 
-    /// A prefix stands for the resource of that name.
+    /// The resource that an ACL names. A prefix is treated as the resource of exactly that name.
     fn of(acl: &'a AclBinding) -> Self {
         Self::new(acl.pattern.resource_type, &acl.pattern.name)
     }
@@ -30,6 +31,7 @@ impl<'a> Resource<'a> {
     }
 }
 
+/// All ACLs of a cluster, by principal.
 #[derive(Clone, Debug, Default)]
 pub struct Authorizer {
     by_principal: BTreeMap<String, Vec<AclBinding>>,
@@ -65,7 +67,7 @@ impl Authorizer {
         self.denies_by_default || self.acls().any(|acl| resource.is_covered_by(acl))
     }
 
-    /// Without a `host`, the ACLs of all hosts apply.
+    /// The users as they connect from `host`. Without a host, the ACLs of all hosts apply.
     pub(super) fn users<'a>(&'a self, host: Option<&'a str>) -> Users<'a> {
         Users { authorizer: self, host }
     }
@@ -103,7 +105,8 @@ impl Users<'_> {
         self.with_read_grant(|acl| resource.is_covered_by(acl) && !is_wildcard(acl))
     }
 
-    /// Tools often have access to all groups or all topics, so a wildcard counts only if no ACL names the resource.
+    /// The users that most likely read the resource. Tools often have access to all groups or all topics, so a wildcard
+    /// counts only if no ACL names the resource.
     pub fn readers(&self, resource: Resource<'_>) -> Vec<User<'_>> {
         let named = self.named_readers(resource);
         if !named.is_empty() {
@@ -113,10 +116,10 @@ impl Users<'_> {
         self.with_read_grant(|acl| resource.is_covered_by(acl))
     }
 
-    fn with_read_grant(&self, is_wanted: impl Fn(&AclBinding) -> bool) -> Vec<User<'_>> {
+    fn with_read_grant(&self, is_relevant: impl Fn(&AclBinding) -> bool) -> Vec<User<'_>> {
         let found = self.all().filter(|user| {
             user.grants(AclOperation::Read)
-                .any(|acl| acl.entry.principal != EVERYONE && is_wanted(acl))
+                .any(|acl| acl.entry.principal != EVERYONE && is_relevant(acl))
         });
 
         found.collect()
@@ -136,7 +139,7 @@ impl<'a> User<'a> {
         Self { host: None, ..self }
     }
 
-    /// A deny rule can still override the grant.
+    /// Whether an allow rule covers the operation. A deny rule can still override it.
     pub fn is_granted(self, operation: AclOperation, resource: Resource<'_>) -> bool {
         self.grants(operation).any(|acl| resource.is_covered_by(acl))
     }
@@ -181,28 +184,31 @@ impl<'a> User<'a> {
             .filter(move |acl| [operation, AclOperation::All].contains(&acl.entry.operation))
     }
 
-    /// A client that is denied Describe cannot find the leader or the coordinator.
+    /// The deny rules that block an operation. These include Describe, without which a client cannot find the leader or
+    /// the coordinator.
     fn denials(self, operation: AclOperation) -> impl Iterator<Item = &'a AclBinding> {
         self.acls(AclPermission::Deny)
             .filter(move |acl| [operation, AclOperation::Describe, AclOperation::All].contains(&acl.entry.operation))
     }
 
     fn acls(self, permission: AclPermission) -> impl Iterator<Item = &'a AclBinding> {
-        let all = self.personal.iter().chain(self.of_everyone);
-
-        all.filter(move |acl| acl.entry.permission == permission)
+        self.personal
+            .iter()
+            .chain(self.of_everyone)
+            .filter(move |acl| acl.entry.permission == permission)
             .filter(move |acl| acl.entry.host == ANY_HOST || self.host.is_none_or(|host| acl.entry.host == host))
     }
 }
 
-fn overlap(one: &AclBinding, other: &AclBinding) -> bool {
-    Resource::of(one).is_covered_by(other) || Resource::of(other).is_covered_by(one)
+fn overlap(first: &AclBinding, second: &AclBinding) -> bool {
+    Resource::of(first).is_covered_by(second) || Resource::of(second).is_covered_by(first)
 }
 
 fn is_wildcard(acl: &AclBinding) -> bool {
     acl.pattern.name == "*"
 }
 
+/// Whether an ACL is on a kind of resource that a producer needs.
 fn is_about_output(acl: &AclBinding) -> bool {
     matches!(
         acl.pattern.resource_type,
