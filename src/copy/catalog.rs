@@ -1,4 +1,8 @@
 //! The schemas that the records of a topic need.
+//!
+//! A [`Catalog`] lists those schemas, and a backup stores it with the records. A [`Carrier`] is the interface through
+//! which a running copy reaches the schema registries. It sees each record's schema id before the record is written, so
+//! no checkpoint has a record without its schema.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
@@ -9,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::error::{Result, refused};
 use crate::inventory::{Facts, Schema, Topic};
 
+/// The key or the value of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Side {
@@ -33,20 +38,22 @@ impl fmt::Display for Side {
     }
 }
 
-/// The schema id that a key or a value seems to begin with.
+/// Reads the schema id from a key or a value that starts with a zero byte and four more bytes. Data without a schema
+/// can look the same.
 pub(crate) fn id_of(bytes: &[u8]) -> Option<u32> {
-    Some(u32::from_be_bytes(*bytes.strip_prefix(&[0])?.first_chunk()?))
+    let id = bytes.strip_prefix(&[0])?.first_chunk()?;
+    Some(u32::from_be_bytes(*id))
 }
 
-/// Takes schemas along with the records that name them. Topics have their index in the inventory.
+/// Copies schemas along with the records that refer to them. Topics are identified by their index in the inventory.
 pub trait Carrier: Debug {
-    /// The schema id that a key or a value gets in the target, if that is another one.
+    /// Returns the schema id that a key or a value gets in the target, or `None` if it keeps its id.
     ///
     /// # Errors
     /// Why the record cannot be copied.
     fn new_id(&self, topic: usize, side: Side, record: &Record<'_>) -> Result<Option<u32>, String>;
 
-    /// Whether a record of the topic has got another id.
+    /// Whether any record of the topic has been given another schema id.
     fn has_translated(&self, _topic: usize) -> bool {
         false
     }
@@ -56,13 +63,13 @@ pub trait Carrier: Debug {
         Vec::new()
     }
 
-    /// What is known so far.
+    /// The schemas of the topic that are known so far.
     fn catalog(&self, _topic: usize) -> Option<Catalog> {
         None
     }
 }
 
-/// What the subjects of the schemas do not tell.
+/// Which schemas the records of a topic use, beyond the current versions of the topic's subjects.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Usage {
     /// The ids that were found in records, other than those of the topic's own subjects.
@@ -71,9 +78,10 @@ pub(crate) struct Usage {
     pub retired: BTreeSet<(String, u32)>,
 }
 
+/// The schemas of one topic.
 #[derive(Clone, Debug, Default)]
 pub struct Catalog {
-    /// Each after those that it refers to.
+    /// Each schema comes after the schemas that it references.
     pub(crate) schemas: Vec<Schema>,
     pub(crate) usage: Usage,
 }
@@ -96,47 +104,74 @@ impl Catalog {
         self.usage.retired.contains(&schema.key())
     }
 
-    /// Adds what the registry has now. Nothing is dropped, since stored records need it. A subject that is gone as a whole
-    /// stays as it was, so that a restore brings it back.
-    pub(crate) fn merge(&mut self, now: Self) -> Result {
-        for schema in &now.schemas {
-            if self
-                .schemas
-                .iter()
-                .any(|old| old.id == schema.id && old.text != schema.text)
-            {
-                return Err(refused(format!(
-                    "schema id {} of subject {} is not the schema that the records in the backup were written \
-                     with: this is a different registry, or it was recreated; check --from-registry, or choose another directory",
-                    schema.id, schema.subject
-                )));
-            }
-            let is_known = if now.is_retired(schema) {
+    /// Adds what the registry has now. No schema is ever dropped, because stored records may need it.
+    pub(crate) fn merge(&mut self, latest: Self) -> Result {
+        for schema in &latest.schemas {
+            self.check_same_registry(schema)?;
+
+            let is_retired = latest.is_retired(schema);
+            let is_known = if is_retired {
                 self.has(schema)
             } else {
                 self.schemas.contains(schema)
             };
             if !is_known {
-                self.usage.retired.extend(now.is_retired(schema).then(|| schema.key()));
+                if is_retired {
+                    self.usage.retired.insert(schema.key());
+                }
                 self.schemas.push(schema.clone());
             }
         }
-        let current = Vec::from_iter(now.schemas.iter().filter(|schema| !now.is_retired(schema)));
-        for schema in &self.schemas {
-            let mut versions = current.iter().filter(|own| own.subject == schema.subject).peekable();
-            match (versions.peek().is_some(), versions.any(|own| own.id == schema.id)) {
-                (true, true) => self.usage.retired.remove(&schema.key()),
-                (true, false) => self.usage.retired.insert(schema.key()),
-                (false, _) => continue,
-            };
-        }
-        self.usage.ids.extend(now.usage.ids);
+
+        self.update_retired(&latest);
+        self.usage.ids.extend(latest.usage.ids);
         Ok(())
+    }
+
+    /// Fails if the catalog has another schema under the same id.
+    fn check_same_registry(&self, schema: &Schema) -> Result {
+        let conflicts = |known: &Schema| known.id == schema.id && known.text != schema.text;
+        if self.schemas.iter().any(conflicts) {
+            return Err(refused(format!(
+                "schema id {} of subject {} is not the schema that the records in the backup were written \
+                 with: this is a different registry, or it was recreated; check --from-registry, or choose another \
+                 directory",
+                schema.id, schema.subject
+            )));
+        }
+        Ok(())
+    }
+
+    /// Retires the schemas that are no longer versions of their subject, and reinstates those that are again.
+    fn update_retired(&mut self, latest: &Self) {
+        let live: Vec<_> = latest
+            .schemas
+            .iter()
+            .filter(|schema| !latest.is_retired(schema))
+            .collect();
+
+        for schema in &self.schemas {
+            let mut versions = live
+                .iter()
+                .filter(|version| version.subject == schema.subject)
+                .peekable();
+
+            // A subject that was deleted as a whole stays as it was, so that a restore brings it back.
+            if versions.peek().is_none() {
+                continue;
+            }
+
+            if versions.any(|version| version.id == schema.id) {
+                self.usage.retired.remove(&schema.key());
+            } else {
+                self.usage.retired.insert(schema.key());
+            }
+        }
     }
 
     fn has(&self, schema: &Schema) -> bool {
         self.schemas
             .iter()
-            .any(|own| own.id == schema.id && own.subject == schema.subject)
+            .any(|known| known.id == schema.id && known.subject == schema.subject)
     }
 }

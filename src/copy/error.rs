@@ -1,4 +1,4 @@
-//! Why a copy or a mirror cannot go on.
+//! The errors that end a copy or a mirror. Problems that let a copy continue are `Shortfall`s instead.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -18,7 +18,7 @@ pub enum Error {
     /// A mirror cannot read or write a topic.
     #[error(transparent)]
     Storage(#[from] storage::Error),
-    /// The target of a copy does not take records. `offset` is that of the first one in the source.
+    /// The target has not accepted a batch. `offset` is the source offset of the batch's first record.
     #[error("the records from offset {offset} on cannot be written to the target: {cause}{}", in_doubt(.cause))]
     Write { offset: i64, cause: Box<producer::Error> },
     #[error("{}: {why}", .path.display())]
@@ -30,8 +30,14 @@ pub enum Error {
         why: String,
         advice: &'static str,
     },
-    #[error("the same copy is already running for one of these topics, or another one for this backup; it holds the lock {}", .0.display())]
+    /// Another run holds this lock file.
+    #[error(
+        "the same copy is already running for one of these topics, or another one for this backup; it holds the lock \
+         {}",
+        .0.display()
+    )]
     Running(PathBuf),
+    /// Another process has changed the backup that this one is writing to.
     #[error("another process has changed {}, so this one stops; the backup is not damaged", .0.display())]
     Overtaken(PathBuf),
     /// A record of the source cannot be read, filtered, masked or translated, or is too large.
@@ -45,17 +51,22 @@ pub enum Error {
     SourceRecreated(String),
     #[error("partition {partition} of the source was truncated: it no longer reaches offset {offset}")]
     SourceTruncated { partition: TopicPartition, offset: i64 },
-    #[error("{} is archived; restore it in the bucket, as with 'aws s3api restore-object', and run this again", .0.display())]
+    #[error(
+        "{} is archived; restore it in the bucket, as with 'aws s3api restore-object', and run this again",
+        .0.display()
+    )]
     Archived(PathBuf),
-    /// Why some topics of the source cannot be copied, by their names. The others could be.
+    /// Some topics of the source cannot be copied, although the others could be. The map has the reason for each topic
+    /// name.
     #[error("{}", .0.values().cloned().collect::<Vec<_>>().join("\n"))]
     Topics(BTreeMap<String, String>),
-    /// What was asked for does not fit the source, the target or an earlier run. The text says what to do.
+    /// The requested copy conflicts with the source, the target or an earlier run. The text says what to do.
     #[error("{0}")]
     Refused(String),
 }
 
-/// The count of copied records omits those that the target has not acknowledged.
+/// Returns a note for an error after which the records may be in the target after all. The reported count of copied
+/// records includes only those that were acknowledged.
 fn in_doubt(cause: &producer::Error) -> &'static str {
     match cause {
         producer::Error::TimedOut { .. }
@@ -107,7 +118,7 @@ pub(crate) fn refused(text: impl Into<String>) -> Error {
     Error::Refused(text.into())
 }
 
-/// Names the file that an error is about.
+/// Returns a function for `map_err` that adds the path of a file to an error.
 pub(crate) fn about<E: Display>(path: &Path) -> impl Fn(E) -> Error {
     move |e| Error::File {
         path: path.to_owned(),

@@ -1,4 +1,5 @@
-//! What a source has besides records. A backup's manifest stores these types.
+//! Describes the topics of a source: their offsets, configs, ACLs, groups and schemas. A backup's manifest stores these
+//! types.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,7 +11,7 @@ use uuid::Uuid;
 use crate::catalog::Usage;
 use crate::error::{Error, refused};
 
-/// What goes along with the records.
+/// What to copy besides the records, as chosen with `--with`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct With {
     pub configs: bool,
@@ -19,9 +20,10 @@ pub struct With {
     pub schemas: bool,
 }
 
+/// The topics of a source that a copy is about.
 #[derive(Clone, Debug, Default)]
 pub struct Inventory {
-    /// Tells this source from others.
+    /// Identifies the source. It is the cluster id, or for a backup a text that starts with `backup of `.
     pub origin: String,
     pub topics: Vec<Topic>,
 }
@@ -29,7 +31,7 @@ pub struct Inventory {
 impl Inventory {
     pub(crate) const BACKUP_OF: &str = "backup of ";
 
-    /// The id of the cluster that the records are from, also through backups.
+    /// Extracts the id of the cluster that the records originally came from, even if they went through backups.
     pub(crate) fn cluster_of(origin: &str) -> &str {
         origin
             .trim_start_matches(Self::BACKUP_OF)
@@ -42,40 +44,41 @@ impl Inventory {
 /// Committed offsets, by group and partition.
 pub type Groups = BTreeMap<String, BTreeMap<i32, i64>>;
 
-/// What is `None` was not asked for.
+/// A topic of a source. Its configs, ACLs, groups and schemas are `None` unless they are copied.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Topic {
     pub name: String,
-    /// Nil before Kafka 2.8.
+    /// The topic id, which is nil before Kafka 2.8.
     pub id: Uuid,
     /// The offsets of each partition.
     pub partitions: Vec<Range<i64>>,
-    /// `None` if the source does not tell.
+    /// `None` if the source does not report it.
     pub max_message_bytes: Option<usize>,
     pub configs: Option<BTreeMap<String, String>>,
-    /// Those that apply to it, also by a prefix or a wildcard.
+    /// The ACL entries that apply to the topic, including those of prefixed and wildcard patterns.
     pub acls: Option<Vec<AccessControlEntry>>,
     pub groups: Option<Groups>,
-    /// The versions of its subjects, each after those that it refers to.
+    /// The versions of the topic's subjects. Each comes after the schemas that it references.
     pub schemas: Option<Vec<Schema>>,
 }
 
-/// More about a [`Topic`], whose fields are released.
+/// More about a topic. [`Topic`] cannot get these fields, because it is released.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Facts {
-    /// `None` if the source does not tell.
+    /// The cleanup policy. `None` if the source does not report it.
     pub cleanup: Option<Cleanup>,
-    /// Their start offsets. They go along with the other groups.
+    /// The start offsets of share groups. They are copied whenever consumer groups are.
     pub share_groups: Groups,
     pub usage: Usage,
-    /// What groups have committed with their offsets, by group and partition. Kafka Streams keeps its stream time there.
+    /// What groups have committed with their offsets, by group and partition. Kafka Streams keeps its stream time
+    /// there.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub offset_metadata: BTreeMap<String, BTreeMap<i32, String>>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Cleanup {
-    /// Whether records go because of their age.
+    /// Whether `cleanup.policy` includes `delete`.
     pub expires: bool,
     /// The `delete.retention.ms` of a topic that is compacted.
     pub tombstone_ms: Option<i64>,
@@ -100,47 +103,55 @@ pub struct Schema {
     /// `AVRO`, `JSON` or `PROTOBUF`
     pub kind: String,
     pub text: String,
-    /// Name, subject and version.
+    /// The name, the subject and the version of each reference.
     pub references: Vec<(String, String, i64)>,
 }
 
 impl Topic {
-    /// Refuses a `--partition` that it does not have.
-    pub(crate) fn check_partition(&self, wanted: Option<i32>) -> Result<(), Error> {
+    /// Refuses a `--partition` that the topic does not have.
+    pub(crate) fn check_partition(&self, selected: Option<i32>) -> Result<(), Error> {
+        let Some(number) = selected else { return Ok(()) };
+
         let count = self.partitions.len();
-        match wanted.filter(|n| usize::try_from(*n).map_or(true, |n| n >= count)) {
-            Some(n) => Err(refused(format!(
-                "topic {} has no partition {n}; its last is {}",
-                self.name,
-                count.saturating_sub(1)
-            ))),
-            None => Ok(()),
+        if usize::try_from(number).is_ok_and(|index| index < count) {
+            return Ok(());
         }
+        Err(refused(format!(
+            "topic {} has no partition {number}; its last is {}",
+            self.name,
+            count.saturating_sub(1)
+        )))
     }
 
-    /// Whether it has never had a record.
+    /// Whether the topic has never had a record.
     pub(crate) fn is_unused(&self) -> bool {
         self.partitions.iter().all(|offsets| offsets.end == 0)
     }
 
-    /// Whether a topic of the same name with this id is another one.
+    /// Whether `id` is known to belong to another topic. A nil id on either side proves nothing.
     pub(crate) fn differs_from(&self, id: Uuid) -> bool {
         !id.is_nil() && !self.id.is_nil() && id != self.id
     }
 
-    /// Drops what is not wanted. Fails with the name of what is wanted but missing.
+    /// Drops the configs, ACLs and groups that `with` does not select. Fails with the name of a selected part that is
+    /// missing.
     pub(crate) fn keep(&mut self, with: With) -> Result<(), &'static str> {
-        fn keep<T>(part: &mut Option<T>, is_wanted: bool, name: &'static str) -> Result<(), &'static str> {
-            part.take_if(|_| !is_wanted);
-            if is_wanted && part.is_none() { Err(name) } else { Ok(()) }
-        }
-        keep(&mut self.configs, with.configs, "configs")?;
-        keep(&mut self.acls, with.acls, "acls")?;
-        keep(&mut self.groups, with.groups, "groups")?;
-        if with.schemas && self.schemas.is_none() {
-            Err("schemas")
-        } else {
+        fn keep_part<T>(part: &mut Option<T>, is_selected: bool, name: &'static str) -> Result<(), &'static str> {
+            if !is_selected {
+                *part = None;
+            } else if part.is_none() {
+                return Err(name);
+            }
             Ok(())
         }
+
+        keep_part(&mut self.configs, with.configs, "configs")?;
+        keep_part(&mut self.acls, with.acls, "acls")?;
+        keep_part(&mut self.groups, with.groups, "groups")?;
+
+        if with.schemas && self.schemas.is_none() {
+            return Err("schemas");
+        }
+        Ok(())
     }
 }

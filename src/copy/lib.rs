@@ -1,11 +1,18 @@
-//! Copies topics from a cluster or a backup to another.
+//! Copies topics between Kafka clusters and backups.
 //!
-//! A [`Source`] tells what it has in an [`Inventory`], and is read in batches. A shaper turns those into pieces that the
-//! target takes, and leaves alone what need not change. [`Job::prepare`] checks all that can be checked without writing,
-//! and [`Job::execute`] does the work. [`mirror`] is the same as a service, in the manner of MirrorMaker 2.
+//! Every offset of the source is accounted for: it is copied once, skipped by one of the user's rules, or reported as
+//! lost. That account lets an interrupted copy resume. For a target cluster it is kept in a local file, the ledger, and
+//! for a backup in its manifest.
 //!
-//! Every offset of the source is accounted for: copied once, left out by a rule that the user gave, or reported as lost.
-//! The target keeps that account, a cluster in a local ledger and a backup in its manifest.
+//! A copy has three steps:
+//!
+//! 1. A [`Source`] describes its topics in an [`Inventory`].
+//! 2. [`Job::prepare`] plans the copy, and checks all that can be checked without writing. See the folders `planning`
+//!    and `hazards`.
+//! 3. [`Job::execute`] moves the batches, and rebuilds only those that have to change. See the folder `transfer`.
+//!
+//! The folders `cluster` and `backup` implement the two kinds of source and target, and `accounting` has the account.
+//! [`mirror`] copies continuously as a service, in the manner of MirrorMaker 2.
 #![warn(unused_crate_dependencies)]
 
 #[cfg(test)]
@@ -65,7 +72,7 @@ pub use transfer::source::{Cluster, Source};
 #[doc(hidden)]
 pub const SCHEMAS_TOPIC: &str = kt_formats::topic_name::SCHEMAS;
 
-/// Locks a file for as long as the result lives, so that no copy runs twice at a time.
+/// Locks a file until the result is dropped. Fails at once if another run holds the lock.
 fn lock(path: &Path) -> error::Result<std::fs::File> {
     let file = std::fs::File::create(path).map_err(error::about(path))?;
     kt_formats::files::lock(&file).map_err(|_| Error::Running(path.to_owned()))?;

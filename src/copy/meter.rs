@@ -1,4 +1,7 @@
-//! What a running copy or mirror shows to Prometheus. What is not known has no sample.
+//! The Prometheus metrics of a running copy or mirror.
+//!
+//! The copy reports its progress to a [`Gauge`], which also polls the source's end offsets to compute the lag. A
+//! [`Meter`] serves the gauges over HTTP. A value that is unknown has no sample, rather than a sample of zero.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -21,36 +24,43 @@ use tokio::task::JoinSet;
 
 use crate::transfer::read_loop::Count;
 
-/// How often the source is asked for its ends. What was fetched does not tell them while the target holds up reading.
-const INTERVAL: Duration = Duration::from_secs(2);
-const ANSWER_LIMIT: Duration = Duration::from_secs(5);
+/// How often the source's end offsets are polled. Fetch responses cannot supply them, because fetching pauses while the
+/// target is slow.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The figures of one copy, or of one flow of a mirror.
+/// The metrics of one copy, or of one flow of a mirror. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct Gauge(Arc<Mutex<Figures>>);
+pub struct Gauge(Arc<Mutex<Metrics>>);
 
 #[derive(Debug, Default)]
-struct Figures {
+struct Metrics {
+    /// Whether a [`Meter`] serves these metrics.
     is_shown: bool,
     partitions: BTreeMap<TopicPartition, Lag>,
     counts: BTreeMap<Arc<str>, Count>,
     errors: usize,
     is_source_up: Option<bool>,
+    /// Every record that the source had at this time is stored durably.
     complete_ms: Option<i64>,
 }
 
+/// The progress in one partition.
 #[derive(Debug, Default)]
 struct Lag {
+    /// The next offset of the source to copy.
     next: Option<i64>,
+    /// The source's end offset at the last poll.
     end: Option<i64>,
-    /// That of the last record that was copied.
+    /// The timestamp of the last record that was copied.
     timestamp: Option<i64>,
-    /// An end that is not reached yet.
+    /// An end offset from an earlier poll that the copy has not reached yet.
     goal: Option<Goal>,
-    /// All that the partition had at this time is copied.
+    /// Every record that the partition had at this time has been copied.
     reached_ms: Option<i64>,
 }
 
+/// An end offset, and when it was polled. Reaching that offset proves that the copy is complete up to that time.
 #[derive(Clone, Copy, Debug)]
 struct Goal {
     end: i64,
@@ -58,7 +68,7 @@ struct Goal {
 }
 
 impl Lag {
-    fn settle(&mut self) {
+    fn check_goal(&mut self) {
         if let Some(goal) = self.goal.take_if(|goal| self.next >= Some(goal.end)) {
             self.reached_ms = Some(goal.seen_ms);
         }
@@ -68,12 +78,16 @@ impl Lag {
         Some((self.end? - self.next?).max(0))
     }
 
-    /// The oldest record that is not copied yet is no older.
+    /// An upper bound for the age of the oldest record that is not copied yet.
     fn ms(&self, now: i64) -> Option<i64> {
-        match self.records()? {
-            0 => Some(0),
-            _ => Some((now - self.timestamp.filter(|ms| *ms <= now).max(self.reached_ms)?).max(0)),
+        if self.records()? == 0 {
+            return Some(0);
         }
+
+        // A timestamp in the future says nothing about the lag.
+        let last_timestamp = self.timestamp.filter(|ms| *ms <= now);
+        let copied_until = last_timestamp.max(self.reached_ms)?;
+        Some((now - copied_until).max(0))
     }
 }
 
@@ -82,15 +96,16 @@ impl Gauge {
         self.0.lock().is_shown
     }
 
-    /// Sets the partitions, with the offsets that are known to be left. An empty range says only where reading starts.
+    /// Replaces the partitions. Each comes with the offsets that are left to copy, if they are known. An empty range
+    /// only says where reading starts.
     pub(crate) fn assign(&self, partitions: impl IntoIterator<Item = (TopicPartition, Option<Range<i64>>)>) {
-        let figures = &mut *self.0.lock();
-        figures.partitions.clear();
+        let metrics = &mut *self.0.lock();
+        metrics.partitions.clear();
         for (partition, offsets) in partitions {
             let next = offsets.as_ref().map(|offsets| offsets.start);
             let end = offsets.filter(|offsets| !offsets.is_empty()).map(|offsets| offsets.end);
-            figures.counts.entry(partition.topic.clone()).or_default();
-            figures.partitions.insert(
+            metrics.counts.entry(partition.topic.clone()).or_default();
+            metrics.partitions.insert(
                 partition,
                 Lag {
                     next,
@@ -113,14 +128,17 @@ impl Gauge {
         self.0.lock().partitions.contains_key(partition)
     }
 
+    /// Records that a partition has been copied up to the offset `next`.
     pub(crate) fn advance(&self, partition: &TopicPartition, next: i64, written: Count, timestamp: Option<i64>) {
-        let figures = &mut *self.0.lock();
-        let count = figures.counts.entry(partition.topic.clone()).or_default();
+        let metrics = &mut *self.0.lock();
+        let count = metrics.counts.entry(partition.topic.clone()).or_default();
         count.records += written.records;
         count.bytes += written.bytes;
-        if let Some(lag) = figures.partitions.get_mut(partition) {
-            (lag.next, lag.timestamp) = (Some(next), timestamp.or(lag.timestamp));
-            lag.settle();
+
+        if let Some(lag) = metrics.partitions.get_mut(partition) {
+            lag.next = Some(next);
+            lag.timestamp = timestamp.or(lag.timestamp);
+            lag.check_goal();
         }
     }
 
@@ -128,7 +146,7 @@ impl Gauge {
         self.0.lock().errors += count;
     }
 
-    /// All that the source had at this time has been handed to the target.
+    /// Returns the time up to which all records of the source have been handed to the target.
     pub(crate) fn reached_ms(&self) -> Option<i64> {
         self.0
             .lock()
@@ -139,25 +157,26 @@ impl Gauge {
             .flatten()
     }
 
-    /// All that the source had at this time is stored for good.
+    /// Records that every record that the source had at this time is stored durably.
     pub(crate) fn complete(&self, ms: Option<i64>) {
-        let figures = &mut *self.0.lock();
-        figures.complete_ms = figures.complete_ms.max(ms);
+        let metrics = &mut *self.0.lock();
+        metrics.complete_ms = metrics.complete_ms.max(ms);
     }
 
-    /// Asks the source for its ends, and waits until it is time to ask again. Records behind an open transaction are lag.
+    /// Polls the source's end offsets once, and then sleeps until the next poll is due. It reads high watermarks, so
+    /// records behind an open transaction count as lag.
     pub(crate) async fn sample(&self, source: &Admin) {
-        let asked = Vec::from_iter(
-            self.0
-                .lock()
-                .partitions
-                .keys()
-                .map(|partition| (partition.clone(), OffsetSpec::Latest)),
-        );
+        let requests: Vec<_> = self
+            .0
+            .lock()
+            .partitions
+            .keys()
+            .map(|partition| (partition.clone(), OffsetSpec::Latest))
+            .collect();
         let seen_ms = now_ms();
         let ends = source
-            .with_timeout(ANSWER_LIMIT)
-            .list_offsets(&asked, IsolationLevel::ReadUncommitted)
+            .with_timeout(POLL_TIMEOUT)
+            .list_offsets(&requests, IsolationLevel::ReadUncommitted)
             .await;
 
         // A cluster that says that a topic does not exist is up.
@@ -165,19 +184,22 @@ impl Gauge {
             Ok(_) => true,
             Err(e) => e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
         };
-        self.0.lock().is_source_up = (!ends.is_empty()).then(|| ends.iter().all(|(_, end)| has_responded(end)));
+        let is_up = ends.iter().all(|(_, end)| has_responded(end));
+        self.0.lock().is_source_up = if ends.is_empty() { None } else { Some(is_up) };
 
         for (partition, end) in ends {
             if let Some(lag) = self.0.lock().partitions.get_mut(&partition) {
                 lag.end = end.ok().map(|end| end.offset);
-                lag.goal = lag.goal.or(lag.end.map(|end| Goal { end, seen_ms }));
-                lag.settle();
+                if lag.goal.is_none() {
+                    lag.goal = lag.end.map(|end| Goal { end, seen_ms });
+                }
+                lag.check_goal();
             }
         }
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 
-    /// The ends of a backup do not move.
+    /// Polls the source forever. A backup has no `Admin`, and needs no polling, because its end offsets do not move.
     pub(crate) async fn watch(&self, source: Option<&Admin>) -> Infallible {
         let Some(source) = source else {
             return std::future::pending().await;
@@ -188,6 +210,7 @@ impl Gauge {
     }
 }
 
+/// Formats the metrics of all flows in the Prometheus text format.
 fn render(flows: &[(String, Gauge)], now: i64) -> String {
     let mut families = [
         Family::new("kt_copy_lag_records", "Offsets of the source that are not copied yet."),
@@ -208,9 +231,12 @@ fn render(flows: &[(String, Gauge)], now: i64) -> String {
         ),
     ];
     let [lag_records, lag_seconds, records, bytes, errors, up, age] = &mut families;
+
     for (name, gauge) in flows {
-        let (figures, flow) = (gauge.0.lock(), ("flow", Text(name)));
-        for (partition, lag) in &figures.partitions {
+        let metrics = gauge.0.lock();
+        let flow = ("flow", Text(name));
+
+        for (partition, lag) in &metrics.partitions {
             let labels = [
                 flow,
                 ("topic", Text(&partition.topic)),
@@ -219,13 +245,15 @@ fn render(flows: &[(String, Gauge)], now: i64) -> String {
             lag_records.add(&labels, lag.records());
             lag_seconds.add_seconds(&labels, lag.ms(now));
         }
-        for (topic, count) in &figures.counts {
+
+        for (topic, count) in &metrics.counts {
             records.add(&[flow, ("topic", Text(topic))], count.records);
             bytes.add(&[flow, ("topic", Text(topic))], i64::try_from(count.bytes).ok());
         }
-        errors.add(&[flow], i64::try_from(figures.errors).ok());
-        up.add(&[flow], figures.is_source_up.map(i64::from));
-        age.add_seconds(&[flow], figures.complete_ms.map(|ms| (now - ms).max(0)));
+
+        errors.add(&[flow], i64::try_from(metrics.errors).ok());
+        up.add(&[flow], metrics.is_source_up.map(i64::from));
+        age.add_seconds(&[flow], metrics.complete_ms.map(|ms| (now - ms).max(0)));
     }
     families.map(Family::into_text).concat()
 }
@@ -238,14 +266,18 @@ pub struct Meter {
 }
 
 impl Meter {
-    /// Each gauge comes with the value of its label `flow`.
+    /// Starts the HTTP server. Each gauge comes with the value for its `flow` label.
     ///
     /// # Errors
     /// The address cannot be bound.
     pub async fn start(host: &str, port: u16, flows: Vec<(String, Gauge)>) -> std::io::Result<Self> {
         let listener = TcpListener::bind((host, port)).await?;
-        let (address, mut server) = (listener.local_addr()?, JoinSet::new());
-        flows.iter().for_each(|(_, gauge)| gauge.0.lock().is_shown = true);
+        let address = listener.local_addr()?;
+
+        for (_, gauge) in &flows {
+            gauge.0.lock().is_shown = true;
+        }
+
         let page = move || {
             std::future::ready((
                 [(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")],
@@ -253,6 +285,8 @@ impl Meter {
             ))
         };
         let router = axum::Router::new().route("/metrics", axum::routing::get(page));
+
+        let mut server = JoinSet::new();
         server.spawn(kt_http::Server::new(listener, host)?.serve(router, std::future::pending()));
         Ok(Self {
             address,

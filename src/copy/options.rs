@@ -1,4 +1,4 @@
-//! What a copy is asked to do.
+//! The options of a copy: which records to take, what to do to them, and how to treat earlier runs.
 
 use std::collections::BTreeSet;
 
@@ -11,11 +11,12 @@ use crate::transfer::mask::Mask;
 /// The size up to which records are joined into a batch.
 pub(crate) const BATCH_BYTES: usize = 512 << 10;
 
+/// Where the first run of a copy starts in each partition.
 #[derive(Clone, Copy, Debug)]
 pub enum Start {
     First,
     Offset(i64),
-    /// In ms since 1970.
+    /// At this timestamp, in ms since 1970.
     Time(i64),
     /// So many of the newest records of each topic.
     Last(usize),
@@ -31,45 +32,56 @@ impl Start {
 pub struct Options {
     /// The name in the target for each topic of the inventory.
     pub names: Vec<String>,
+    /// Restricts the copy to this partition of each topic.
     pub partition: Option<i32>,
     pub start: Start,
-    /// In ms since 1970, exclusive.
+    /// The timestamp to end at, in ms since 1970, exclusive.
     pub until: Option<i64>,
     pub selection: Selection,
     pub masks: Vec<Mask>,
-    /// Describes the range, the filters and the masks. A copy goes on where one with the same text has stopped.
+    /// Describes the range, the filters and the masks. A copy resumes where a copy with the same text has stopped.
     pub settings: String,
     /// Whether to ignore earlier runs.
     pub restarts: bool,
-    /// In bytes per second.
+    /// The rate limit, in bytes per second.
     pub rate: Option<u64>,
+    /// Whether to keep copying new records after the end of the source is reached.
     pub follows: bool,
     pub is_dry_run: bool,
 }
 
-/// [`Options`], whose fields are released, and the rest of what a job is told.
+/// Everything that a job is told to do. It extends [`Options`], which cannot get new fields, because it is released.
 #[derive(Debug)]
 pub struct Order {
     pub options: Options,
-    /// With one, the job goes on exactly where the one before it has stopped, reads what is new from its start, and gives the
-    /// target the partitions that it lacks.
+    /// Set if this job takes over from another job. It then resumes exactly where that job stopped, reads new topics
+    /// and partitions from their beginning, and adds missing partitions to the target.
     pub sequel: Option<Sequel>,
-    /// Whether the time to start at is relative to the present, and so another one in each run.
+    /// Whether the start time is relative to the present, and so differs in each run.
     pub start_moves: bool,
-    /// The same for the time to end at.
+    /// Whether the end time is relative to the present.
     pub until_moves: bool,
     /// Whether records get the schema ids of the target's registry.
     pub translates: bool,
+    /// Receives the metrics of the copy.
     pub gauge: Gauge,
     pub newer_keys: NewerKeys,
     /// The partitions that a backup skips, because they have no leader.
     pub offline: BTreeSet<TopicPartition>,
 }
 
-/// What a job that follows its source passes on to the next one, which takes over because the source has changed.
+impl Order {
+    /// The end time, if it is relative to the present.
+    pub(crate) fn moving_until(&self) -> Option<i64> {
+        if self.until_moves { self.options.until } else { None }
+    }
+}
+
+/// The handover between two jobs. When the source gains a topic or a partition, or a topic is recreated, a job that
+/// follows it ends, and a new job takes over.
 #[derive(Clone, Debug, Default)]
 pub struct Sequel {
-    /// The topics whose offsets in the ledger are those of a topic that was deleted.
+    /// The topics that were deleted or recreated in the source, so that their stored offsets no longer apply.
     pub(crate) recreated: BTreeSet<String>,
 }
 
@@ -83,7 +95,10 @@ impl Sequel {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NewerKeys {
+    /// Fail before anything is written.
     Refuse,
+    /// Skip the record, so that the target keeps its newer value.
     Keep,
+    /// Copy the record anyway.
     Overwrite,
 }

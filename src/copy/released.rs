@@ -1,4 +1,6 @@
-//! What c29ec881 offered, with the errors of a Kafka client. kt itself uses none of it.
+//! Keeps the API that was released in commit c29ec881 working, as thin wrappers around the current API.
+//!
+//! These functions return [`ApiError`] rather than this crate's own error type. kt itself uses none of them.
 
 use std::path::Path;
 
@@ -14,6 +16,7 @@ use crate::{
 
 pub type Result<T = ()> = std::result::Result<T, ApiError>;
 
+/// The outcome of [`Job::run`].
 #[derive(Debug, Default)]
 pub struct Report {
     pub counts: Vec<Count>,
@@ -83,6 +86,7 @@ impl Job {
     ) -> Result<Report> {
         let carrier = (!ids.is_empty()).then_some(&ids as &dyn Carrier);
         let summary = self.execute(carrier, None, watcher, Box::pin(stop)).await?;
+
         let failure = match summary.ending {
             Ending::Done | Ending::Stopped => None,
             Ending::Changed(Sequel { .. }) => Some(ApiError::kafka("the source has changed; run the copy again")),
@@ -96,20 +100,21 @@ impl Job {
     }
 }
 
+/// Translates schema ids through fixed maps, with one entry for each topic.
 impl Carrier for Vec<SchemaIds> {
     fn new_id(&self, topic: usize, side: Side, record: &Record<'_>) -> std::result::Result<Option<u32>, String> {
-        let ids = self.get(topic).and_then(|ids| {
-            if side == Side::Key {
-                ids.key.as_ref()
-            } else {
-                ids.value.as_ref()
-            }
+        let ids = self.get(topic).and_then(|ids| match side {
+            Side::Key => ids.key.as_ref(),
+            Side::Value => ids.value.as_ref(),
         });
-        let Some((ids, id)) = ids.zip(side.of(record).and_then(id_of)) else {
+        let Some(ids) = ids else { return Ok(None) };
+        let Some(id) = side.of(record).and_then(id_of) else {
             return Ok(None);
         };
+
         match ids.get(&id) {
-            Some(new) => Ok((*new != id).then_some(*new)),
+            Some(&new_id) if new_id == id => Ok(None),
+            Some(&new_id) => Ok(Some(new_id)),
             None => Err(format!(
                 "its {side} has schema id {id}, which the topic's subject lacks"
             )),

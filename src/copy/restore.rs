@@ -1,6 +1,9 @@
-//! Puts a backup into a new cluster with its original offsets. No producer can choose those, so the caller writes the logs.
+//! Loads a backup into a new cluster, with the original offsets of its records.
+//!
+//! A producer cannot choose offsets, so the batches bypass the produce API: the caller appends them to the brokers'
+//! logs, through [`Logs`]. Because the offsets stay the same, those of groups need no translation.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use bytes::Bytes;
 use kt_client::admin::{Admin, NewTopic};
@@ -19,8 +22,8 @@ use crate::transfer::read_loop::Watcher;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::{Source, Step};
 
-/// Retention would delete the very records that somebody wants to look at.
-const KEEPING: [(&str, &str); 2] = [("retention.ms", "-1"), ("retention.bytes", "-1")];
+/// Restored topics get these configs, because retention would delete the old records that the user wants to look at.
+const UNLIMITED_RETENTION: [(&str, &str); 2] = [("retention.ms", "-1"), ("retention.bytes", "-1")];
 
 /// The logs of the new cluster.
 pub trait Logs {
@@ -30,11 +33,14 @@ pub trait Logs {
     /// The log cannot be written.
     fn begin(&self, partition: &TopicPartition, offset: i64) -> Result<(), String>;
 
+    /// Appends a batch with the offsets that it has.
+    ///
     /// # Errors
-    /// The same.
+    /// The log cannot be written.
     fn append(&self, partition: &TopicPartition, batch: Bytes) -> Result<(), String>;
 }
 
+/// A backup that is about to be loaded, with all its topics.
 #[derive(Debug)]
 pub struct Restore {
     backup: Backup,
@@ -68,74 +74,82 @@ impl Restore {
     pub async fn fill(&self, admin: &Admin, logs: &dyn Logs, watcher: &dyn Watcher) -> Result<Vec<Shortfall>> {
         self.create_topics(admin).await?;
         let mut gaps = self.write_logs(logs, watcher).await?;
+
         for kind in [Kind::Consumer, Kind::Share] {
-            gaps.extend(
-                groups::set(admin, kind, self.groups(kind), false)
-                    .await?
-                    .into_iter()
-                    .map(Shortfall::Groups),
-            );
+            let problems = groups::set(admin, kind, self.groups(kind), false).await?;
+            gaps.extend(problems.into_iter().map(Shortfall::Groups));
         }
         Ok(gaps)
     }
 
     async fn create_topics(&self, admin: &Admin) -> Result {
-        let Some(any) = self.topics.first() else { return Ok(()) };
-        let known = survey::config_names(admin, &any.name).await.unwrap_or_default();
-        let new_topic = |topic: &Topic| {
-            let mut configs = topic.configs.clone().unwrap_or_default();
-            configs.retain(|key, _| known.contains(key) && !stays_behind(key));
-            configs.extend(KEEPING.map(|(key, value)| (key.to_owned(), value.to_owned())));
-            if self.backup.facts(&topic.name).tombstone_ms().is_some() || topic.name == crate::SCHEMAS_TOPIC {
-                configs
-                    .entry("cleanup.policy".to_owned())
-                    .or_insert("compact".to_owned());
-            }
-            NewTopic {
-                name: topic.name.clone(),
-                partitions: topic.partitions.len().try_into().ok(),
-                configs: configs.into_iter().collect(),
-                ..NewTopic::default()
-            }
+        let Some(first) = self.topics.first() else {
+            return Ok(());
         };
+        let known_configs = survey::config_names(admin, &first.name).await.unwrap_or_default();
+
         for topic in &self.topics {
-            let (name, created) = admin.create_topics(&[new_topic(topic)], false).await.remove(0);
+            let new_topic = self.new_topic(topic, &known_configs);
+            let (name, created) = admin.create_topics(&[new_topic], false).await.remove(0);
             created.map_err(|e| e.about(format_args!("topic {name}")))?;
         }
-        // A partition that tells its offsets has its log.
+
+        // Wait until every partition reports its offsets, which shows that its log exists.
         let names = self.backup.topics();
-        let described = Vec::from_iter(survey::describe_new(admin, &names).await?.into_iter().map(Some));
-        survey::copies(admin, &names, &described).await.map(drop)
+        let described: Vec<_> = survey::describe_new(admin, &names)
+            .await?
+            .into_iter()
+            .map(Some)
+            .collect();
+        survey::copies(admin, &names, &described).await?;
+        Ok(())
+    }
+
+    fn new_topic(&self, topic: &Topic, known_configs: &BTreeSet<String>) -> NewTopic {
+        let mut configs = topic.configs.clone().unwrap_or_default();
+        configs.retain(|key, _| known_configs.contains(key) && !stays_behind(key));
+        configs.extend(UNLIMITED_RETENTION.map(|(key, value)| (key.to_owned(), value.to_owned())));
+
+        let was_compacted = self.backup.facts(&topic.name).tombstone_ms().is_some();
+        if was_compacted || topic.name == crate::SCHEMAS_TOPIC {
+            configs
+                .entry("cleanup.policy".to_owned())
+                .or_insert("compact".to_owned());
+        }
+
+        NewTopic {
+            name: topic.name.clone(),
+            partitions: topic.partitions.len().try_into().ok(),
+            configs: configs.into_iter().collect(),
+            ..NewTopic::default()
+        }
     }
 
     async fn write_logs(&self, logs: &dyn Logs, watcher: &dyn Watcher) -> Result<Vec<Shortfall>> {
         let mut ranges = Vec::new();
         let mut gaps = Vec::new();
-        let mut ends = HashMap::new();
+        let mut log_ends = HashMap::new();
 
-        for own in SourcePartition::all(&self.topics) {
-            let (partition, offsets) = (own.named(&self.topics), own.offsets(&self.topics));
-            logs.begin(&partition, offsets.start).map_err(refused)?;
-            gaps.extend(self.backup.gaps(&partition, 0));
-            ends.insert(own, offsets.start);
-            ranges.push(OffsetRange {
-                partition: own,
-                offsets,
-            });
+        for partition in SourcePartition::all(&self.topics) {
+            let name = partition.named(&self.topics);
+            let offsets = partition.offsets(&self.topics);
+
+            logs.begin(&name, offsets.start).map_err(refused)?;
+            gaps.extend(self.backup.gaps(&name, 0));
+            log_ends.insert(partition, offsets.start);
+            ranges.push(OffsetRange { partition, offsets });
         }
+
         let mut scan = Source::from(self.backup.clone()).scan(&ranges, &self.topics)?;
         loop {
             match scan.next().await? {
                 Step::Load(load) => {
-                    ends.extend(
-                        load.parsed()
-                            .last()
-                            .map(|last| (scan.own(&load.partition), last.header.next_offset())),
-                    );
-                    load.batches
-                        .into_iter()
-                        .try_for_each(|batch| logs.append(&load.partition, batch))
-                        .map_err(refused)?;
+                    if let Some(last) = load.parsed().last() {
+                        log_ends.insert(scan.own(&load.partition), last.header.next_offset());
+                    }
+                    for batch in load.batches {
+                        logs.append(&load.partition, batch).map_err(refused)?;
+                    }
                     watcher.advance(load.offsets.end.abs_diff(load.offsets.start));
                 }
                 Step::Damaged(damage) => gaps.push(Shortfall::DamagedSource(damage)),
@@ -143,10 +157,14 @@ impl Restore {
                 Step::End => break,
             }
         }
-        // Groups stand after the last marker of a transaction. An empty batch keeps that end, as after compaction.
-        for OffsetRange { partition, offsets } in
-            ranges.iter().filter(|range| ends[&range.partition] < range.offsets.end)
-        {
+
+        // A backup has no transaction markers, so a log may end before the offset that groups have committed. An empty
+        // batch, like those that compaction leaves, restores the original end offset.
+        for OffsetRange { partition, offsets } in &ranges {
+            if log_ends[partition] >= offsets.end {
+                continue;
+            }
+
             let empty = RecordBatchBuilder::new(BatchOptions {
                 base_offset: offsets.end - 1,
                 ..BatchOptions::default()
@@ -157,24 +175,25 @@ impl Restore {
         Ok(gaps)
     }
 
+    /// Returns the committed offsets of all groups of one kind, capped at the end of each partition.
     fn groups(&self, kind: Kind) -> Offsets {
-        let mut all = Offsets::new();
+        let mut by_group = Offsets::new();
         for topic in &self.topics {
             let facts = self.backup.facts(&topic.name);
-            for (n, offsets) in (0..).zip(&topic.partitions) {
-                for commit in groups::commits(topic, &facts, n)
-                    .into_iter()
-                    .filter(|commit| commit.kind == kind)
-                {
-                    let place = (
-                        TopicPartition::new(topic.name.as_str(), n),
-                        commit.offset.min(offsets.end),
-                    );
-                    all.entry(commit.group.to_owned()).or_default().push(place);
+
+            for (number, offsets) in (0..).zip(&topic.partitions) {
+                let commits = groups::commits(topic, &facts, number);
+                for commit in commits.iter().filter(|commit| commit.kind == kind) {
+                    let partition = TopicPartition::new(topic.name.as_str(), number);
+                    let offset = commit.offset.min(offsets.end);
+                    by_group
+                        .entry(commit.group.to_owned())
+                        .or_default()
+                        .push((partition, offset));
                 }
             }
         }
-        all
+        by_group
     }
 }
 
@@ -189,19 +208,19 @@ impl Restore {
     /// Gives the new cluster's registry the schemas under their original ids.
     ///
     /// # Errors
-    /// It refuses one.
+    /// The registry rejects a schema, or a change of its mode.
     pub fn import_schemas(&self, registry: &kt_schemas::client::Client) -> Result {
         use crate::registry::{Mode, Registrar};
 
         registry.force_mode("IMPORT")?;
-        let (source, mut registrar) = (
-            Source::from(self.backup.clone()),
-            Registrar::new(registry, None, Mode::Import),
-        );
+
+        let source = Source::from(self.backup.clone());
+        let mut registrar = Registrar::new(registry, None, Mode::Import);
         for topic in &self.topics {
             let (name, catalog) = source.catalog(topic);
             registrar.place_all(&catalog, [&name, &topic.name], &mut Vec::new())?;
         }
+
         Ok(registry.force_mode("READWRITE")?)
     }
 }

@@ -1,6 +1,8 @@
-//! What a copy knows about a partition of its source. Ledgers and manifests store these types.
+//! What a copy remembers about one partition of its source. Ledgers and backup manifests store these types.
 //!
-//! Each offset before the copy's position was copied once, or was left out by the user's rules, or is among the lost.
+//! Every offset before the copy's position was copied once, was skipped by the user's rules, or is in
+//! [`Account::lost`]. An account also has the evidence by which the next run recognizes the log: its leader epochs, and
+//! one record.
 
 use kt_formats::record::{Batch, Record};
 use serde::{Deserialize, Serialize};
@@ -8,26 +10,27 @@ use serde::{Deserialize, Serialize};
 use crate::accounting::ranges::Ranges;
 use crate::transfer::source::Load;
 
-/// How many leaders back a truncation can be traced.
+/// How many leader epochs an account keeps. A truncation to before the oldest of them cannot be located.
 const EPOCHS: usize = 16;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Account {
-    /// What could not be read when its turn came.
+    /// The offsets that were deleted or damaged before they could be read.
     pub lost: Ranges,
     /// A record of the last batch that was read.
     pub mark: Option<Mark>,
-    /// Those of the batches that were read, the oldest first.
+    /// The leader epochs of the batches that were read, the oldest first.
     pub epochs: Vec<Epoch>,
-    /// The first run's bound on timestamps. It holds for all runs, since one that moved on would leave holes.
+    /// The first run's lower bound on timestamps. Later runs keep it, because a bound that moved on would leave holes.
     pub from_ms: Option<i64>,
-    /// When the first run began. Version 1 of the formats does not tell.
+    /// When the first run began. Version 1 of the file formats does not store this.
     pub began_ms: Option<i64>,
-    /// All that the source had at this time is accounted for.
+    /// Every record that the source had at this time is accounted for.
     pub complete_ms: Option<i64>,
+    /// Whether compaction may have removed tombstones from the source before they were copied.
     pub may_lack_tombstones: bool,
-    /// `None` while that has made no difference.
+    /// Whether schema ids were kept or translated. `None` as long as that choice has not affected a record.
     pub ids: Option<Ids>,
     /// The first offset that `--newer-keys keep` has skipped.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -42,39 +45,42 @@ pub(crate) enum Ids {
     Translated,
 }
 
+/// A leader epoch of the source.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Epoch {
     pub number: i32,
-    /// The offset after the last record that was read of it.
+    /// The offset after the last record that was read in this epoch.
     pub end: i64,
 }
 
 impl Epoch {
-    /// Batches of a backup, and of formats before Kafka 0.11, have none.
+    /// Returns the epochs of the batches in a load. Batches from a backup, or in a format before Kafka 0.11, have no
+    /// epoch.
     pub fn of(load: &Load) -> Vec<Self> {
-        let mut all = Vec::<Self>::new();
-        for header in load
-            .parsed()
-            .map(|batch| batch.header)
-            .filter(|header| header.partition_leader_epoch >= 0)
-        {
-            let number = header.partition_leader_epoch;
-            all.pop_if(|last| last.number == number);
-            all.push(Self {
+        let mut epochs = Vec::<Self>::new();
+        for batch in load.parsed() {
+            let number = batch.header.partition_leader_epoch;
+            if number < 0 {
+                continue;
+            }
+
+            epochs.pop_if(|last| last.number == number);
+            epochs.push(Self {
                 number,
-                end: header.next_offset().min(load.offsets.end),
+                end: batch.header.next_offset().min(load.offsets.end),
             });
         }
-        all
+        epochs
     }
 }
 
-/// A record by which a log is known again. It is no batch, because compaction rebuilds those.
+/// The fingerprint of one record, by which a later run recognizes a log. A whole batch would not do, because compaction
+/// rebuilds batches.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Mark {
     pub offset: i64,
     timestamp: i64,
-    /// An encrypted backup has none: a short record could be guessed from it.
+    /// A CRC of the key and the value. An encrypted backup omits it, because a short record could be guessed from it.
     pub checksum: Option<u32>,
 }
 
@@ -84,7 +90,8 @@ fn checksum(record: &Record<'_>) -> u32 {
 }
 
 impl Mark {
-    /// Takes the first record of a batch, which needs little decompression. Logs are truncated by whole batches.
+    /// Marks the first record of a batch, which needs the least decompression. Any record would do, because logs are
+    /// truncated by whole batches.
     pub fn of(batch: &[u8]) -> Option<Self> {
         let mut records = Batch::parse(batch).ok()??.records().ok()?;
         let record = records.next()?.ok()?;
@@ -95,13 +102,14 @@ impl Mark {
         })
     }
 
+    /// Whether `record`, which was found at the offset of the mark, is the marked record.
     pub fn is(&self, record: &Record<'_>) -> bool {
-        self.timestamp == record.timestamp && self.checksum.is_none_or(|own| own == checksum(record))
+        self.timestamp == record.timestamp && self.checksum.is_none_or(|marked| marked == checksum(record))
     }
 }
 
 impl Account {
-    /// One that only serves to know a log again.
+    /// Creates an account that only serves to recognize a log.
     pub fn of_mark(mark: Option<Mark>) -> Self {
         Self {
             mark,
@@ -109,18 +117,20 @@ impl Account {
         }
     }
 
-    /// Notes what has been read.
+    /// Updates the epochs and the mark with a load that has been read.
     pub fn observe(&mut self, load: &Load) {
         for epoch in Epoch::of(load) {
             self.epochs.retain(|earlier| earlier.number < epoch.number);
             self.epochs.push(epoch);
         }
-        self.epochs.drain(..self.epochs.len().saturating_sub(EPOCHS));
-        self.mark = load
-            .parsed()
-            .last()
-            .and_then(|last| Mark::of(last.bytes()))
-            .or(self.mark);
+        let excess = self.epochs.len().saturating_sub(EPOCHS);
+        self.epochs.drain(..excess);
+
+        if let Some(last_batch) = load.parsed().last()
+            && let Some(mark) = Mark::of(last_batch.bytes())
+        {
+            self.mark = Some(mark);
+        }
     }
 
     /// The offset after the last record that was read.
@@ -128,13 +138,14 @@ impl Account {
         self.epochs.last().map(|epoch| epoch.end)
     }
 
-    /// Forgets all from an offset on, where the source now has other records.
+    /// Forgets everything from `offset` on, because the source was truncated there.
     pub fn rewind(&mut self, offset: i64) {
-        self.epochs
-            .truncate(self.epochs.partition_point(|epoch| epoch.end < offset) + 1);
+        let earlier_epochs = self.epochs.partition_point(|epoch| epoch.end < offset);
+        self.epochs.truncate(earlier_epochs + 1);
         if let Some(last) = self.epochs.last_mut() {
             last.end = last.end.min(offset);
         }
+
         self.mark.take_if(|mark| mark.offset >= offset);
         self.lost = self.lost.within(&(0..offset));
     }

@@ -1,6 +1,10 @@
-//! Finds out whether logs are still those that an earlier run has read or written.
+//! Checks whether a log is still the log that an earlier run has read or written.
 //!
-//! The end of a log does not tell: one that was truncated, or created again before Kafka 2.8, may have grown since.
+//! The end offset cannot show that: a log that was truncated, or recreated before Kafka 2.8 introduced topic ids, may
+//! have grown again since. So two other pieces of evidence from the [`Account`] are used:
+//!
+//! - The mark is a record that must still be at its offset, unless it has been deleted.
+//! - The leader epochs locate a truncation, in the same way as a follower replica does.
 
 use std::collections::HashMap;
 
@@ -17,52 +21,70 @@ use crate::transfer::source::{Kind, Source, Step};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lineage {
-    /// Before this offset, the log is the one that was read.
+    /// Before this offset, the log is the one that was read. `i64::MAX` means that no limit is known.
     SameBefore(i64),
-    /// It has another record where one was read, and nothing tells since when.
+    /// The log has other records than were read, and the point of divergence is unknown.
     Other,
-    /// The record by which it was known is gone, for example by retention.
+    /// There is no evidence either way, for example because retention has deleted the marked record.
     Unknown,
 }
 
 pub(crate) type Lineages = HashMap<SourcePartition, Lineage>;
 
-/// Has an answer for each of `accounts`. `topics` are as `source` has them now.
+/// Returns a lineage for each of `accounts`. `topics` are the topics as `source` has them now.
 pub(crate) async fn trace(
     source: &Source,
     topics: &[Topic],
     accounts: &[(SourcePartition, Account)],
 ) -> Result<Lineages> {
-    let marks = accounts.iter().filter_map(|(own, account)| Some((*own, account.mark?)));
-    let matches = find_marks(source, topics, marks.collect()).await?;
-    let mut questions = HashMap::new();
-    // Without an id, the epochs may be those of another topic.
-    for (own, account) in accounts.iter().filter(|(own, _)| !topics[own.topic].id.is_nil()) {
-        let question = Question {
+    let marks = accounts
+        .iter()
+        .filter_map(|(partition, account)| Some((*partition, account.mark?)));
+    let mark_matches = find_marks(source, topics, marks.collect()).await?;
+
+    let mut searches = HashMap::new();
+    for (partition, account) in accounts {
+        // Without a topic id, the leader's epochs may be those of a recreated topic.
+        if topics[partition.topic].id.is_nil() {
+            continue;
+        }
+
+        let search = EpochSearch {
             epochs: account.epochs.clone(),
-            has_diverged: matches.get(own) == Some(&false),
+            has_diverged: mark_matches.get(partition) == Some(&false),
         };
-        questions.insert(own.named(topics), question);
+        searches.insert(partition.named(topics), search);
     }
-    let ends = match &source.0 {
-        Kind::Cluster(cluster) => common_ends(&cluster.admin, questions).await?,
+    let divergences = match &source.0 {
+        Kind::Cluster(cluster) => find_divergences(&cluster.admin, searches).await?,
         Kind::Backup(_) => HashMap::new(),
     };
+
     let mut lineages = Lineages::new();
-    for (own, account) in accounts {
-        let lineage = match (ends.get(&own.named(topics)), matches.get(own)) {
-            (Some(Some(end)), Some(false)) if account.mark.is_some_and(|mark| mark.offset < *end) => Lineage::Other,
-            (Some(Some(end)), _) => Lineage::SameBefore(*end),
-            (_, Some(true)) => Lineage::SameBefore(i64::MAX),
-            (Some(None), _) | (None, Some(false)) => Lineage::Other,
-            (None, None) => Lineage::Unknown,
-        };
-        lineages.insert(*own, lineage);
+    for (partition, account) in accounts {
+        let divergence = divergences.get(&partition.named(topics)).copied();
+        let mark_matches = mark_matches.get(partition).copied();
+        lineages.insert(*partition, weigh_evidence(account, divergence, mark_matches));
     }
     Ok(lineages)
 }
 
-/// For each mark at whose offset there is a record, whether it is that one.
+/// Combines what the epochs and the mark show. Either is `None` if it could not be checked.
+fn weigh_evidence(account: &Account, divergence: Option<Divergence>, mark_matches: Option<bool>) -> Lineage {
+    match (divergence, mark_matches) {
+        // The epochs claim that the log is unchanged at the mark, but the record there is another one.
+        (Some(Divergence::At(end)), Some(false)) if account.mark.is_some_and(|mark| mark.offset < end) => {
+            Lineage::Other
+        }
+        (Some(Divergence::At(end)), _) => Lineage::SameBefore(end),
+        (_, Some(true)) => Lineage::SameBefore(i64::MAX),
+        (Some(Divergence::BeforeKnownEpochs), _) | (None, Some(false)) => Lineage::Other,
+        (None, None) => Lineage::Unknown,
+    }
+}
+
+/// Reads the record at the offset of each mark, and returns whether it is the marked record. A partition has no entry
+/// if there is no record at that offset, or if it cannot be read.
 async fn find_marks(
     source: &Source,
     topics: &[Topic],
@@ -77,6 +99,7 @@ async fn find_marks(
             });
         }
     }
+
     let mut matches = HashMap::new();
     let mut scan = source.scan(&ranges, topics)?;
     loop {
@@ -90,61 +113,79 @@ async fn find_marks(
             )) => return Err(refused(gap.to_string())),
             Ok(Step::Missing(_) | Step::Damaged(_) | Step::Changed(_)) => continue,
             Ok(Step::End) => return Ok(matches),
-            // Whoever may write to a target need not be allowed to read it.
+            // A user with Write permission on a target may lack Read permission.
             Err(Error::Kafka(e)) if e.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED => return Ok(matches),
             Err(e) => return Err(e),
         };
-        let own = scan.own(&load.partition);
+        let partition = scan.own(&load.partition);
         load.visit(|record| {
-            matches.insert(own, marks[&own].is(record));
+            matches.insert(partition, marks[&partition].is(record));
         })?;
     }
 }
 
-struct Question {
+/// The state of the search for the offset at which a log diverges from what was read.
+struct EpochSearch {
+    /// The epochs of the account that are left to check. The newest is checked first.
     epochs: Vec<Epoch>,
+    /// Whether the log is already known to differ, from its mark or from a newer epoch.
     has_diverged: bool,
 }
 
-/// Where each log parts from what was read, as a replica finds that out (KIP-279). `None` if that is before all epochs
-/// that are remembered. A leader that does not tell has no entry.
-async fn common_ends(
+#[derive(Clone, Copy)]
+enum Divergence {
+    /// The epochs agree up to this offset.
+    At(i64),
+    /// The log differs in all epochs that the account remembers.
+    BeforeKnownEpochs,
+}
+
+/// Finds where each log diverges from what was read, as a follower replica does (KIP-279): it requests the end offset
+/// of the newest epoch, and goes back until the leader knows the same epoch. A partition has no entry if its leader
+/// does not report epochs.
+async fn find_divergences(
     admin: &Admin,
-    mut open: HashMap<TopicPartition, Question>,
-) -> Result<HashMap<TopicPartition, Option<i64>>> {
-    let mut ends = HashMap::new();
+    mut searches: HashMap<TopicPartition, EpochSearch>,
+) -> Result<HashMap<TopicPartition, Divergence>> {
+    let mut divergences = HashMap::new();
     loop {
-        let last = |(tp, question): (&TopicPartition, &Question)| Some((tp.clone(), question.epochs.last()?.number));
-        let asked = Vec::from_iter(open.iter().filter_map(last));
-        if asked.is_empty() {
-            return Ok(ends);
+        let requests: Vec<_> = searches
+            .iter()
+            .filter_map(|(partition, search)| Some((partition.clone(), search.epochs.last()?.number)))
+            .collect();
+        if requests.is_empty() {
+            return Ok(divergences);
         }
-        for (partition, answer) in admin.epoch_ends(&asked).await {
-            let Some(mut question) = open.remove(&partition) else {
+
+        for (partition, response) in admin.epoch_ends(&requests).await {
+            let Some(mut search) = searches.remove(&partition) else {
                 continue;
             };
-            let Some(own) = question.epochs.pop() else { continue };
-            let theirs = match answer {
-                Ok(Some(theirs)) => theirs,
+            let Some(read) = search.epochs.pop() else { continue };
+            let leader = match response {
+                Ok(Some(leader)) => leader,
                 Err(e) if e.is_retriable() => return Err(e.into()),
                 Ok(None) | Err(_) => continue,
             };
-            // A replica that has copied a compacted log may lack an epoch without any truncation.
-            if theirs.epoch == own.number || (theirs.offset >= own.end && !question.has_diverged) {
-                let is_last = !ends.contains_key(&partition);
-                ends.insert(
-                    partition,
-                    Some(if is_last {
-                        theirs.offset
-                    } else {
-                        theirs.offset.min(own.end)
-                    }),
-                );
+
+            // A leader that has replicated a compacted log may lack an epoch, although nothing was truncated.
+            let only_lacks_epoch = leader.offset >= read.end && !search.has_diverged;
+            if leader.epoch == read.number || only_lacks_epoch {
+                // The newest epoch may have grown since it was read. An older epoch agrees only as far as it was read.
+                let is_newest_epoch = !divergences.contains_key(&partition);
+                let end = if is_newest_epoch {
+                    leader.offset
+                } else {
+                    leader.offset.min(read.end)
+                };
+                divergences.insert(partition, Divergence::At(end));
             } else {
-                question.epochs.retain(|epoch| epoch.number <= theirs.epoch);
-                question.has_diverged = true;
-                ends.insert(partition.clone(), None);
-                open.insert(partition, question);
+                search.epochs.retain(|epoch| epoch.number <= leader.epoch);
+                search.has_diverged = true;
+
+                // This result stands unless an older epoch agrees in a later round.
+                divergences.insert(partition.clone(), Divergence::BeforeKnownEpochs);
+                searches.insert(partition, search);
             }
         }
     }

@@ -1,7 +1,10 @@
-//! What has happened to each offset of the source: it was copied once, skipped by a rule of the user's, or lost.
+//! Accounts for every offset of the source: it was copied once, skipped by one of the user's rules, or lost.
 //!
-//! An [`account`] holds that for one partition, as [`ranges`] of offsets. [`lineage`] checks that an account still belongs to
-//! the log that is there now. Whatever was not copied although it should have been is a [`shortfall`].
+//! - [`account`] holds what a copy remembers about one partition between runs. A ledger stores it for a target cluster,
+//!   and the manifest for a backup.
+//! - [`lineage`] checks that an account still describes the log that is there now, before a run resumes from it.
+//! - [`shortfall`] lists the ways in which something that should have been copied was not.
+//! - [`ranges`] is the set of offsets that the others use.
 
 pub(crate) mod account;
 pub(crate) mod lineage;

@@ -1,10 +1,10 @@
-//! A set of offsets.
+//! A set of offsets, stored as ranges.
 
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-/// Sorted ranges that do not touch each other.
+/// The ranges are sorted and not empty, and neither overlap nor touch each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Ranges(Vec<Range<i64>>);
@@ -12,12 +12,9 @@ pub(crate) struct Ranges(Vec<Range<i64>>);
 impl Ranges {
     pub fn of_offsets(mut offsets: Vec<i64>) -> Self {
         offsets.sort_unstable();
-        Self(
-            offsets
-                .chunk_by(|a, b| a + 1 >= *b)
-                .map(|run| run[0]..run[run.len() - 1] + 1)
-                .collect(),
-        )
+
+        let consecutive = offsets.chunk_by(|a, b| a + 1 >= *b);
+        Self(consecutive.map(|run| run[0]..run[run.len() - 1] + 1).collect())
     }
 
     pub fn iter(&self) -> impl Iterator<Item = Range<i64>> + use<'_> {
@@ -28,6 +25,8 @@ impl Ranges {
         if new.is_empty() {
             return;
         }
+
+        // The ranges at `first..after` overlap or touch the new range, and are merged with it.
         let first = self.0.partition_point(|range| range.end < new.start);
         let after = self.0.partition_point(|range| range.start <= new.end);
         if first < after {
@@ -40,23 +39,26 @@ impl Ranges {
         self.first_absent(offset) != offset
     }
 
-    /// The first offset from this one on that is not in the set.
+    /// Returns the first offset at or after `offset` that is not in the set.
     pub fn first_absent(&self, offset: i64) -> i64 {
-        match self.0.get(self.0.partition_point(|range| range.end <= offset)) {
+        let index = self.0.partition_point(|range| range.end <= offset);
+        match self.0.get(index) {
             Some(range) if range.start <= offset => range.end,
             _ => offset,
         }
     }
 
-    /// What the set has of a range.
+    /// Returns the offsets in `bounds` that are in the set.
     pub fn within(&self, bounds: &Range<i64>) -> Self {
         let parts = self.0.iter().map(|range| overlap(range, bounds));
         Self(parts.filter(|part| !part.is_empty()).collect())
     }
 
-    /// What the set lacks of a range.
+    /// Returns the offsets in `bounds` that are not in the set.
     pub fn absent(&self, bounds: &Range<i64>) -> Self {
-        let (mut absent, mut next) = (Self::default(), bounds.start);
+        let mut absent = Self::default();
+        let mut next = bounds.start;
+
         for range in self.within(bounds).0 {
             absent.insert(next..range.start);
             next = range.end;
@@ -66,12 +68,12 @@ impl Ranges {
     }
 }
 
-/// Empty if they have nothing in common.
+/// Returns the intersection of two ranges, which may be empty.
 pub(crate) fn overlap(a: &Range<i64>, b: &Range<i64>) -> Range<i64> {
     a.start.max(b.start)..a.end.min(b.end)
 }
 
-/// `offsets 3 to 7`
+/// Formats `3..8` as `offsets 3 to 7`.
 pub(crate) fn in_words(offsets: &Range<i64>) -> String {
     format!("offsets {} to {}", offsets.start, offsets.end - 1)
 }

@@ -1,4 +1,5 @@
-//! What a copy should have brought to its target and has not. Each of these makes the exit code 1.
+//! The ways in which a copy can fall short: something should have reached the target, and has not. A shortfall does not
+//! stop the copy, but makes its exit code 1.
 
 use std::ops::Range;
 
@@ -16,13 +17,19 @@ pub enum Shortfall {
         partition: TopicPartition,
         offsets: Range<i64>,
     },
-    #[error("partition {partition} of the source was truncated: it has lost the records at {}; the target keeps them, and gets the \
-         new ones after them", in_words(.offsets))]
+    #[error(
+        "partition {partition} of the source was truncated: it has lost the records at {}; the target keeps them, \
+         and gets the new ones after them",
+        in_words(.offsets)
+    )]
     Truncated {
         partition: TopicPartition,
         offsets: Range<i64>,
     },
-    #[error("the backup lacks {} of partition {partition}, which were deleted before they were copied", in_words(.offsets))]
+    #[error(
+        "the backup lacks {} of partition {partition}, which were deleted before they were copied",
+        in_words(.offsets)
+    )]
     NeverBackedUp {
         partition: TopicPartition,
         offsets: Range<i64>,
@@ -32,6 +39,7 @@ pub enum Shortfall {
         partition: TopicPartition,
         offsets: Range<i64>,
     },
+    /// The consumer has reported offsets or partitions that it could not read.
     #[error("{0}")]
     Unread(Gap),
     #[error("{0}")]
@@ -42,7 +50,10 @@ pub enum Shortfall {
     Archived(usize, TopicPartition),
     #[error("partition {0} was skipped, because no leader responds; it is backed up once it has one")]
     Offline(TopicPartition),
-    #[error("this backup has older records of topic {0} than the one that was restored, and they were not copied; {advice}", advice = restart_advice(.0))]
+    #[error(
+        "this backup has older records of topic {0} than the one that was restored, and they were not copied; {advice}",
+        advice = restart_advice(.0)
+    )]
     OlderThanRestored(String),
     #[error(
         "{records} records of partition {partition} are due, but wait behind offset {offset}, \
@@ -54,7 +65,8 @@ pub enum Shortfall {
         records: u64,
     },
     #[error(
-        "earlier runs have left the source's schema ids in partition {0}; delete the topic in the target, and copy it again"
+        "earlier runs have left the source's schema ids in partition {0}; delete the topic in the target, and copy \
+         it again"
     )]
     MixedSchemaIds(TopicPartition),
     /// Why the offsets of groups were not set.
@@ -62,9 +74,10 @@ pub enum Shortfall {
     Groups(String),
 }
 
-/// How to start over with one topic. `--restart` alone would double all others.
+/// Advises how to start over with one topic. A plain `--restart` would duplicate the records of all other topics.
 pub(crate) fn restart_advice(topic: &str) -> String {
     format!(
-        "the same command with '--topic {topic} --restart' and no other topic copies all that the source has of it, after what the target has"
+        "the same command with '--topic {topic} --restart' and no other topic copies all that the source has of it, \
+         after what the target has"
     )
 }

@@ -1,4 +1,8 @@
-//! Lets groups go on in the target with the record that they would read next in the source.
+//! Translates committed offsets, so that a group resumes in the target with the record that it would read next in the
+//! source.
+//!
+//! A group never moves backwards in the target, and never past a record that it has read on neither side. Groups that
+//! are active in the target are not changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,18 +21,20 @@ use crate::error::Result;
 use crate::inventory::{Facts, Topic};
 use crate::transfer::sink::SourcePartition;
 
+/// Offsets to commit, by group.
 pub(crate) type Offsets = BTreeMap<String, Vec<(TopicPartition, i64)>>;
 
+/// The outcome of moving groups, for the user.
 #[derive(Debug, Default)]
 pub(crate) struct Remarks {
-    /// About the groups that should have moved and have not.
+    /// A message for each group that should have moved and has not.
     pub gaps: Vec<String>,
     pub warnings: Vec<String>,
     /// The new offsets of each group.
     pub moves: Vec<(String, Vec<(TopicPartition, i64)>)>,
 }
 
-/// Where a group stands in a partition of the source.
+/// A group's committed offset in a partition of the source.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Commit<'a> {
     pub kind: Kind,
@@ -37,48 +43,59 @@ pub(crate) struct Commit<'a> {
     pub metadata: Option<&'a String>,
 }
 
-/// None unless the groups of the topic go along.
+/// Returns the commits of all consumer groups and share groups in a partition. There are none unless groups are copied.
 pub(crate) fn commits<'a>(topic: &'a Topic, facts: &'a Facts, partition: i32) -> Vec<Commit<'a>> {
-    let Some(consumers) = &topic.groups else {
+    let Some(consumer_groups) = &topic.groups else {
         return Vec::new();
     };
-    let mut all = Vec::new();
-    for (kind, groups) in [(Kind::Consumer, consumers), (Kind::Share, &facts.share_groups)] {
+
+    let mut commits = Vec::new();
+    for (kind, groups) in [(Kind::Consumer, consumer_groups), (Kind::Share, &facts.share_groups)] {
         for (group, offsets) in groups {
-            let offset = offsets.get(&partition).copied().filter(|offset| *offset >= 0);
-            let metadata = facts.offset_metadata.get(group).and_then(|all| all.get(&partition));
-            all.extend(offset.map(|offset| Commit {
+            let Some(offset) = offsets.get(&partition).copied().filter(|offset| *offset >= 0) else {
+                continue;
+            };
+            let metadata = facts
+                .offset_metadata
+                .get(group)
+                .and_then(|metadata| metadata.get(&partition));
+            commits.push(Commit {
                 kind,
                 group,
                 offset,
                 metadata,
-            }));
+            });
         }
     }
-    all
+    commits
 }
 
-/// A partition of the target.
-struct Mapped<'a> {
+/// A partition of the target, with what the offset mappings say about it. Its offsets are those of the target.
+struct TargetPartition<'a> {
     partition: TopicPartition,
+    /// The log start offset.
     first: i64,
-    /// The end of the records that the source has, too.
+    /// The offset after the last record that the source has too.
     end: i64,
-    /// All other records were written by the target's own producers, and no group of the source has read them.
+    /// The offsets that copies account for. All other records were written by the target's own producers, so no group
+    /// has read them in the source.
     copied: Ranges,
-    /// With the first copy of a record that the group has not read.
+    /// Each commit, with the target offset of the first copied record that its group has not read.
     commits: Vec<(Commit<'a>, Option<i64>)>,
 }
 
-impl Mapped<'_> {
+impl TargetPartition<'_> {
+    /// Returns the translated offset. A group that has read all copied records resumes after the last of them.
     fn resume_at(&self, first_unread: Option<i64>) -> i64 {
         first_unread.unwrap_or(self.end).max(self.first)
     }
 }
 
-pub(super) struct Translation<'a>(BTreeMap<SourcePartition, Mapped<'a>>);
+/// Translates the source's commits into offsets of the target, one offset mapping at a time.
+pub(super) struct Translation<'a>(BTreeMap<SourcePartition, TargetPartition<'a>>);
 
 impl<'a> Translation<'a> {
+    /// Collects the commits in `partitions`, and translates them through all mappings in `history`.
     pub fn new(
         history: &mut History,
         topics: &'a [Topic],
@@ -86,74 +103,77 @@ impl<'a> Translation<'a> {
         partitions: impl Iterator<Item = SourcePartition>,
     ) -> Result<Self> {
         let mut translation = Self(BTreeMap::new());
-        for own in partitions {
-            let commits = commits(&topics[own.topic], &facts[own.topic], own.number);
-            if !commits.is_empty() {
-                let (partition, first) = (own.named(&history.copies), own.offsets(&history.copies).start);
-                let commits = commits.into_iter().map(|commit| (commit, None)).collect();
-                translation.0.insert(
-                    own,
-                    Mapped {
-                        partition,
-                        first,
-                        end: first,
-                        copied: Ranges::default(),
-                        commits,
-                    },
-                );
+        for partition in partitions {
+            let commits = commits(&topics[partition.topic], &facts[partition.topic], partition.number);
+            if commits.is_empty() {
+                continue;
             }
+
+            let first = partition.offsets(&history.copies).start;
+            let target = TargetPartition {
+                partition: partition.named(&history.copies),
+                first,
+                end: first,
+                copied: Ranges::default(),
+                commits: commits.into_iter().map(|commit| (commit, None)).collect(),
+            };
+            translation.0.insert(partition, target);
         }
+
         if !translation.0.is_empty() {
-            history.runs(&mut |own, _, run| translation.add(own, &run))?;
+            history.runs(&mut |partition, _, run| translation.add(partition, &run))?;
         }
         Ok(translation)
     }
 
-    pub fn add(&mut self, own: SourcePartition, run: &Run) {
-        let Some(mapped) = self.0.get_mut(&own) else { return };
-        mapped.copied.insert(run.in_target());
+    /// Takes one more offset mapping into account.
+    pub fn add(&mut self, partition: SourcePartition, run: &Run) {
+        let Some(target) = self.0.get_mut(&partition) else {
+            return;
+        };
+
+        target.copied.insert(run.in_target());
         if run.is_outdated {
             return;
         }
-        mapped.end = mapped.end.max(run.in_target().end);
-        for (commit, unread) in mapped
-            .commits
-            .iter_mut()
-            .filter(|(commit, _)| commit.offset < run.source.end)
-        {
-            let there = run.target + (commit.offset - run.source.start).max(0);
-            *unread = Some(unread.map_or(there, |other| other.min(there)));
+        target.end = target.end.max(run.in_target().end);
+
+        for (commit, first_unread) in &mut target.commits {
+            if commit.offset < run.source.end {
+                let records_read = (commit.offset - run.source.start).max(0);
+                let unread = run.target + records_read;
+                *first_unread = Some(first_unread.map_or(unread, |other| other.min(unread)));
+            }
         }
     }
 
+    /// Commits the translated offsets in the target. A dry run only reports what would happen.
     pub async fn apply(self, admin: &Admin, is_dry_run: bool) -> Result<Remarks> {
         let mut remarks = Remarks::default();
-        // Asking about a group would make a new cluster create its topic for offsets.
+
+        // Fetching a group's offsets would make a new cluster create `__consumer_offsets`. A dry run must change
+        // nothing, so it fetches only those of the groups that the cluster lists.
         let mut existing = None;
         if is_dry_run && !self.0.is_empty() {
-            let all = admin.list_groups(&ListGroupsOptions::default()).await?.all()?;
-            existing = Some(BTreeSet::from_iter(all.into_iter().map(|group| group.group_id)));
+            let groups = admin.list_groups(&ListGroupsOptions::default()).await?.all()?;
+            let ids: BTreeSet<_> = groups.into_iter().map(|group| group.group_id).collect();
+            existing = Some(ids);
         }
+        let may_exist = |group: &&String| existing.as_ref().is_none_or(|existing| existing.contains(*group));
+
         for kind in [Kind::Consumer, Kind::Share] {
-            let mut wanted = BTreeMap::<String, Vec<(&Mapped<'_>, i64)>>::new();
-            for mapped in self.0.values() {
-                for (commit, unread) in mapped.commits.iter().filter(|(commit, _)| commit.kind == kind) {
-                    let offset = mapped.resume_at(*unread);
-                    wanted
-                        .entry(commit.group.to_owned())
-                        .or_default()
-                        .push((mapped, offset));
-                }
-            }
-            let may_exist = |group: &&String| existing.as_ref().is_none_or(|existing| existing.contains(*group));
-            let (asked, new): (Vec<_>, Vec<_>) = wanted.keys().partition(may_exist);
-            for group in new {
-                let offsets = safe_moves(group, &wanted[group], &Committed::new(), &mut remarks);
+            let desired = self.desired_offsets(kind);
+            let (groups_to_fetch, new_groups): (Vec<_>, Vec<_>) = desired.keys().partition(may_exist);
+
+            for group in new_groups {
+                let offsets = safe_moves(group, &desired[group], &Committed::new(), &mut remarks);
                 remarks.moves.push((group.clone(), offsets));
             }
+
             let mut moves = Offsets::new();
-            for (group, now) in places(admin, kind, asked.into_iter(), &mut remarks.gaps).await {
-                let offsets = safe_moves(&group, &wanted[&group], &now, &mut remarks);
+            let fetched = committed_offsets(admin, kind, groups_to_fetch.into_iter(), &mut remarks.gaps).await;
+            for (group, committed) in fetched {
+                let offsets = safe_moves(&group, &desired[&group], &committed, &mut remarks);
                 remarks.moves.push((group.clone(), offsets.clone()));
                 moves.insert(group, offsets);
             }
@@ -174,37 +194,51 @@ impl<'a> Translation<'a> {
         }
 
         if !is_dry_run {
-            self.carry_metadata(admin, &mut remarks).await;
+            self.copy_metadata(admin, &mut remarks).await;
         }
         Ok(remarks)
     }
 
-    /// Gives the source's metadata to each offset that is in the same place in the target.
-    async fn carry_metadata(&self, admin: &Admin, remarks: &mut Remarks) {
-        let mut wanted = BTreeMap::<&str, BTreeMap<&TopicPartition, OffsetAndMetadata>>::new();
-        for mapped in self.0.values() {
-            for (commit, unread) in &mapped.commits {
+    /// Returns the translated offsets of all groups of one kind.
+    fn desired_offsets(&self, kind: Kind) -> BTreeMap<String, Vec<(&TargetPartition<'a>, i64)>> {
+        let mut desired = BTreeMap::<_, Vec<_>>::new();
+        for target in self.0.values() {
+            for (commit, first_unread) in &target.commits {
+                if commit.kind == kind {
+                    let offsets = desired.entry(commit.group.to_owned()).or_default();
+                    offsets.push((target, target.resume_at(*first_unread)));
+                }
+            }
+        }
+        desired
+    }
+
+    /// Copies the metadata of each commit, if the group is at exactly the translated offset in the target.
+    async fn copy_metadata(&self, admin: &Admin, remarks: &mut Remarks) {
+        let mut desired = BTreeMap::<&str, BTreeMap<&TopicPartition, OffsetAndMetadata>>::new();
+        for target in self.0.values() {
+            for (commit, first_unread) in &target.commits {
                 if let Some(metadata) = commit.metadata.cloned() {
                     let offset = OffsetAndMetadata {
                         metadata,
-                        ..OffsetAndMetadata::new(mapped.resume_at(*unread))
+                        ..OffsetAndMetadata::new(target.resume_at(*first_unread))
                     };
-                    wanted
+                    desired
                         .entry(commit.group)
                         .or_default()
-                        .insert(&mapped.partition, offset);
+                        .insert(&target.partition, offset);
                 }
             }
         }
 
-        let requests: Vec<_> = wanted.keys().map(|group| ((*group).to_owned(), None)).collect();
-        let present = admin.list_group_offsets(&requests, false).await;
-        let updates: Vec<_> = present
+        let requests: Vec<_> = desired.keys().map(|group| ((*group).to_owned(), None)).collect();
+        let committed = admin.list_group_offsets(&requests, false).await;
+        let updates: Vec<_> = committed
             .into_iter()
-            .map(|(group, present)| {
-                let wanted = &wanted[group.as_str()];
+            .map(|(group, committed)| {
+                let desired = &desired[group.as_str()];
                 async move {
-                    let updated = update_metadata(admin, &group, present, wanted).await;
+                    let updated = update_metadata(admin, &group, committed, desired).await;
                     updated.map_err(|e| {
                         format!(
                             "warning: the offset metadata of group '{group}' was not set: {}",
@@ -220,19 +254,20 @@ impl<'a> Translation<'a> {
     }
 }
 
+/// Commits those offsets of a group again that differ from the desired ones only in their metadata.
 async fn update_metadata(
     admin: &Admin,
     group: &str,
-    present: Result<GroupOffsets, ApiError>,
-    wanted: &BTreeMap<&TopicPartition, OffsetAndMetadata>,
+    committed: Result<GroupOffsets, ApiError>,
+    desired: &BTreeMap<&TopicPartition, OffsetAndMetadata>,
 ) -> Result<(), ApiError> {
     let mut outdated = Vec::new();
-    for (partition, present) in present? {
-        if let Some((present, wanted)) = present.zip(wanted.get(&partition))
-            && present.offset == wanted.offset
-            && present.metadata != wanted.metadata
+    for (partition, committed) in committed? {
+        if let Some((committed, desired)) = committed.zip(desired.get(&partition))
+            && committed.offset == desired.offset
+            && committed.metadata != desired.metadata
         {
-            outdated.push((partition, wanted.clone()));
+            outdated.push((partition, desired.clone()));
         }
     }
     if outdated.is_empty() {
@@ -243,32 +278,47 @@ async fn update_metadata(
     results.into_iter().try_for_each(|(_, result)| result)
 }
 
-/// A group never moves backwards, and never past a record that it has read on neither side.
+/// Returns the offsets that a group can safely move to, and adds remarks where those are not the desired ones.
 fn safe_moves(
     group: &str,
-    wanted: &[(&Mapped<'_>, i64)],
-    now: &Committed,
+    desired: &[(&TargetPartition<'_>, i64)],
+    committed: &Committed,
     remarks: &mut Remarks,
 ) -> Vec<(TopicPartition, i64)> {
-    let (mut moves, mut ahead, mut held) = (Vec::new(), Vec::new(), Vec::new());
-    for &(mapped, offset) in wanted {
-        let (partition, now) = (&mapped.partition, now.get(&mapped.partition).copied());
-        let reachable = offset.min(mapped.copied.first_absent(now.unwrap_or(0).max(mapped.first)));
-        ahead.extend((now > Some(offset) && offset < mapped.end).then_some(partition));
-        held.extend((reachable < offset).then_some(partition));
-        moves.extend((now < Some(reachable)).then(|| (partition.clone(), reachable)));
+    let mut moves = Vec::new();
+    let mut ahead = Vec::new();
+    let mut held = Vec::new();
+
+    for &(target, offset) in desired {
+        let partition = &target.partition;
+        let current = committed.get(partition).copied();
+
+        // The group has read only copied records in the source, so it must stop at the first record that is not a copy.
+        let next_to_read = current.unwrap_or(0).max(target.first);
+        let reachable = offset.min(target.copied.first_absent(next_to_read));
+
+        if current.is_some_and(|current| current > offset) && offset < target.end {
+            ahead.push(partition);
+        }
+        if reachable < offset {
+            held.push(partition);
+        }
+        if current.is_none_or(|current| current < reachable) {
+            moves.push((partition.clone(), reachable));
+        }
     }
+
     if !ahead.is_empty() {
         remarks.warnings.push(format!(
-            "warning: group '{group}' is further ahead in {} of the target than in the source, and keeps its offsets; if it should read those \
-             records again, delete its offsets in the target, and run this again",
+            "warning: group '{group}' is further ahead in {} of the target than in the source, and keeps its \
+             offsets; if it should read those records again, delete its offsets in the target, and run this again",
             wording::list("partition", &ahead)
         ));
     }
     if !held.is_empty() {
         remarks.gaps.push(format!(
-            "group '{group}' has not read the target's own records in {}, so it stays before them, and will read copies again that \
-             it has read in the source",
+            "group '{group}' has not read the target's own records in {}, so it stays before them, and will read \
+             copies again that it has read in the source",
             wording::list("partition", &held)
         ));
     }
@@ -279,48 +329,58 @@ fn not_set(group: &str, why: &str) -> String {
     format!("the offsets of group '{group}' were not set: {why}")
 }
 
-/// Where groups stand. Those that do not tell are among the problems.
-async fn places(
+/// Fetches the offsets of groups. A group that does not exist has none. Any other failure is added to `problems`, and
+/// that group is omitted.
+async fn committed_offsets(
     admin: &Admin,
     kind: Kind,
     groups: impl Iterator<Item = &String>,
     problems: &mut Vec<String>,
 ) -> BTreeMap<String, Committed> {
-    let mut answers = Items::<String, Committed>::new();
+    let mut responses = Items::<String, Committed>::new();
     if kind == Kind::Share {
         let groups: Vec<String> = groups.cloned().collect();
-        for (group, now) in admin.list_share_group_offsets(&groups).await {
-            let now = now.map(|now| {
-                now.into_iter()
-                    .filter_map(|(tp, at)| Some((tp, at?.start_offset)))
+        for (group, response) in admin.list_share_group_offsets(&groups).await {
+            let offsets = response.map(|offsets| {
+                offsets
+                    .into_iter()
+                    .filter_map(|(partition, start)| Some((partition, start?.start_offset)))
                     .collect()
             });
-            answers.push((group, now));
+            responses.push((group, offsets));
         }
     } else {
-        for (group, now) in admin
-            .list_group_offsets(&Vec::from_iter(groups.map(|group| (group.clone(), None))), false)
-            .await
-        {
-            let now = now.map(|now| now.into_iter().filter_map(|(tp, at)| Some((tp, at?.offset))).collect());
-            answers.push((group, now));
+        let requests: Vec<_> = groups.map(|group| (group.clone(), None)).collect();
+        for (group, response) in admin.list_group_offsets(&requests, false).await {
+            let offsets = response.map(|offsets| {
+                offsets
+                    .into_iter()
+                    .filter_map(|(partition, commit)| Some((partition, commit?.offset)))
+                    .collect()
+            });
+            responses.push((group, offsets));
         }
     }
-    let mut places = BTreeMap::new();
-    for (group, now) in answers {
-        match now {
+
+    let mut committed = BTreeMap::new();
+    for (group, response) in responses {
+        match response {
             Err(e) if e.code != ErrorCode::GROUP_ID_NOT_FOUND => problems.push(not_set(&group, e.text())),
-            now => drop(places.insert(group, now.unwrap_or_default())),
+            response => {
+                committed.insert(group, response.unwrap_or_default());
+            }
         }
     }
-    places
+    committed
 }
 
-/// Returns a sentence for each group that has not moved.
+/// Commits offsets for the groups that are not active. Returns a message for each group that has not moved.
 pub(crate) async fn set(admin: &Admin, kind: Kind, mut moves: Offsets, is_dry_run: bool) -> Result<Vec<String>> {
     let mut problems = Vec::new();
     moves.retain(|_, offsets| !offsets.is_empty());
-    for (group, state) in states(admin, kind, &Vec::from_iter(moves.keys().cloned())).await? {
+
+    let groups: Vec<_> = moves.keys().cloned().collect();
+    for (group, state) in states(admin, kind, &groups).await? {
         if !matches!(state, None | Some(GroupState::Empty | GroupState::Dead)) {
             problems.push(not_set(&group, "it is active in the target"));
             moves.remove(&group);
@@ -329,26 +389,32 @@ pub(crate) async fn set(admin: &Admin, kind: Kind, mut moves: Offsets, is_dry_ru
     if is_dry_run || moves.is_empty() {
         return Ok(problems);
     }
-    let plan = Plan::of(
-        moves
-            .into_iter()
-            .map(|(group, offsets)| SetOffsets { kind, group, offsets }),
-    );
-    for (change, done) in plan.apply(admin).await {
-        if let Err(e) = done.and_then(|each| each.into_iter().try_for_each(|(_, done)| done)) {
+
+    let changes = moves
+        .into_iter()
+        .map(|(group, offsets)| SetOffsets { kind, group, offsets });
+    let plan = Plan::of(changes);
+    for (change, response) in plan.apply(admin).await {
+        let result = response.and_then(|partitions| partitions.into_iter().try_for_each(|(_, result)| result));
+        if let Err(e) = result {
             problems.push(not_set(&change.group, e.text()));
         }
     }
     Ok(problems)
 }
 
-/// Moves consumer groups forward. Returns a sentence for each that should have moved and has not.
-pub(crate) async fn advance(admin: &Admin, mut wanted: Offsets) -> Result<Vec<String>> {
+/// Moves consumer groups forward, but never back. Returns a message for each group that should have moved and has not.
+pub(crate) async fn advance(admin: &Admin, mut desired: Offsets) -> Result<Vec<String>> {
     let mut problems = Vec::new();
-    let places = places(admin, Kind::Consumer, wanted.keys(), &mut problems).await;
-    for (group, offsets) in &mut wanted {
-        offsets.retain(|(tp, offset)| places.get(group).is_some_and(|now| now.get(tp) < Some(offset)));
+    let committed = committed_offsets(admin, Kind::Consumer, desired.keys(), &mut problems).await;
+
+    for (group, offsets) in &mut desired {
+        match committed.get(group) {
+            Some(current) => offsets.retain(|(partition, offset)| current.get(partition) < Some(offset)),
+            None => offsets.clear(),
+        }
     }
-    problems.extend(set(admin, Kind::Consumer, wanted, false).await?);
+
+    problems.extend(set(admin, Kind::Consumer, desired, false).await?);
     Ok(problems)
 }

@@ -1,22 +1,25 @@
-//! Sets the offsets of groups in a target that has the records already.
+//! Implements `--groups-only`: sets the offsets of groups in a target that already has the records.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use kt_formats::boxed;
 
-use super::groups::{Translation, commits};
+use super::groups::{Remarks, Translation, commits};
 use super::history::{self, History};
 use super::ledger::Run;
 use super::survey;
 use crate::accounting::shortfall::Shortfall;
 use crate::error::{Result, refused};
-use crate::inventory::Inventory;
+use crate::inventory::{Facts, Inventory, Topic};
 use crate::options::Order;
 use crate::transfer::sink::SourcePartition;
 use crate::transfer::source::{Cluster, Source};
 
-/// The offsets are used as they are in the topics that were backed up, and are translated for copies of them. Without
-/// `named` groups, it takes all. `state` is the directory of the ledgers.
+/// Sets the offsets of the `named` groups in the target, or of all groups if `named` is empty.
+///
+/// In the original topic that a backup was taken from, the offsets apply unchanged. In a copy, they are translated
+/// through the ledgers in the directory `state`.
 ///
 /// # Errors
 /// The source lacks a named group, or a topic of the target is neither the original nor a known copy.
@@ -31,19 +34,7 @@ pub async fn restore_groups(
     tell: &dyn Fn(&str),
 ) -> Result<Vec<Shortfall>> {
     let mut facts = source.facts(&inventory.topics).await?;
-    let mut found = std::collections::BTreeSet::new();
-
-    for (topic, facts) in inventory.topics.iter_mut().zip(&mut facts) {
-        for groups in topic.groups.iter_mut().chain([&mut facts.share_groups]) {
-            groups.retain(|group, _| named.is_empty() || named.contains(group));
-            found.extend(groups.keys().cloned());
-        }
-    }
-    if let Some(missing) = named.iter().find(|group| !found.contains(*group)) {
-        return Err(refused(format!(
-            "the source has no offsets of group '{missing}' in these topics"
-        )));
-    }
+    select_groups(&mut inventory.topics, &mut facts, named)?;
 
     let names = &order.options.names;
     let ledger = history::open_ledger(target, &inventory, order, state).await?;
@@ -55,7 +46,7 @@ pub async fn restore_groups(
         .map(|(_, topic)| topic.ok())
         .collect();
     let copies = survey::copies(&target.admin, names, &described).await?;
-    let mut history = History::read((ledger, state), (source, &inventory), (target, copies), order, &|_| {}).await?;
+    let mut history = History::read(ledger, state, (source, &inventory), (target, copies), order, &|_| {}).await?;
 
     let topics = &inventory.topics;
     let has_commits = |partition: &SourcePartition| {
@@ -71,18 +62,41 @@ pub async fn restore_groups(
         let offsets = partition.offsets(&history.copies);
 
         if history.may_be_original(&topics[partition.topic], copy) {
+            // In the original topic, every offset maps to itself.
             translation.add(partition, &Run::new(offsets.clone(), offsets.start));
         } else if history.key(partition).is_none() && !first_copied.contains_key(&partition) {
             return Err(refused(format!(
-                "the target has neither the original of topic {}, nor a copy that was made from this machine, so the offsets \
-                 do not apply to it; no group was changed",
+                "the target has neither the original of topic {}, nor a copy that was made from this machine, so the \
+                 offsets do not apply to it; no group was changed",
                 copy.name
             )));
         }
     }
 
     let remarks = translation.apply(&target.admin, order.options.is_dry_run).await?;
+    report_moves(&remarks, tell);
+    Ok(remarks.gaps.into_iter().map(Shortfall::Groups).collect())
+}
 
+/// Drops the consumer groups and share groups that are not `named`, unless no group is named.
+fn select_groups(topics: &mut [Topic], facts: &mut [Facts], named: &[String]) -> Result {
+    let mut found = BTreeSet::new();
+    for (topic, facts) in topics.iter_mut().zip(facts) {
+        for groups in topic.groups.iter_mut().chain([&mut facts.share_groups]) {
+            groups.retain(|group, _| named.is_empty() || named.contains(group));
+            found.extend(groups.keys().cloned());
+        }
+    }
+
+    if let Some(missing) = named.iter().find(|group| !found.contains(*group)) {
+        return Err(refused(format!(
+            "the source has no offsets of group '{missing}' in these topics"
+        )));
+    }
+    Ok(())
+}
+
+fn report_moves(remarks: &Remarks, tell: &dyn Fn(&str)) {
     for (group, offsets) in &remarks.moves {
         if offsets.is_empty() {
             tell(&format!("group {group} keeps its offsets"));
@@ -94,5 +108,4 @@ pub async fn restore_groups(
         }
     }
     remarks.warnings.iter().for_each(|line| tell(line));
-    Ok(remarks.gaps.into_iter().map(Shortfall::Groups).collect())
 }

@@ -1,4 +1,11 @@
-//! What a target cluster has got from earlier runs of a copy, and from its relatives.
+//! What a target cluster already has from earlier copies.
+//!
+//! A [`History`] combines the ledger of this copy with the ledgers of its [relatives](super::relatives), which are
+//! other copies between the same topics. Its core is [`History::runs`], which yields the offset mappings of all those
+//! ledgers. Both the records to skip and the translated offsets of groups follow from these mappings.
+//!
+//! Throughout this folder, `topics` are the topics of the source, and `copies` are their counterparts in the target, in
+//! the same order. A [`Run`] is an offset mapping, while "a run" in prose is one execution of the copy.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
@@ -19,7 +26,7 @@ use crate::planning::read_plan::{OffsetsToRead, Present, ReadPlan};
 use crate::transfer::sink::{Earlier, SourcePartition};
 use crate::transfer::source::{Cluster, Kind, Source};
 
-/// Both sides as they are now.
+/// The source and the target of the copy, with their topics as they are now.
 pub(super) struct Sides<'a> {
     pub source: &'a Source,
     pub topics: &'a [Topic],
@@ -27,29 +34,51 @@ pub(super) struct Sides<'a> {
     pub copies: &'a [Topic],
 }
 
-/// How a run relates to the earlier ones, in one topic. The numbers are those of pairs.
+/// How this run relates to the earlier runs for one topic. The numbers are those of pairs in the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Past {
+    /// No earlier run has written to this topic of the target.
     None,
+    /// This run continues where the last one stopped.
     Resumed(u32),
-    /// They wrote to another topic of the same name, and this one has records.
+    /// Earlier runs wrote to another topic with the same name, and the present topic has had records.
     Replaced,
-    /// All that was copied so far is outdated.
+    /// This run starts over, so everything that was copied before is outdated.
     Restarted(Option<u32>),
+}
+
+impl Past {
+    fn is_restarted(self) -> bool {
+        matches!(self, Self::Restarted(_))
+    }
+}
+
+/// The topics, by index, for which the offset mappings show something to report.
+#[derive(Default)]
+struct Contents {
+    /// A relative has transferred records of the topic.
+    related: BTreeSet<usize>,
+    /// The target has deleted copies of records that the source still has.
+    deleted: BTreeSet<usize>,
+    /// The target still has copies of records that the source still has.
+    kept: BTreeSet<usize>,
 }
 
 #[derive(Debug)]
 pub(crate) struct History {
     pub(super) ledger: Ledger,
     target: Source,
+    /// Whether the target is the cluster that the records originally came from.
     is_origin: bool,
-    /// For each topic, that of the target, as it was before this run.
+    /// The topics of the target, with the offsets that they had before this run.
     pub(super) copies: Vec<Topic>,
+    /// One entry for each topic.
     pasts: Vec<Past>,
     relatives: Vec<Relative>,
 }
 
-/// Opens the ledger of a copy. The target is looked at afterwards, when no other run can write to it any more.
+/// Opens and locks the ledger of a copy. Read the offsets of the target only after this, when no other run can move
+/// them any more.
 pub(super) async fn open_ledger(target: &Cluster, inventory: &Inventory, order: &Order, dir: &Path) -> Result<Ledger> {
     let copy = format!(
         "{} to {} {}",
@@ -76,126 +105,173 @@ async fn cluster_id(cluster: &Cluster) -> Result<String> {
 }
 
 impl History {
+    /// Checks `ledger` against the target, and finds the relatives among the other ledgers in `dir`.
     pub(super) async fn read(
-        (ledger, dir): (Ledger, &Path),
+        ledger: Ledger,
+        dir: &Path,
         (source, inventory): (&Source, &Inventory),
         (target, copies): (&Cluster, Vec<Topic>),
         order: &Order,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
-        let (topics, id) = (&inventory.topics, cluster_id(target).await?);
-        let origin = Inventory::cluster_of(&inventory.origin);
+        let topics = &inventory.topics;
+        let origin_id = Inventory::cluster_of(&inventory.origin);
+        let target_id = cluster_id(target).await?;
+
         let pasts = topics
             .iter()
             .zip(&copies)
-            .map(|(topic, copy)| past(&ledger, topic, copy, order));
+            .map(|(topic, copy)| past(&ledger, topic, copy, order))
+            .collect();
         let mut history = Self {
-            pasts: pasts.collect(),
+            pasts,
             ledger,
             target: Source::cluster(target.clone()),
-            is_origin: id == origin,
+            is_origin: target_id == origin_id,
             copies,
             relatives: Vec::new(),
         };
         history.check_target(target, tell).await?;
+
         let sides = Sides {
             source,
             topics,
             target: &history.target,
             copies: &history.copies,
         };
-        for (direction, from, to) in [(Direction::Same, origin, &*id), (Direction::Back, &id, origin)] {
+        let directions = [
+            (Direction::Same, origin_id, target_id.as_str()),
+            (Direction::Back, target_id.as_str(), origin_id),
+        ];
+        for (direction, from, to) in directions {
             let connects = |copy: &str| Inventory::cluster_of(copy) == from && copy.contains(&format!(" to {to} "));
 
-            // The other ledgers of this very copy are for other topics.
+            // Other ledgers with this copy's own description are for other topics, so they are not relatives.
             for other in ledgers::list(dir, |copy| connects(copy) && copy != history.ledger.header.copy)? {
-                history
-                    .relatives
-                    .extend(Relative::of(other, direction, &sides, &order.options, tell).await?);
+                let relative = Relative::of(other, direction, &sides, &order.options, tell).await?;
+                history.relatives.extend(relative);
             }
         }
-        history.check_contents(topics, if order.sequel.is_none() { tell } else { &|_| {} })?;
+
+        // A job that takes over from another job does not repeat these notes.
+        let tell = if order.sequel.is_none() { tell } else { &|_: &str| {} };
+        history.check_contents(topics, tell)?;
         Ok(history)
     }
 
-    pub(super) fn key(&self, own: SourcePartition) -> Option<Key> {
-        match self.pasts[own.topic] {
-            Past::Resumed(number) => Some((number, own.number)),
+    /// Returns the partition's key in the ledger, if its topic is resumed. After [`History::begin`], all topics are.
+    pub(super) fn key(&self, partition: SourcePartition) -> Option<Key> {
+        match self.pasts[partition.topic] {
+            Past::Resumed(number) => Some((number, partition.number)),
             Past::None | Past::Replaced | Past::Restarted(_) => None,
         }
     }
 
-    fn position(&self, own: SourcePartition) -> Option<&Position> {
-        self.ledger.state.positions.get(&self.key(own)?)
+    fn position(&self, partition: SourcePartition) -> Option<&Position> {
+        self.ledger.state.positions.get(&self.key(partition)?)
     }
 
-    pub fn earlier(&self, own: SourcePartition) -> Option<Earlier> {
-        let (at, (pair, _)) = (self.position(own)?, self.key(own)?);
+    /// Returns how far earlier runs of this copy have come in a partition.
+    pub fn earlier(&self, partition: SourcePartition) -> Option<Earlier> {
+        let position = self.position(partition)?;
+        let (pair, _) = self.key(partition)?;
+
         Some(Earlier {
             topic_id: self.ledger.state.pairs[&pair].source_id,
-            next: at.next,
-            account: at.account.clone(),
+            next: position.next,
+            account: position.account.clone(),
         })
     }
 
-    pub fn rewind(&mut self, own: SourcePartition, offset: i64) -> Result {
-        self.key(own).map_or(Ok(()), |key| self.ledger.rewind(key, offset))
+    /// Moves a partition back to the offset at which the source was truncated.
+    pub fn rewind(&mut self, partition: SourcePartition, offset: i64) -> Result {
+        self.key(partition)
+            .map_or(Ok(()), |key| self.ledger.rewind(key, offset))
     }
 
     /// Refuses a target that has lost what was copied, and finds the last batches of a run that was killed.
     async fn check_target(&mut self, target: &Cluster, tell: &dyn Fn(&str)) -> Result {
-        let resumed =
-            Vec::from_iter(SourcePartition::all(&self.copies).filter_map(|own| Some((own, self.position(own)?))));
-        let marks = Vec::from_iter(resumed.iter().map(|(own, at)| (*own, Account::of_mark(at.target_mark))));
+        let resumed: Vec<_> = SourcePartition::all(&self.copies)
+            .filter_map(|partition| Some((partition, self.position(partition)?)))
+            .collect();
+        let marks: Vec<_> = resumed
+            .iter()
+            .map(|(partition, position)| (*partition, Account::of_mark(position.target_mark)))
+            .collect();
         let lineages = lineage::trace(&self.target, &self.copies, &marks).await?;
+
         let mut ends = HashMap::new();
-        for (own, at) in resumed {
-            let (partition, end) = (own.named(&self.copies), own.offsets(&self.copies).end);
-            if at.target_next > end || lineages[&own] == Lineage::Other {
+        for (partition, position) in resumed {
+            let name = partition.named(&self.copies);
+            let end = partition.offsets(&self.copies).end;
+
+            if position.target_next > end || lineages[&partition] == Lineage::Other {
                 return Err(refused(format!(
-                    "partition {partition} of the target has lost records of an earlier run: it was truncated, or \
+                    "partition {name} of the target has lost records of an earlier run: it was truncated, or \
                      created again; --verify reports which, and --rename copies everything to a new topic"
                 )));
             }
-            ends.extend(self.key(own).map(|key| (partition, (key, end))));
+            if let Some(key) = self.key(partition) {
+                ends.insert(name, (key, end));
+            }
         }
+
         recover::recover(target, &mut self.ledger, &ends, tell).await
     }
 
-    /// Tells what the target has that a user may not expect, and what it has no longer.
-    fn check_contents(&mut self, topics: &[Topic], tell: &dyn Fn(&str)) -> Result {
-        let (copies, mut related, mut deleted, mut kept) =
-            (self.copies.clone(), BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
-        self.runs(&mut |own, relative, run| {
-            let first = own.offsets(&copies).start;
-            match (relative, run.clone().split(own.offsets(topics).start).1) {
-                _ if run.is_outdated => {}
-                (Some(_), _) => drop(related.insert(own.topic)),
-                (None, Some(run)) => {
-                    deleted.extend((run.target < first).then_some(own.topic));
-                    kept.extend((run.in_target().end > first).then_some(own.topic));
-                }
-                (None, None) => {}
+    fn contents(&mut self, topics: &[Topic]) -> Result<Contents> {
+        let copies = self.copies.clone();
+        let mut contents = Contents::default();
+
+        self.runs(&mut |partition, relative, run| {
+            if run.is_outdated {
+                return;
+            }
+            if relative.is_some() {
+                contents.related.insert(partition.topic);
+                return;
+            }
+
+            let (_, still_in_source) = run.split(partition.offsets(topics).start);
+            let Some(run) = still_in_source else { return };
+
+            let target_start = partition.offsets(&copies).start;
+            if run.target < target_start {
+                contents.deleted.insert(partition.topic);
+            }
+            if run.in_target().end > target_start {
+                contents.kept.insert(partition.topic);
             }
         })?;
-        for (index, copy) in copies.iter().enumerate().filter(|(_, copy)| !copy.is_unused()) {
+        Ok(contents)
+    }
+
+    /// Reports records in the target that the user may not expect, and copied records that the target has deleted.
+    /// Refuses to append to a topic that was replaced, or that belongs to a schema registry.
+    fn check_contents(&mut self, topics: &[Topic], tell: &dyn Fn(&str)) -> Result {
+        let Contents { related, deleted, kept } = self.contents(topics)?;
+
+        for (index, copy) in self.copies.iter().enumerate().filter(|(_, copy)| !copy.is_unused()) {
             let name = &copy.name;
             if deleted.contains(&index) {
-                let advice = match kept.contains(&index) {
-                    true => "--rename copies everything to a new topic".to_owned(),
-                    false => restart_advice(&topics[index].name),
+                let advice = if kept.contains(&index) {
+                    "--rename copies everything to a new topic".to_owned()
+                } else {
+                    restart_advice(&topics[index].name)
                 };
                 tell(&format!(
                     "warning: topic {name} of the target has deleted records that an earlier run has copied; {advice}"
                 ));
             }
+
+            // The remaining checks are for a topic whose records no ledger explains.
             if matches!(self.pasts[index], Past::Resumed(_)) || related.contains(&index) {
                 continue;
             }
             if self.pasts[index] == Past::Replaced {
                 return Err(refused(format!(
-                    "topic {name} of the target has records, but is not the one that the last run wrote to: it was created \
-                     again, or this is another cluster with the same id; {}",
+                    "topic {name} of the target has records, but is not the one that the last run wrote to: it was \
+                     created again, or this is another cluster with the same id; {}",
                     restart_advice(&topics[index].name)
                 )));
             }
@@ -210,11 +286,10 @@ impl History {
                 "topic {name} of the target has had records before; the copies are appended after them"
             ));
         }
+
         if !related.is_empty() {
-            let names = wording::list(
-                "topic",
-                &Vec::from_iter(related.iter().map(|index| &copies[*index].name)),
-            );
+            let names: Vec<_> = related.iter().map(|index| &self.copies[*index].name).collect();
+            let names = wording::list("topic", &names);
             tell(&format!(
                 "skipping the records of {names} that another copy has brought to the target, or taken from it"
             ));
@@ -222,90 +297,114 @@ impl History {
         Ok(())
     }
 
-    /// Refuses to restore records to the very topic that they are from, while it has them.
+    /// Refuses to restore a backup into the topic that it was taken from, while that topic still has the records.
     pub async fn check_original(&self, read_plan: &ReadPlan) -> Result {
         let Kind::Backup(backup) = &read_plan.source.0 else {
             return Ok(());
         };
+
         let mut suspects = Vec::new();
         for range in &read_plan.to_read.ranges {
             let partition = range.partition;
-            let (topic, copy) = (&read_plan.topics[partition.topic], &self.copies[partition.topic]);
-            let may_be_same = self.may_be_original(topic, copy);
-            let is_new = self.key(partition).is_none() && !read_plan.to_read.present.contains_key(&partition);
-            if may_be_same
-                && (is_new || !topic.id.is_nil())
-                && !overlap(&range.offsets, &partition.offsets(&self.copies)).is_empty()
-            {
-                suspects.push((
-                    partition,
-                    Account::of_mark(backup.account(partition.named(&read_plan.topics)).mark),
-                ));
+            let topic = &read_plan.topics[partition.topic];
+            if !self.may_be_original(topic, &self.copies[partition.topic]) {
+                continue;
+            }
+
+            // Without topic ids, a topic that a known copy has written to is taken for that copy.
+            let is_known_copy = self.key(partition).is_some() || read_plan.to_read.present.contains_key(&partition);
+            if topic.id.is_nil() && is_known_copy {
+                continue;
+            }
+
+            if !overlap(&range.offsets, &partition.offsets(&self.copies)).is_empty() {
+                let mark = backup.account(partition.named(&read_plan.topics)).mark;
+                suspects.push((partition, Account::of_mark(mark)));
             }
         }
+
+        // An equal topic id is proof. Without ids, only a record that differs from the backup's clears a suspect.
         let lineages = lineage::trace(&self.target, &self.copies, &suspects).await?;
-        let is_original = |partition: &&SourcePartition| {
-            !read_plan.topics[partition.topic].id.is_nil() || lineages[partition] != Lineage::Other
-        };
-        match suspects.iter().map(|(partition, _)| partition).find(is_original) {
+        let original = suspects
+            .iter()
+            .map(|(partition, _)| partition)
+            .find(|partition| !read_plan.topics[partition.topic].id.is_nil() || lineages[*partition] != Lineage::Other);
+
+        match original {
             Some(partition) => Err(refused(format!(
-                "topic {} of the target is the one that was backed up, and still has its records, so they would be there twice; \
-                 restore it under another name with --rename, or only its groups with --groups-only",
+                "topic {} of the target is the one that was backed up, and still has its records, so they would be \
+                 there twice; restore it under another name with --rename, or only its groups with --groups-only",
                 self.copies[partition.topic].name
             ))),
             None => Ok(()),
         }
     }
 
-    /// All records that copies have brought to the target or taken from it. Those of a relative come with its direction.
-    pub(super) fn runs(&mut self, each: &mut dyn FnMut(SourcePartition, Option<Direction>, Run)) -> Result {
-        let (pasts, mut indexes) = (&self.pasts, HashMap::new());
-        for (index, past) in pasts.iter().enumerate() {
-            if let Past::Resumed(number) | Past::Restarted(Some(number)) = past {
-                indexes.insert(*number, index);
+    /// Calls `on_run` with the offset mappings of all records that copies have brought to the target, or taken from it.
+    /// The direction is `None` for this copy's own mappings, and `Some` for those of a relative.
+    pub(super) fn runs(&mut self, on_run: &mut dyn FnMut(SourcePartition, Option<Direction>, Run)) -> Result {
+        let mut topics_by_pair = HashMap::new();
+        for (index, past) in self.pasts.iter().enumerate() {
+            if let Past::Resumed(pair) | Past::Restarted(Some(pair)) = past {
+                topics_by_pair.insert(*pair, index);
             }
         }
-        let restarts = |own: SourcePartition| matches!(pasts[own.topic], Past::Restarted(_));
+
+        // This copy's own ledger comes first, because it knows which offsets of the target are outdated.
         let mut outdated = HashMap::<SourcePartition, Ranges>::new();
         self.ledger.replay(&mut |(pair, number), mut run| {
-            let Some(&topic) = indexes.get(&pair) else { return };
-            let own = SourcePartition { topic, number };
-            run.is_outdated |= restarts(own);
+            let Some(&topic) = topics_by_pair.get(&pair) else {
+                return;
+            };
+            let partition = SourcePartition { topic, number };
+
+            run.is_outdated |= self.pasts[topic].is_restarted();
             if run.is_outdated {
-                outdated.entry(own).or_default().insert(run.in_target());
+                outdated.entry(partition).or_default().insert(run.in_target());
             }
-            each(own, None, run);
+            on_run(partition, None, run);
         })?;
+
         for relative in &mut self.relatives {
-            relative.runs(&mut |own, direction, run| {
-                let mut valid = outdated
-                    .get(&own)
-                    .map_or(run.target, |outdated| outdated.first_absent(run.target));
+            relative.runs(&mut |partition, direction, run| {
+                // The start of a relative's mapping does not count where this copy's ledger has outdated it, or where
+                // the target has deleted the copies.
+                let mut first_valid_in_target = match outdated.get(&partition) {
+                    Some(outdated) => outdated.first_absent(run.target),
+                    None => run.target,
+                };
                 if direction == Direction::Same {
-                    valid = valid.max(own.offsets(&self.copies).start);
+                    first_valid_in_target = first_valid_in_target.max(partition.offsets(&self.copies).start);
                 }
-                let middle = if restarts(own) {
+
+                let first_valid_in_source = if self.pasts[partition.topic].is_restarted() {
                     run.source.end
                 } else {
-                    run.source.start + (valid - run.target)
+                    run.source.start + (first_valid_in_target - run.target)
                 };
-                let (old, rest) = run.split(middle);
-                old.map(Run::outdated)
-                    .into_iter()
-                    .chain(rest)
-                    .for_each(|part| each(own, Some(direction), part));
+
+                let (invalid, valid) = run.split(first_valid_in_source);
+                if let Some(part) = invalid {
+                    on_run(partition, Some(direction), part.outdated());
+                }
+                if let Some(part) = valid {
+                    on_run(partition, Some(direction), part);
+                }
             })?;
         }
         Ok(())
     }
 
+    /// Returns the records that the target has through relatives. This copy skips them.
     pub fn present(&mut self) -> Result<HashMap<SourcePartition, Present>> {
-        let mut all = HashMap::<_, Present>::new();
-        self.runs(&mut |own, relative, run| {
-            let Some(direction) = relative.filter(|_| !run.is_outdated) else {
+        let mut by_partition = HashMap::<_, Present>::new();
+        self.runs(&mut |partition, relative, run| {
+            let Some(direction) = relative else { return };
+            if run.is_outdated {
                 return;
-            };
-            let present = all.entry(own).or_default();
+            }
+
+            let present = by_partition.entry(partition).or_default();
             if direction == Direction::Same {
                 present.copied_end = present.copied_end.max(run.source.end);
             }
@@ -313,12 +412,12 @@ impl History {
         })?;
 
         for (partition, end) in self.relatives.iter().flat_map(Relative::read_ends) {
-            if !matches!(self.pasts[partition.topic], Past::Restarted(_)) {
-                let present = all.entry(partition).or_default();
+            if !self.pasts[partition.topic].is_restarted() {
+                let present = by_partition.entry(partition).or_default();
                 present.read_end = present.read_end.max(Some(end));
             }
         }
-        Ok(all)
+        Ok(by_partition)
     }
 
     /// The target, and its topics as they were before this run.
@@ -331,19 +430,15 @@ impl History {
         let mut copied = HashMap::<_, Ranges>::new();
         self.runs(&mut |partition, _, run| copied.entry(partition).or_default().insert(run.in_target()))?;
 
-        // A restart may write older records than the earlier runs did.
-        copied.retain(|partition, _| !matches!(self.pasts[partition.topic], Past::Restarted(_)));
+        // After a restart, earlier copies count as foreign too, because this run may write older records after them.
+        copied.retain(|partition, _| !self.pasts[partition.topic].is_restarted());
 
-        let foreign = |partition| {
-            (
-                partition,
-                copied
-                    .remove(&partition)
-                    .unwrap_or_default()
-                    .absent(&partition.offsets(&self.copies)),
-            )
-        };
-        Ok(SourcePartition::all(&self.copies).map(foreign).collect())
+        let mut foreign = HashMap::new();
+        for partition in SourcePartition::all(&self.copies) {
+            let copied = copied.remove(&partition).unwrap_or_default();
+            foreign.insert(partition, copied.absent(&partition.offsets(&self.copies)));
+        }
+        Ok(foreign)
     }
 
     /// For each partition, the lowest offset of the source that a known copy has brought to the target.
@@ -358,7 +453,7 @@ impl History {
         Ok(firsts)
     }
 
-    /// Whether the target's topic may be the very one that the source has, or is a backup of.
+    /// Whether `copy` in the target may be the same topic as `topic`, which may come from a backup.
     pub(super) fn may_be_original(&self, topic: &Topic, copy: &Topic) -> bool {
         if topic.id.is_nil() {
             self.is_origin && topic.name == copy.name
@@ -367,78 +462,115 @@ impl History {
         }
     }
 
-    /// Notes what a run sets out for. `copies` are the target's topics, now that all exist.
-    pub(super) fn begin(&mut self, topics: &[Topic], copies: Vec<Topic>, work: &OffsetsToRead) -> Result {
-        let (pasts, mut outdated) = (self.pasts.clone(), BTreeMap::<SourcePartition, Ranges>::new());
-        self.runs(&mut |own, _, run| {
-            if matches!(pasts[own.topic], Past::Restarted(_)) {
-                outdated.entry(own).or_default().insert(run.in_target());
-            }
-        })?;
-        for ((topic, copy), past) in topics.iter().zip(&copies).zip(&mut self.pasts) {
-            if !matches!(past, Past::Resumed(_)) {
-                let number = self.ledger.state.pairs.keys().next_back().map_or(0, |last| last + 1);
-                let pair = Pair {
-                    source: topic.name.clone(),
-                    source_id: topic.id,
-                    target: copy.name.clone(),
-                    target_id: copy.id,
-                };
-                self.ledger.note(Entry::Pair(number, pair))?;
-                *past = Past::Resumed(number);
-            }
-        }
-        for range in &work.ranges {
+    /// Records in the ledger what this run sets out to copy. `copies` are the target's topics, now that all of them
+    /// exist.
+    pub(super) fn begin(&mut self, topics: &[Topic], copies: Vec<Topic>, to_read: &OffsetsToRead) -> Result {
+        let outdated = self.offsets_outdated_by_restart()?;
+        self.add_pairs(topics, &copies)?;
+
+        for range in &to_read.ranges {
             let partition = range.partition;
             let Some(key) = self.key(partition) else { continue };
+
+            // A restarted topic has a new pair, which must still know the target offsets that earlier copies wrote. The
+            // source offsets of an outdated run do not matter.
             for offsets in outdated.get(&partition).into_iter().flat_map(Ranges::iter) {
-                self.ledger
-                    .note(Entry::Run(key, Run::new(offsets.clone(), offsets.start).outdated()))?;
+                let run = Run::new(offsets.clone(), offsets.start).outdated();
+                self.ledger.note(Entry::Run(key, run))?;
             }
-            let fresh = || Position {
-                target_next: partition.offsets(&copies).end,
-                producer: NO_PRODUCER,
-                ..Position::default()
+
+            let mut position = match self.position(partition) {
+                Some(position) => position.clone(),
+                None => Position {
+                    target_next: partition.offsets(&copies).end,
+                    producer: NO_PRODUCER,
+                    ..Position::default()
+                },
             };
-            let mut at = self.position(partition).cloned().unwrap_or_else(fresh);
-            (at.next, at.goal, at.account) = (
-                range.offsets.start,
-                range.offsets.end,
-                work.accounts[&partition].clone(),
-            );
-            self.ledger.note(Entry::At(key, Box::new(at)))?;
+            position.next = range.offsets.start;
+            position.goal = range.offsets.end;
+            position.account = to_read.accounts[&partition].clone();
+            self.ledger.note(Entry::At(key, Box::new(position)))?;
         }
+
         self.copies = copies;
         self.ledger.sync()
     }
+
+    /// Returns the target offsets of all earlier copies in the topics that this run restarts.
+    fn offsets_outdated_by_restart(&mut self) -> Result<BTreeMap<SourcePartition, Ranges>> {
+        let pasts = self.pasts.clone();
+        let mut outdated = BTreeMap::<SourcePartition, Ranges>::new();
+
+        self.runs(&mut |partition, _, run| {
+            if pasts[partition.topic].is_restarted() {
+                outdated.entry(partition).or_default().insert(run.in_target());
+            }
+        })?;
+        Ok(outdated)
+    }
+
+    /// Adds a pair to the ledger for each topic that is not resumed. From then on, the topic counts as resumed.
+    fn add_pairs(&mut self, topics: &[Topic], copies: &[Topic]) -> Result {
+        for ((topic, copy), past) in topics.iter().zip(copies).zip(&mut self.pasts) {
+            if matches!(past, Past::Resumed(_)) {
+                continue;
+            }
+
+            let number = self.ledger.state.pairs.keys().next_back().map_or(0, |last| last + 1);
+            let pair = Pair {
+                source: topic.name.clone(),
+                source_id: topic.id,
+                target: copy.name.clone(),
+                target_id: copy.id,
+            };
+            self.ledger.note(Entry::Pair(number, pair))?;
+            *past = Past::Resumed(number);
+        }
+        Ok(())
+    }
 }
 
-/// What was written to a topic that is gone does not count.
+/// Decides how this run relates to the earlier runs from `topic` to `copy`.
 fn past(ledger: &Ledger, topic: &Topic, copy: &Topic, order: &Order) -> Past {
-    let pairs = ledger.state.pairs.iter();
-    let namesakes = Vec::from_iter(pairs.filter(|(_, pair)| pair.source == topic.name && pair.target == copy.name));
-    let has_written = |number: u32| {
-        ledger
-            .state
-            .positions
-            .range((number, 0)..(number + 1, 0))
-            .any(|(_, at)| at.target_next > 0)
-    };
-    // Before Kafka 2.8, only its emptiness tells that a topic was created again.
-    let is_same = |number: u32, pair: &Pair| {
-        pair.target_id == copy.id && !copy.partitions.is_empty() && !(copy.is_unused() && has_written(number))
-    };
-    let same = namesakes.iter().find(|(number, pair)| is_same(**number, pair));
+    let namesakes: Vec<_> = ledger
+        .state
+        .pairs
+        .iter()
+        .filter(|(_, pair)| pair.source == topic.name && pair.target == copy.name)
+        .collect();
+    let current = namesakes
+        .iter()
+        .find(|(number, pair)| has_same_target(ledger, **number, pair, copy));
+
     let restarts = match &order.sequel {
         Some(sequel) => {
-            sequel.is_recreated(&topic.name) || same.is_some_and(|(_, pair)| topic.differs_from(pair.source_id))
+            sequel.is_recreated(&topic.name) || current.is_some_and(|(_, pair)| topic.differs_from(pair.source_id))
         }
         None => order.options.restarts,
     };
-    match same.map(|(number, _)| **number) {
-        number if restarts => Past::Restarted(number),
+
+    let pair_number = current.map(|(number, _)| **number);
+    if restarts {
+        return Past::Restarted(pair_number);
+    }
+    match pair_number {
         Some(number) => Past::Resumed(number),
         None if namesakes.is_empty() || copy.is_unused() => Past::None,
         None => Past::Replaced,
     }
+}
+
+/// Whether `copy` is the topic that a pair was written to, rather than a missing or recreated topic of that name.
+fn has_same_target(ledger: &Ledger, number: u32, pair: &Pair, copy: &Topic) -> bool {
+    let exists = !copy.partitions.is_empty();
+    if !exists || pair.target_id != copy.id {
+        return false;
+    }
+
+    // Topics have no ids before Kafka 2.8. There, a recreated topic shows only by being unused although it was written
+    // to.
+    let mut positions = ledger.state.positions.range((number, 0)..(number + 1, 0));
+    let was_recreated = copy.is_unused() && positions.any(|(_, position)| position.target_next > 0);
+    !was_recreated
 }

@@ -1,10 +1,11 @@
-//! The directory of ledgers, and which run may write to which.
+//! Finds and locks the ledger of a run, so that no two runs with the same options write the same topic at once.
 //!
-//! Copies with the same sides and options can have several ledgers, and each topic is in one of them. A run first gathers
-//! its topics, and no others, in one ledger, and locks that. So runs for other topics can go on at the same time.
+//! A copy is identified by its description: its source, its target and its options. One copy can have several ledgers
+//! in the directory, and each topic is in one of them. A run first gathers its topics, and no others, in one ledger,
+//! and locks that ledger. So runs for other topics are not held up.
 //!
 //! The new ledger is written before its topics are removed from the old ones. If kt is killed in between, two ledgers
-//! have the same entries for a topic, and the next run of that topic takes them from the first.
+//! have the same entries for a topic, and the next run of that topic takes them from the first ledger.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -15,7 +16,8 @@ use crate::error::{Result, about};
 
 const EXTENSION: &str = "jsonl";
 
-/// The ledgers of a directory whose descriptions pass a test, in the order of their names. They are not loaded.
+/// Lists the ledgers whose description passes `is_wanted`, in the order of their file names. Only their headers are
+/// read.
 pub(super) fn list(dir: &Path, is_wanted: impl Fn(&str) -> bool) -> Result<Vec<Ledger>> {
     let files = fs::read_dir(dir).into_iter().flatten().flatten();
     let paths: BTreeSet<PathBuf> = files.map(|file| file.path()).collect();
@@ -35,12 +37,13 @@ struct Holder {
     topics: BTreeSet<Names>,
 }
 
-/// Returns the loaded ledger of a run, which holds a lock on these topics.
+/// Gathers `topics` in one ledger, locks it, and loads it. `copy` is the description of the copy.
 pub(super) fn claim(dir: &Path, copy: &str, topics: BTreeSet<Names>) -> Result<Ledger> {
     let _turn = wait_for_turn(dir, copy)?;
     let mut holders = find_holders(dir, copy, &topics)?;
 
-    // A copy that is repeated keeps its file, which its relatives may be reading.
+    // A ledger without other topics is reused, because related copies may be reading its file. It becomes the first
+    // holder, so that its pairs keep their numbers.
     let kept = holders.iter().position(|holder| holder.topics.is_subset(&topics));
     let path = match kept {
         Some(index) => {
@@ -50,21 +53,23 @@ pub(super) fn claim(dir: &Path, copy: &str, topics: BTreeSet<Names>) -> Result<L
         None => unused_path(dir, copy),
     };
 
-    // A release that knows only one ledger does not wait for its turn, so the locks are held throughout.
+    // Releases with one ledger per copy ignore the `.turn` file, so the lock of every ledger that changes is held too.
     let lock = crate::lock(&path.with_extension("lock"))?;
-    let old_holders = usize::from(kept.is_some())..holders.len();
+    let first_old_holder = if kept.is_some() { 1 } else { 0 };
+    let old_holders = first_old_holder..holders.len();
     let old_locks = holders[old_holders.clone()]
         .iter()
         .map(|holder| crate::lock(&holder.ledger.path.with_extension("lock")))
         .collect::<Result<Vec<_>>>()?;
 
+    // Write the new ledger, unless it already has exactly these topics. Then remove them from the other ledgers.
     let header = Header::new(copy, topics.clone());
     let is_gathered = matches!(&holders[..], [only] if only.ledger.header.topics == header.topics);
     if !is_gathered {
         gather(&mut holders, &topics, &path, &header)?;
     }
     for (holder, old_lock) in holders[old_holders].iter_mut().zip(old_locks) {
-        holder.give_up(&topics, old_lock)?;
+        holder.remove_topics(&topics, old_lock)?;
     }
 
     let mut ledger = Ledger::new(path, header, Some(Guard::Lock { _file: lock }));
@@ -72,7 +77,7 @@ pub(super) fn claim(dir: &Path, copy: &str, topics: BTreeSet<Names>) -> Result<L
     Ok(ledger)
 }
 
-/// Like [`claim`] for a dry run. It changes nothing in the directory.
+/// Does what [`claim`] does for a dry run. The ledger is gathered in a temporary directory, so `dir` does not change.
 pub(super) fn preview(dir: &Path, copy: &str, topics: BTreeSet<Names>) -> Result<Ledger> {
     let mut holders = find_holders(dir, copy, &topics)?;
 
@@ -86,6 +91,7 @@ pub(super) fn preview(dir: &Path, copy: &str, topics: BTreeSet<Names>) -> Result
     Ok(ledger)
 }
 
+/// The start of the file names of all ledgers of a copy.
 fn stem(copy: &str) -> String {
     format!("{:08x}", crc32c::crc32c(copy.as_bytes()))
 }
@@ -111,7 +117,7 @@ fn unused_path(dir: &Path, copy: &str) -> PathBuf {
     path
 }
 
-/// Fails if one of the topics is being copied.
+/// Loads the ledgers of this copy that have any of the `wanted` topics. Fails if one of those topics is being copied.
 fn find_holders(dir: &Path, copy: &str, wanted: &BTreeSet<Names>) -> Result<Vec<Holder>> {
     check_readable(dir, copy)?;
 
@@ -120,7 +126,7 @@ fn find_holders(dir: &Path, copy: &str, wanted: &BTreeSet<Names>) -> Result<Vec<
         let topics = match ledger.header.topics.clone() {
             Some(topics) => topics,
             None => {
-                // An earlier release may be about to add any topic.
+                // An earlier release wrote this ledger without a list of topics, and may be about to add any.
                 ledger.check_idle()?;
                 ledger.load()?;
                 ledger.state.pairs.values().map(|pair| pair.names()).collect()
@@ -132,7 +138,7 @@ fn find_holders(dir: &Path, copy: &str, wanted: &BTreeSet<Names>) -> Result<Vec<
             ledger.load()?;
             holders.push(Holder { ledger, topics });
         } else if topics.iter().any(|names| is_reverse_of_any(names, wanted)) {
-            // Within one cluster, the two would copy records in a loop.
+            // Within one cluster, a copy from A to B and a copy from B to A would copy records in a loop.
             ledger.check_idle()?;
         }
     }
@@ -146,24 +152,25 @@ fn is_reverse_of_any(names: &Names, others: &BTreeSet<Names>) -> bool {
     })
 }
 
-/// Fails if a ledger with this copy's name has a damaged header. It may have any of the topics.
+/// Fails if a ledger with this copy's file name has a damaged header, because that ledger may have any of the topics.
 fn check_readable(dir: &Path, copy: &str) -> Result {
     let stem = stem(copy);
     for file in fs::read_dir(dir).into_iter().flatten().flatten() {
         let path = file.path();
-        let is_own = file.file_name().to_string_lossy().starts_with(&stem);
+        let is_of_this_copy = file.file_name().to_string_lossy().starts_with(&stem);
 
-        if is_own
+        if is_of_this_copy
             && path.extension().is_some_and(|extension| extension == EXTENSION)
             && Ledger::peek(path.clone())?.is_none()
         {
+            // Loading reports the damage.
             Ledger::new(path, Header::new(copy, BTreeSet::new()), None).load()?;
         }
     }
     Ok(())
 }
 
-/// Writes a ledger with all that the holders have about these topics. The pairs of the first keep their numbers.
+/// Writes one ledger with all that the holders have about `topics`. The pairs of the first holder keep their numbers.
 fn gather(holders: &mut [Holder], topics: &BTreeSet<Names>, path: &Path, header: &Header) -> Result {
     let mut replacement = Replacement::begin(path, header)?;
     let mut missing = topics.clone();
@@ -182,7 +189,7 @@ fn gather(holders: &mut [Holder], topics: &BTreeSet<Names>, path: &Path, header:
 }
 
 impl Holder {
-    /// Maps the numbers of some pairs to new ones, in the same order.
+    /// Maps the number of each chosen pair to that number plus `shift`.
     fn numbers(&self, is_chosen: impl Fn(&Names) -> bool, shift: u32) -> BTreeMap<u32, u32> {
         let chosen = self
             .ledger
@@ -194,11 +201,11 @@ impl Holder {
     }
 
     /// Removes topics from the ledger, and the ledger itself if it has no others.
-    fn give_up(&mut self, topics: &BTreeSet<Names>, lock: File) -> Result {
+    fn remove_topics(&mut self, topics: &BTreeSet<Names>, lock: File) -> Result {
         let path = self.ledger.path.clone();
-        let left: BTreeSet<Names> = self.topics.difference(topics).cloned().collect();
+        let remaining: BTreeSet<Names> = self.topics.difference(topics).cloned().collect();
 
-        if left.is_empty() {
+        if remaining.is_empty() {
             fs::remove_file(&path).map_err(about(&path))?;
             drop(lock);
 
@@ -207,8 +214,8 @@ impl Holder {
             return Ok(());
         }
 
-        let numbers = self.numbers(|names| left.contains(names), 0);
-        let mut replacement = Replacement::begin(&path, &Header::new(&self.ledger.header.copy, left))?;
+        let numbers = self.numbers(|names| remaining.contains(names), 0);
+        let mut replacement = Replacement::begin(&path, &Header::new(&self.ledger.header.copy, remaining))?;
         self.ledger.copy_pairs(&numbers, &mut replacement)?;
         replacement.finish(self.ledger.state.is_closed).map(drop)
     }

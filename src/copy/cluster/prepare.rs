@@ -1,12 +1,15 @@
-//! Checks a target cluster, and creates what it lacks.
+//! Checks a target cluster, and creates the topics, partitions, configs and ACLs that it lacks.
+//!
+//! [`Prepared::new`] only reads, and validates the planned changes with a dry run. The target first changes in
+//! [`Prepared::start`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
 use kt_client::admin::{
-    AclBinding, AclOperation, AclResourceType, Admin, ConfigEntry, ConfigResource, NewPartitions, PatternType,
-    ResourcePattern, ResourceType, TopicDescription,
+    AclBinding, AclOperation, AclResourceType, Admin, ConfigEntry, ConfigResource, NewPartitions, NewTopic,
+    PatternType, ResourcePattern, ResourceType, TopicDescription,
 };
 use kt_client::producer::{self, Producer};
 use kt_client::{ApiError, wording};
@@ -21,7 +24,7 @@ use tokio::time::Instant;
 use super::Writer;
 use super::groups::{Remarks, Translation};
 use super::history::{self, History};
-use super::ledger::Run;
+use super::ledger::{Ledger, Run};
 use super::survey::{self, setting};
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Inventory, Topic};
@@ -33,9 +36,10 @@ pub(crate) const MAX_BYTES: &str = "max.message.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 pub(crate) const DEFAULT_MAX_BYTES: usize = 1_048_588;
 
-/// Whether a config is about the brokers of the source, or would change or refuse the records' timestamps.
+/// Whether a topic config is not copied, because it depends on the source's brokers, or would change or reject the
+/// timestamps of records.
 pub(crate) fn stays_behind(key: &str) -> bool {
-    let starts = [
+    let prefixes = [
         "message.timestamp.",
         "message.format.",
         "message.downconversion.",
@@ -45,25 +49,27 @@ pub(crate) fn stays_behind(key: &str) -> bool {
     ];
     ["min.insync.replicas", "unclean.leader.election.enable"].contains(&key)
         || key.ends_with(".throttled.replicas")
-        || starts.iter().any(|start| key.starts_with(start))
+        || prefixes.iter().any(|prefix| key.starts_with(prefix))
 }
 
-/// A cluster that has been checked, but not changed.
+/// A target cluster that has been checked, but not changed. The vectors have one entry for each topic, and describe it
+/// as it will be after the planned changes.
 #[derive(Debug)]
 pub(crate) struct Prepared {
     cluster: Cluster,
+    /// The names of the topics in the target.
     names: Vec<String>,
     plans: Plans,
     follows: bool,
     pub history: History,
-    /// For each topic, its `max.message.bytes`.
+    /// The `max.message.bytes`.
     pub limits: Vec<usize>,
-    /// For each topic, its `retention.ms`, if that deletes records.
+    /// The `retention.ms`, if it deletes records.
     pub retentions: Vec<Option<i64>>,
-    /// The same for `retention.bytes`.
+    /// The `retention.bytes`, if it deletes records.
     pub size_limits: Vec<Option<i64>>,
     pub are_compacted: Vec<bool>,
-    /// Whether the user is not allowed to read the configs.
+    /// Whether the user lacks permission to describe the topic's configs.
     pub are_configs_hidden: Vec<bool>,
 }
 
@@ -74,8 +80,12 @@ pub(super) fn replaced_timestamps(topic: &str) -> Error {
     ))
 }
 
-fn check(topic: &Topic, target: &TopicDescription, may_grow: bool, tell: &dyn Fn(&str)) -> Result {
-    let (name, has, needs) = (&target.name, target.partitions.len(), topic.partitions.len());
+/// Checks that a topic of the target has enough partitions, and that the user is authorized to write to it.
+fn check_existing_topic(topic: &Topic, target: &TopicDescription, may_grow: bool, tell: &dyn Fn(&str)) -> Result {
+    let name = &target.name;
+    let has = target.partitions.len();
+    let needs = topic.partitions.len();
+
     if has < needs && !may_grow {
         return Err(refused(format!(
             "topic {name} has {has} of {needs} partitions in the target; add them there: \
@@ -88,35 +98,43 @@ fn check(topic: &Topic, target: &TopicDescription, may_grow: bool, tell: &dyn Fn
              so producers there assign keys to different partitions"
         ));
     }
+
+    // `authorized_operations` has one bit for each operation. It is `i32::MIN` if the broker does not report them.
     let may_write = [AclOperation::Write, AclOperation::All]
         .iter()
         .any(|op| target.authorized_operations & (1 << *op as i8) != 0);
     if !may_write && target.authorized_operations != i32::MIN {
         return Err(refused(format!(
-            "you are not authorized to write to topic {name} in the target; that requires an ACL for the operation Write"
+            "you are not authorized to write to topic {name} in the target; that requires an ACL for the operation \
+             Write"
         )));
     }
     Ok(())
 }
 
-fn refusal(outcomes: &[Outcome]) -> Result {
-    let first = outcomes
-        .iter()
-        .find_map(|outcome| Some((&outcome.edit.thing, outcome.error.as_ref()?)));
-    first.map_or(Ok(()), |(thing, e)| {
-        Err(refused(format!("the target refuses {thing}: {}", e.text())))
-    })
+fn fail_on_rejection(outcomes: &[Outcome]) -> Result {
+    for outcome in outcomes {
+        if let Some(e) = &outcome.error {
+            let resource = &outcome.edit.thing;
+            return Err(refused(format!("the target refuses {resource}: {}", e.text())));
+        }
+    }
+    Ok(())
 }
 
-/// The configs that a new topic would have. Without the right to ask, Kafka's defaults are assumed.
+/// Returns the configs that a new topic would have, derived from those of one broker. If the broker does not describe
+/// its configs, the result is empty, and Kafka's defaults are assumed.
 async fn defaults(admin: &Admin) -> Result<Vec<ConfigEntry>> {
-    let broker = Vec::from_iter(admin.cluster().await?.nodes.keys().next().map(i32::to_string));
-    let hasty = admin.with_timeout(Duration::from_secs(2));
-    let mut configs = survey::configs(&hasty, ResourceType::Broker, &broker)
+    let first_broker = admin.cluster().await?.nodes.keys().next().map(i32::to_string);
+    let brokers: Vec<_> = first_broker.into_iter().collect();
+    let with_short_timeout = admin.with_timeout(Duration::from_secs(2));
+    let mut configs = survey::configs(&with_short_timeout, ResourceType::Broker, &brokers)
         .await
         .pop()
         .and_then(Result::ok)
         .unwrap_or_default();
+
+    // Rename the broker's configs to their topic equivalents, such as `log.retention.ms` to `retention.ms`.
     let hours = setting(&configs, "log.retention.hours").and_then(|hours| hours.parse::<i64>().ok());
     for entry in &mut configs {
         entry.name = entry
@@ -131,7 +149,162 @@ async fn defaults(admin: &Admin) -> Result<Vec<ConfigEntry>> {
     Ok(configs)
 }
 
+/// Describes each topic in the target, and checks it. A topic that does not exist there is `None`.
+async fn find_targets(
+    admin: &Admin,
+    topics: &[Topic],
+    ledger: &Ledger,
+    order: &Order,
+    tell: &dyn Fn(&str),
+) -> Result<Vec<Option<TopicDescription>>> {
+    let described = admin.describe_topics(&order.options.names, true).await;
+
+    let mut found = Vec::new();
+    for (topic, (_, target)) in topics.iter().zip(described) {
+        match target {
+            Ok(target) => {
+                let mut pairs = ledger.state.pairs.values();
+                let was_copied_before = pairs.any(|pair| pair.source == topic.name && pair.target == target.name);
+
+                // Only a copy that follows its source adds partitions, to keep up with a topic that has grown.
+                let may_grow = order.sequel.is_some() || (order.options.follows && was_copied_before);
+                check_existing_topic(topic, &target, may_grow, tell)?;
+                found.push(Some(target));
+            }
+            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => found.push(None),
+            Err(e) => return Err(e.into()),
+        }
+    }
+    Ok(found)
+}
+
+/// The changes that the target needs, collected topic by topic.
+#[derive(Default)]
+struct Changes {
+    new_topics: Vec<NewTopic>,
+    new_partitions: Vec<AddPartitions>,
+    configs: Vec<AlterConfigs>,
+    acls: Vec<AclBinding>,
+    /// The names of the source's configs that are skipped, because the target does not know them.
+    unknown_configs: BTreeSet<String>,
+}
+
+impl Changes {
+    /// Returns the configs of `topic` that the target should get.
+    fn configs_to_copy(&mut self, topic: &Topic, is_known: impl Fn(&String) -> bool) -> BTreeMap<String, String> {
+        let mut desired = BTreeMap::new();
+        for (key, value) in topic.configs.iter().flatten() {
+            if stays_behind(key) {
+                continue;
+            }
+
+            if is_known(key) {
+                desired.insert(key.clone(), value.clone());
+            } else {
+                self.unknown_configs.insert(key.clone());
+            }
+        }
+        desired
+    }
+
+    /// Plans a new topic, and returns its configs. `defaults` are the configs that it would have otherwise, and
+    /// `known_configs` the names of all configs that the target supports, if it reports them.
+    fn create_topic(
+        &mut self,
+        topic: &Topic,
+        name: &str,
+        defaults: &[ConfigEntry],
+        known_configs: Option<&BTreeSet<String>>,
+    ) -> BTreeMap<String, String> {
+        let mut desired = self.configs_to_copy(topic, |key| known_configs.is_none_or(|known| known.contains(key)));
+
+        // Even if configs are not copied, the new topic must keep the timestamps and accept the largest batch.
+        if uses_log_append_time(defaults) {
+            desired.insert(TIMESTAMP_TYPE.to_owned(), "CreateTime".to_owned());
+        }
+        if let Some(bytes) = topic.max_message_bytes
+            && bytes > max_message_bytes(defaults)
+        {
+            desired.insert(MAX_BYTES.to_owned(), bytes.to_string());
+        }
+
+        let definition = Definition {
+            partitions: i32::try_from(topic.partitions.len()).ok(),
+            configs: desired.clone(),
+            ..Definition::default()
+        };
+        self.new_topics.push(definition.new_topic(name));
+        desired
+    }
+
+    /// Plans the missing partitions and configs of an existing topic, and returns the configs that it gets from the
+    /// source. `current` is empty if the topic's configs cannot be described.
+    fn update_topic(
+        &mut self,
+        topic: &Topic,
+        name: &str,
+        target: &TopicDescription,
+        current: &[ConfigEntry],
+    ) -> Result<BTreeMap<String, String>> {
+        if uses_log_append_time(current) {
+            return Err(replaced_timestamps(name));
+        }
+
+        if target.partitions.len() < topic.partitions.len() {
+            self.new_partitions.push(AddPartitions {
+                topic: name.to_owned(),
+                partitions: NewPartitions {
+                    total_count: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
+                    assignments: None,
+                },
+            });
+        }
+
+        let desired = self.configs_to_copy(topic, |key| {
+            current.is_empty() || current.iter().any(|entry| entry.name == *key)
+        });
+        let differing: Vec<_> = desired
+            .iter()
+            .filter(|(key, value)| setting(current, key) != Some(value))
+            .collect();
+        if !differing.is_empty() {
+            let mut change = AlterConfigs::new(ConfigResource::new(ResourceType::Topic, name));
+            for (key, value) in differing {
+                change = change.set(key, value);
+            }
+            self.configs.push(change);
+        }
+        Ok(desired)
+    }
+
+    /// Plans a literal ACL for each entry that applies to the topic in the source, even through a prefix or a wildcard.
+    fn add_acls(&mut self, topic: &Topic, name: &str) {
+        let pattern = ResourcePattern {
+            resource_type: AclResourceType::Topic,
+            name: name.to_owned(),
+            pattern_type: PatternType::Literal,
+        };
+        for entry in topic.acls.iter().flatten() {
+            self.acls.push(AclBinding {
+                pattern: pattern.clone(),
+                entry: entry.clone(),
+            });
+        }
+    }
+}
+
+fn uses_log_append_time(configs: &[ConfigEntry]) -> bool {
+    setting(configs, TIMESTAMP_TYPE) == Some("LogAppendTime")
+}
+
+fn max_message_bytes(configs: &[ConfigEntry]) -> usize {
+    setting(configs, MAX_BYTES)
+        .and_then(|bytes| bytes.parse().ok())
+        .unwrap_or(DEFAULT_MAX_BYTES)
+}
+
 impl Prepared {
+    /// Locks the ledger in the directory `state`, checks the target, and plans its changes.
     pub async fn new(
         cluster: Cluster,
         source: &Source,
@@ -140,35 +313,9 @@ impl Prepared {
         state: &Path,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
-        let (ledger, names) = (
-            history::open_ledger(&cluster, inventory, order, state).await?,
-            &order.options.names,
-        );
-        let mut found = Vec::new();
-        for (topic, (_, target)) in inventory
-            .topics
-            .iter()
-            .zip(cluster.admin.describe_topics(names, true).await)
-        {
-            let is_own = |name: &str| {
-                ledger
-                    .state
-                    .pairs
-                    .values()
-                    .any(|pair| pair.source == topic.name && pair.target == name)
-            };
-            found.push(match target {
-                Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => None,
-                Err(e) => return Err(e.into()),
-                Ok(target) => check(
-                    topic,
-                    &target,
-                    order.sequel.is_some() || (order.options.follows && is_own(&target.name)),
-                    tell,
-                )
-                .map(|()| Some(target))?,
-            });
-        }
+        let names = &order.options.names;
+        let ledger = history::open_ledger(&cluster, inventory, order, state).await?;
+        let found = find_targets(&cluster.admin, &inventory.topics, &ledger, order, tell).await?;
 
         let existing: Vec<_> = found.iter().flatten().map(|topic| topic.name.clone()).collect();
         let (copies, configs) = tokio::join!(
@@ -177,7 +324,7 @@ impl Prepared {
         );
 
         let mut prepared = Self {
-            history: History::read((ledger, state), (source, inventory), (&cluster, copies?), order, tell).await?,
+            history: History::read(ledger, state, (source, inventory), (&cluster, copies?), order, tell).await?,
             cluster,
             names: names.clone(),
             plans: Plans::default(),
@@ -192,7 +339,8 @@ impl Prepared {
         Ok(prepared)
     }
 
-    /// `configs` are those of the topics that were found.
+    /// Plans the changes to the target, and validates them with a dry run. `configs` has an entry for each topic that
+    /// was found.
     async fn plan(
         &mut self,
         topics: &[Topic],
@@ -200,139 +348,99 @@ impl Prepared {
         configs: Vec<Result<Vec<ConfigEntry>, ApiError>>,
         tell: &dyn Fn(&str),
     ) -> Result {
-        let admin = &self.cluster.admin;
-        let defaults = if found.iter().any(Option::is_none) {
-            defaults(admin).await?
-        } else {
-            Vec::new()
-        };
-        let mut configs = configs.into_iter();
-        let has_configs = topics
-            .iter()
-            .any(|topic| topic.configs.iter().flatten().next().is_some());
-        let known_for_new = match self.names.iter().zip(found).find(|(_, found)| found.is_none()) {
-            Some((name, _)) if has_configs => survey::config_names(admin, name).await,
-            _ => None,
-        };
-        let (mut created, mut grown, mut altered, mut acls) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        let mut foreign = BTreeSet::new();
-        for ((topic, name), found) in topics.iter().zip(&self.names).zip(found) {
-            let own = found
-                .as_ref()
-                .map(|_| configs.next().and_then(Result::ok).unwrap_or_default());
-            let now = own.as_ref().unwrap_or(&defaults);
-            let wanted = topic.configs.iter().flatten().filter(|(key, _)| !stays_behind(key));
-            let mut wanted: BTreeMap<String, String> =
-                wanted.map(|(key, value)| (key.clone(), value.clone())).collect();
-            let is_known = |key: &String| match (&own, &known_for_new) {
-                (Some(own), _) => own.is_empty() || own.iter().any(|entry| entry.name == *key),
-                (None, known) => known.as_ref().is_none_or(|known| known.contains(key)),
-            };
-            foreign.extend(wanted.keys().filter(|key| !is_known(key)).cloned());
-            wanted.retain(|key, _| is_known(key));
-            if found
-                .as_ref()
-                .is_some_and(|found| found.partitions.len() < topic.partitions.len())
-            {
-                grown.push(AddPartitions {
-                    topic: name.clone(),
-                    partitions: NewPartitions {
-                        total_count: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
-                        assignments: None,
-                    },
-                });
-            }
-            let stamps = setting(now, TIMESTAMP_TYPE) == Some("LogAppendTime");
-            let limit = setting(now, MAX_BYTES)
-                .and_then(|bytes| bytes.parse().ok())
-                .unwrap_or(DEFAULT_MAX_BYTES);
-            if own.is_none() {
-                wanted.extend(stamps.then(|| (TIMESTAMP_TYPE.to_owned(), "CreateTime".to_owned())));
-                wanted.extend(
-                    topic
-                        .max_message_bytes
-                        .filter(|bytes| *bytes > limit)
-                        .map(|bytes| (MAX_BYTES.to_owned(), bytes.to_string())),
-                );
-                let partitions = i32::try_from(topic.partitions.len()).ok();
-                created.push(
-                    Definition {
-                        partitions,
-                        configs: wanted.clone(),
-                        ..Definition::default()
-                    }
-                    .new_topic(name),
-                );
-            } else if stamps {
-                return Err(replaced_timestamps(name));
-            } else {
-                let differing = Vec::from_iter(wanted.iter().filter(|(key, value)| setting(now, key) != Some(value)));
-                let change = AlterConfigs::new(ConfigResource::new(ResourceType::Topic, name));
-                altered.extend((!differing.is_empty()).then(|| {
-                    differing
-                        .iter()
-                        .fold(change, |change, (key, value)| change.set(key, *value))
-                }));
-            }
-            let then = |key: &str| wanted.get(key).map(String::as_str).or(setting(now, key));
-            // Whoever may write to a topic may not see its configs. Then the broker tells what is too large.
-            let is_hidden = own.as_ref().is_some_and(Vec::is_empty);
-            self.are_configs_hidden.push(is_hidden);
-            let limit = if is_hidden { usize::MAX } else { limit };
-            self.limits
-                .push(then(MAX_BYTES).and_then(|bytes| bytes.parse().ok()).unwrap_or(limit));
-            self.are_compacted
-                .push(then("cleanup.policy").is_some_and(|policy| policy.contains("compact")));
-            let deletes = then("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
-            let retention = |key| {
-                then(key)
-                    .and_then(|limit| limit.parse().ok())
-                    .filter(|limit| deletes && *limit >= 0)
-            };
-            self.retentions.push(retention("retention.ms"));
-            self.size_limits.push(retention("retention.bytes"));
+        // These requests are needed only if a topic has to be created.
+        let mut default_configs = Vec::new();
+        let mut known_configs = None;
+        if let Some(first_missing) = found.iter().position(Option::is_none) {
+            default_configs = defaults(&self.cluster.admin).await?;
 
-            let pattern = ResourcePattern {
-                resource_type: AclResourceType::Topic,
-                name: name.clone(),
-                pattern_type: PatternType::Literal,
-            };
-            acls.extend(topic.acls.iter().flatten().map(|entry| AclBinding {
-                pattern: pattern.clone(),
-                entry: entry.clone(),
-            }));
+            let has_configs = topics
+                .iter()
+                .flat_map(|topic| &topic.configs)
+                .any(|configs| !configs.is_empty());
+            if has_configs {
+                known_configs = survey::config_names(&self.cluster.admin, &self.names[first_missing]).await;
+            }
         }
-        if !acls.is_empty() {
-            let there = survey::acls(admin).await?;
-            acls.retain(|acl| !there.contains(acl));
+
+        let mut changes = Changes::default();
+        let mut configs = configs.into_iter();
+        for ((topic, name), found) in topics.iter().zip(self.names.clone()).zip(found) {
+            if let Some(target) = found {
+                let current = configs.next().and_then(Result::ok).unwrap_or_default();
+                let desired = changes.update_topic(topic, &name, target, &current)?;
+                let are_hidden = current.is_empty();
+                self.push_limits(&desired, &current, are_hidden);
+            } else {
+                let desired = changes.create_topic(topic, &name, &default_configs, known_configs.as_ref());
+                self.push_limits(&desired, &default_configs, false);
+            }
+            changes.add_acls(topic, &name);
         }
-        if !foreign.is_empty() {
-            let keys = wording::list("config", &Vec::from_iter(foreign));
+
+        let admin = &self.cluster.admin;
+        if !changes.acls.is_empty() {
+            let existing = survey::acls(admin).await?;
+            changes.acls.retain(|acl| !existing.contains(acl));
+        }
+        if !changes.unknown_configs.is_empty() {
+            let keys: Vec<_> = changes.unknown_configs.into_iter().collect();
+            let keys = wording::list("config", &keys);
             tell(&format!("skipping the {keys}, which the target does not know"));
         }
-        self.plans.push(created);
-        self.plans.push(grown);
-        self.plans.push(altered);
-        self.plans.push(AddAcls::all(acls));
+
+        self.plans.push(changes.new_topics);
+        self.plans.push(changes.new_partitions);
+        self.plans.push(changes.configs);
+        self.plans.push(AddAcls::all(changes.acls));
         self.plans.read(admin).await;
-        refusal(&self.plans.dry_run(admin).await)
+        fail_on_rejection(&self.plans.dry_run(admin).await)
+    }
+
+    /// Appends the limits that the next topic will have, once `desired` is applied on top of its `current` configs.
+    fn push_limits(&mut self, desired: &BTreeMap<String, String>, current: &[ConfigEntry], are_hidden: bool) {
+        let effective = |key: &str| desired.get(key).map(String::as_str).or(setting(current, key));
+        self.are_configs_hidden.push(are_hidden);
+
+        // A user may have Write without DescribeConfigs. Then no limit is assumed, and the broker rejects what is too
+        // large.
+        let fallback = if are_hidden {
+            usize::MAX
+        } else {
+            max_message_bytes(current)
+        };
+        let limit = effective(MAX_BYTES).and_then(|bytes| bytes.parse().ok());
+        self.limits.push(limit.unwrap_or(fallback));
+
+        let policy = effective("cleanup.policy").unwrap_or_default();
+        self.are_compacted.push(policy.contains("compact"));
+
+        let retention = |key| {
+            let limit: i64 = effective(key)?.parse().ok()?;
+            let deletes = policy.contains("delete") && limit >= 0;
+            deletes.then_some(limit)
+        };
+        self.retentions.push(retention("retention.ms"));
+        self.size_limits.push(retention("retention.bytes"));
     }
 
     pub fn edits(&self) -> Vec<Edit> {
         self.plans.edits()
     }
 
-    /// What the new configs destroy of the records that the target has. The caller shows that in place of the gate.
+    /// Returns the target's records that the new configs would destroy. The caller shows these as hazards, so the edits
+    /// are accepted at the gate here.
     pub async fn losses(&self) -> Vec<Loss> {
         Gate::accept(&self.cluster.admin, self.edits());
         losses::of(&self.cluster.admin, &self.edits()).await
     }
 
-    /// Tries the groups as if all records had arrived.
+    /// Translates the offsets of groups as if all records had been appended to the target, and commits nothing.
     pub async fn dry_run_groups(mut self, read_plan: &ReadPlan) -> Result<Remarks> {
         let ranges = &read_plan.to_read.ranges;
         let partitions = ranges.iter().map(|range| range.partition);
         let mut translation = Translation::new(&mut self.history, &read_plan.topics, &read_plan.facts, partitions)?;
+
         for range in ranges.iter().filter(|range| !range.offsets.is_empty()) {
             let end = range.partition.offsets(&self.history.copies).end;
             translation.add(range.partition, &Run::new(range.offsets.clone(), end));
@@ -343,12 +451,14 @@ impl Prepared {
     /// Waits until the brokers know the topics and partitions that were just created.
     async fn describe(&self, topics: &[Topic]) -> Result<Vec<TopicDescription>> {
         let admin = &self.cluster.admin;
-        let (deadline, mut backoff) = (Instant::now() + admin.timeout(), admin.backoff().for_polling());
+        let deadline = Instant::now() + admin.timeout();
+        let mut backoff = admin.backoff().for_polling();
+
         loop {
             let described = survey::describe_new(admin, &self.names).await?;
             let mut pairs = topics.iter().zip(&described);
-            let is_whole = pairs.all(|(topic, target)| target.partitions.len() >= topic.partitions.len());
-            if is_whole || Instant::now() > deadline {
+            let has_all_partitions = pairs.all(|(topic, target)| target.partitions.len() >= topic.partitions.len());
+            if has_all_partitions || Instant::now() > deadline {
                 return Ok(described);
             }
             backoff.wait().await;
@@ -358,36 +468,39 @@ impl Prepared {
     /// Applies the plans, and returns the topics of the target as they are then.
     async fn set_up(&mut self, topics: &[Topic]) -> Result<Vec<Topic>> {
         let is_complete = |(topic, copy): (&Topic, &Topic)| copy.partitions.len() >= topic.partitions.len();
-        let keeps_partitions = topics.iter().zip(&self.history.copies).all(is_complete);
+        let had_all_partitions = topics.iter().zip(&self.history.copies).all(is_complete);
 
-        refusal(&self.plans.apply(&self.cluster.admin).await)?;
+        fail_on_rejection(&self.plans.apply(&self.cluster.admin).await)?;
         let admin = &mut self.cluster.admin;
         *admin = admin.clone().with_unknown_topic_limit(admin.timeout());
 
-        if keeps_partitions {
+        if had_all_partitions {
             return Ok(self.history.copies.clone());
         }
 
         let described = self.describe(topics).await?;
         for (topic, target) in topics.iter().zip(&described) {
-            check(topic, target, false, &|_| {})?;
+            check_existing_topic(topic, target, false, &|_| {})?;
         }
 
         let described: Vec<_> = described.into_iter().map(Some).collect();
         survey::copies(&self.cluster.admin, &self.names, &described).await
     }
 
-    pub async fn start(mut self, topics: &[Topic], work: &OffsetsToRead) -> Result<Writer> {
+    /// Changes the target as planned, records the start of the run in the ledger, and starts the producer.
+    pub async fn start(mut self, topics: &[Topic], to_read: &OffsetsToRead) -> Result<Writer> {
         self.history.ledger.rewrite()?;
         let copies = self.set_up(topics).await?;
-        self.history.begin(topics, copies, work)?;
+        self.history.begin(topics, copies, to_read)?;
+
         let producer = Producer::start(self.cluster.admin.clone(), producer::Options::default()).await?;
-        // The offsets of groups would fill the journal.
+
+        // A copy that follows its source commits offsets at every checkpoint, which would fill the journal.
         let admin = if self.follows {
             Gate::bypass(&self.cluster.admin)
         } else {
             self.cluster.admin
         };
-        Ok(Writer::new(admin, producer, self.history, work))
+        Ok(Writer::new(admin, producer, self.history, to_read))
     }
 }

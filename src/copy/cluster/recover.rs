@@ -1,4 +1,7 @@
-//! Finds out which batches of a copy that was cut short have arrived.
+//! Finds out which in-flight batches of an interrupted copy have reached the target.
+//!
+//! The ledger records the producer id and the sequence number of each batch before it is sent. So the batches can be
+//! recognized among the records that the target has gained since the last acknowledgement.
 
 use std::collections::HashMap;
 
@@ -8,9 +11,10 @@ use kt_ops::records::{Cause, Gap, Span};
 
 use super::ledger::{Entry, Key, Ledger, NO_PRODUCER};
 use crate::error::{Result, refused};
-use crate::transfer::source::{Cluster, Step};
+use crate::transfer::source::{Cluster, Load, Step};
 
-/// Looks for the ledger's producers in what the target has gained. `ends` are those of the target.
+/// Adds the batches that have arrived to the ledger. `ends` has the ledger key and the end offset of each partition of
+/// the target.
 pub(super) async fn recover(
     target: &Cluster,
     ledger: &mut Ledger,
@@ -20,55 +24,86 @@ pub(super) async fn recover(
     if ledger.state.is_closed {
         return Ok(());
     }
-    let (mut spans, mut unknown) = (Vec::new(), Vec::new());
-    for (partition, (key, end)) in ends {
-        match ledger.state.positions.get(key).filter(|at| at.target_next < *end) {
-            Some(at) if at.producer != NO_PRODUCER => spans.push(Span {
-                partition: partition.clone(),
-                start: at.target_next,
-                end: Some(*end),
-            }),
-            Some(at) if !at.unconfirmed.is_empty() => unknown.push(partition),
-            Some(_) | None => {}
-        }
-    }
-    if !unknown.is_empty() {
-        unknown.sort();
-        let partitions = kt_client::wording::list("partition", &unknown);
-        tell(&format!(
-            "warning: the last run had enable.idempotence=false, so its last records in {partitions} may be copied twice"
-        ));
-    }
-    spans.sort_by(|a, b| a.partition.cmp(&b.partition));
+
+    let spans = spans_to_search(ledger, ends, tell);
     let mut stream = target.read(spans, &[], None, "read_uncommitted")?;
     loop {
-        let load = match stream.next().await? {
-            Step::Load(load) => load,
-            // A batch that is gone cannot be there twice.
+        match stream.next().await? {
+            Step::Load(load) => {
+                let (key, _) = ends[&load.partition];
+                confirm_batches(ledger, key, &load)?;
+            }
+            // A batch that retention has deleted is sent again, and is then still there only once.
             Step::Missing(Gap::Offsets {
                 cause: Cause::Deleted, ..
-            }) => continue,
+            }) => {}
             Step::Missing(gap) => return Err(refused(format!("cannot determine what the last run has copied: {gap}"))),
-            Step::Changed(_) | Step::Damaged(_) => continue,
+            Step::Changed(_) | Step::Damaged(_) => {}
             Step::End => return Ok(()),
-        };
-        let (key, _) = ends[&load.partition];
-        let (producer_id, _) = ledger.state.positions[&key].producer;
-        let headers = load
-            .batches
-            .iter()
-            .filter_map(|bytes| Some(Batch::parse(bytes).ok()??.header));
-        for header in headers.filter(|header| header.producer_id == producer_id) {
-            let (position, records) = (&ledger.state.positions[&key], i64::from(header.last_offset_delta) + 1);
-            let is_known = position.find_sent(records).is_some();
-            if !is_known || header.base_sequence != position.sequence {
-                let (partition, offset) = (&load.partition, header.base_offset);
-                return Err(refused(format!(
-                    "from offset {offset} on, partition {partition} of the target has records of this copy that are missing from the ledger; \
-                     delete the topic there, and run the copy again"
-                )));
-            }
-            ledger.note(Entry::Arrived(key, records, header.base_offset))?;
         }
     }
+}
+
+/// Returns the offsets that the target has gained since the last acknowledged batch. Warns about the partitions in
+/// which the batches cannot be recognized, because they had no producer id.
+fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, (Key, i64)>, tell: &dyn Fn(&str)) -> Vec<Span> {
+    let mut spans = Vec::new();
+    let mut unrecognizable = Vec::new();
+
+    for (partition, (key, end)) in ends {
+        let Some(position) = ledger.state.positions.get(key) else {
+            continue;
+        };
+        if position.target_next >= *end {
+            continue;
+        }
+
+        if position.producer != NO_PRODUCER {
+            spans.push(Span {
+                partition: partition.clone(),
+                start: position.target_next,
+                end: Some(*end),
+            });
+        } else if !position.unconfirmed.is_empty() {
+            unrecognizable.push(partition);
+        }
+    }
+
+    if !unrecognizable.is_empty() {
+        unrecognizable.sort();
+        let partitions = kt_client::wording::list("partition", &unrecognizable);
+        tell(&format!(
+            "warning: the last run had enable.idempotence=false, so its last records in {partitions} may be copied \
+             twice"
+        ));
+    }
+
+    spans.sort_by(|a, b| a.partition.cmp(&b.partition));
+    spans
+}
+
+/// Records the arrival of each batch in `load` that has the ledger's producer id.
+fn confirm_batches(ledger: &mut Ledger, key: Key, load: &Load) -> Result {
+    let (producer_id, _) = ledger.state.positions[&key].producer;
+    let headers = load
+        .batches
+        .iter()
+        .filter_map(|bytes| Some(Batch::parse(bytes).ok()??.header));
+
+    for header in headers.filter(|header| header.producer_id == producer_id) {
+        let position = &ledger.state.positions[&key];
+        let records = i64::from(header.last_offset_delta) + 1;
+
+        let is_expected = position.find_sent(records).is_some() && header.base_sequence == position.sequence;
+        if !is_expected {
+            let partition = &load.partition;
+            let offset = header.base_offset;
+            return Err(refused(format!(
+                "from offset {offset} on, partition {partition} of the target has records of this copy that are \
+                 missing from the ledger; delete the topic there, and run the copy again"
+            )));
+        }
+        ledger.note(Entry::Arrived(key, records, header.base_offset))?;
+    }
+    Ok(())
 }

@@ -1,12 +1,15 @@
-//! The other copies between the same two topics: with other ranges or filters, through a backup, or in the other direction.
-//! What they have copied is not copied again, and groups are translated through it.
+//! Finds what other copies have transferred between the same two topics.
+//!
+//! Such a copy is called a relative. It has its own ledger, because it used another range or filter, went through a
+//! backup, or ran in the opposite direction. The current copy skips the records that a relative has transferred, and
+//! uses the relative's offset mappings to translate groups.
 
 use std::collections::HashMap;
 
 use uuid::Uuid;
 
 use super::history::Sides;
-use super::ledger::{Key, Ledger, Pair, Position, Run};
+use super::ledger::{Key, Ledger, Run};
 use super::recover;
 use crate::accounting::account::Account;
 use crate::accounting::lineage::{self, Lineage};
@@ -20,36 +23,76 @@ use crate::transfer::source::{Kind, Source};
 pub(super) struct Relative {
     ledger: Ledger,
     direction: Direction,
+    /// The partitions of its ledger that matter to the current copy.
     links: HashMap<Key, Link>,
 }
 
+/// Connects a partition in the ledger of a relative to a partition of the current copy.
 #[derive(Debug)]
 struct Link {
-    own: SourcePartition,
-    /// The offset from which on its source has other records than it has read.
+    partition: SourcePartition,
+    /// The relative's source was truncated at this offset, so its runs from here on are outdated.
     valid_end: i64,
 }
 
+/// The direction of a relative, compared with the current copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Direction {
     Same,
+    /// The relative has copied from the current copy's target to its source.
     Back,
 }
 
-/// One end of a relative.
+/// The source or the target of a relative.
 #[derive(Clone, Copy)]
-struct End<'a> {
+struct Endpoint<'a> {
     source: &'a Source,
     topics: &'a [Topic],
 }
 
-/// A topic may have another name in a backup.
+impl Endpoint<'_> {
+    /// Returns the offset before which the log is the one that the relative knew, or `None` if it may be another log.
+    fn unchanged_before(self, partition: SourcePartition, lineage: Lineage) -> Option<i64> {
+        let has_id = !self.topics[partition.topic].id.is_nil();
+        match lineage {
+            Lineage::SameBefore(offset) => Some(offset),
+            // The topic was matched by its id, so it is the same topic even if no record proves that.
+            Lineage::Unknown if has_id => Some(i64::MAX),
+            Lineage::Unknown | Lineage::Other => None,
+        }
+    }
+}
+
+/// Identifies a topic by its id, because it may have another name in a backup. Only a topic without an id is identified
+/// by its name.
 fn identity(name: &str, id: Uuid) -> (&str, Uuid) {
     (if id.is_nil() { name } else { "" }, id)
 }
 
+/// Decides whether this copy may start while a relative is copying the topic `name`. That is allowed only in the same
+/// direction, and only if this copy selects records by a filter or an end time.
+fn check_concurrent_copy(name: &str, direction: Direction, options: &Options, tell: &dyn Fn(&str)) -> Result {
+    if direction == Direction::Back {
+        return Err(refused(format!(
+            "a copy of topic {name} in the other direction is running, so records would be copied in a loop; \
+             stop it first"
+        )));
+    }
+    if options.selection.filters.is_empty() && options.until.is_none() {
+        return Err(refused(format!(
+            "a copy of topic {name} with other options is already running; stop it first"
+        )));
+    }
+
+    tell(&format!(
+        "warning: a copy of topic {name} with other options is running; \
+         records that both select are copied twice"
+    ));
+    Ok(())
+}
+
 impl Relative {
-    /// `None` if the ledger has nothing to do with these topics.
+    /// Loads another copy's ledger. Returns `None` if that ledger has no valid mappings between the current topics.
     pub async fn of(
         mut ledger: Ledger,
         direction: Direction,
@@ -57,136 +100,144 @@ impl Relative {
         options: &Options,
         tell: &dyn Fn(&str),
     ) -> Result<Option<Self>> {
-        let here = End {
+        let source = Endpoint {
             source: sides.source,
             topics: sides.topics,
         };
-        let there = End {
+        let target = Endpoint {
             source: sides.target,
             topics: sides.copies,
         };
+        let (from, to) = match direction {
+            Direction::Same => (source, target),
+            Direction::Back => (target, source),
+        };
+
         ledger.load()?;
         let mut relative = Self {
             ledger,
             direction,
             links: HashMap::new(),
         };
-        let (from, to) = if direction == Direction::Same {
-            (here, there)
-        } else {
-            (there, here)
-        };
+
         let mut keys = relative.keys(from.topics, to.topics);
-        keys.retain(|own, _| options.partition.is_none_or(|n| n == own.number));
-        let Some(name) = keys.keys().min().map(|own| &sides.topics[own.topic].name) else {
+        keys.retain(|partition, _| options.partition.is_none_or(|number| number == partition.number));
+        let Some(first) = keys.keys().min() else {
             return Ok(None);
         };
+
         if relative.ledger.check_idle().is_ok() {
             relative.recover(&keys, to, tell).await?;
-        } else if direction == Direction::Back {
-            return Err(refused(format!(
-                "a copy of topic {name} in the other direction is running, so records would be copied in a loop; \
-                 stop it first"
-            )));
-        } else if options.selection.filters.is_empty() && options.until.is_none() {
-            return Err(refused(format!(
-                "a copy of topic {name} with other options is already running; stop it first"
-            )));
         } else {
-            tell(&format!(
-                "warning: a copy of topic {name} with other options is running; \
-                 records that both select are copied twice"
-            ));
+            check_concurrent_copy(&sides.topics[first.topic].name, direction, options, tell)?;
         }
-        relative.link(&keys, [from, to]).await?;
-        Ok((!relative.links.is_empty()).then_some(relative))
+
+        relative.link(&keys, from, to).await?;
+        if relative.links.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(relative))
     }
 
-    /// Its partitions that lead from one of these topics to its counterpart.
+    /// Finds the partitions in the relative's ledger that lead from a topic in `from` to its counterpart in `to`.
     fn keys(&self, from: &[Topic], to: &[Topic]) -> HashMap<SourcePartition, Key> {
-        let ends = from
-            .iter()
-            .zip(to)
-            .map(|(from, to)| [identity(&from.name, from.id), identity(&to.name, to.id)]);
-        let indexes: HashMap<_, usize> = ends.zip(0..).collect();
-        let (state, mut keys) = (&self.ledger.state, HashMap::new());
-        for key @ (pair, number) in state.positions.keys() {
-            let Some(Pair {
-                source,
-                source_id,
-                target,
-                target_id,
-            }) = state.pairs.get(pair)
-            else {
+        let mut topic_indexes = HashMap::new();
+        for (index, (from, to)) in from.iter().zip(to).enumerate() {
+            topic_indexes.insert([identity(&from.name, from.id), identity(&to.name, to.id)], index);
+        }
+
+        let state = &self.ledger.state;
+        let mut keys = HashMap::new();
+        for &(pair_number, number) in state.positions.keys() {
+            let Some(pair) = state.pairs.get(&pair_number) else {
                 continue;
             };
-            if let Some(&topic) = indexes.get(&[identity(source, *source_id), identity(target, *target_id)]) {
-                keys.insert(SourcePartition { topic, number: *number }, *key);
+
+            let source = identity(&pair.source, pair.source_id);
+            let target = identity(&pair.target, pair.target_id);
+            if let Some(&topic) = topic_indexes.get(&[source, target]) {
+                keys.insert(SourcePartition { topic, number }, (pair_number, number));
             }
         }
         keys
     }
 
-    async fn recover(&mut self, keys: &HashMap<SourcePartition, Key>, to: End<'_>, tell: &dyn Fn(&str)) -> Result {
+    /// Finds the batches that were in flight if the relative was killed. Its file is not changed.
+    async fn recover(&mut self, keys: &HashMap<SourcePartition, Key>, to: Endpoint<'_>, tell: &dyn Fn(&str)) -> Result {
         let Kind::Cluster(target) = &to.source.0 else {
             return Ok(());
         };
         let ends = keys
             .iter()
-            .map(|(own, key)| (own.named(to.topics), (*key, own.offsets(to.topics).end)));
+            .map(|(partition, key)| (partition.named(to.topics), (*key, partition.offsets(to.topics).end)));
         recover::recover(target, &mut self.ledger, &ends.collect(), tell).await
     }
 
-    /// Keeps the partitions in which both logs are still those that it knew.
-    async fn link(&mut self, keys: &HashMap<SourcePartition, Key>, [from, to]: [End<'_>; 2]) -> Result {
+    /// Links the partitions whose logs, on both sides, are still the logs that the relative has read and written.
+    async fn link(&mut self, keys: &HashMap<SourcePartition, Key>, from: Endpoint<'_>, to: Endpoint<'_>) -> Result {
         let positions = &self.ledger.state.positions;
-        let accounts =
-            |of: fn(&Position) -> Account| Vec::from_iter(keys.iter().map(|(own, key)| (*own, of(&positions[key]))));
-        let read = lineage::trace(from.source, from.topics, &accounts(|at| at.account.clone())).await?;
-        let written = lineage::trace(to.source, to.topics, &accounts(|at| Account::of_mark(at.target_mark))).await?;
-        for (own, key) in keys {
-            let same_before = |lineage, end: End<'_>| match lineage {
-                Lineage::SameBefore(offset) => Some(offset),
-                Lineage::Unknown if !end.topics[own.topic].id.is_nil() => Some(i64::MAX),
-                Lineage::Unknown | Lineage::Other => None,
+
+        let mut source_accounts = Vec::new();
+        let mut target_accounts = Vec::new();
+        for (&partition, key) in keys {
+            source_accounts.push((partition, positions[key].account.clone()));
+            target_accounts.push((partition, Account::of_mark(positions[key].target_mark)));
+        }
+        let source_lineages = lineage::trace(from.source, from.topics, &source_accounts).await?;
+        let target_lineages = lineage::trace(to.source, to.topics, &target_accounts).await?;
+
+        for (&partition, key) in keys {
+            let Some(valid_end) = from.unchanged_before(partition, source_lineages[&partition]) else {
+                continue;
             };
-            let is_whole = to.source.admin().is_none() || positions[key].target_next <= own.offsets(to.topics).end;
-            if let (Some(valid_end), Some(_), true) =
-                (same_before(read[own], from), same_before(written[own], to), is_whole)
-            {
-                self.links.insert(*key, Link { own: *own, valid_end });
+            let is_same_target = to.unchanged_before(partition, target_lineages[&partition]).is_some();
+
+            let is_backup = to.source.admin().is_none();
+            let reaches_last_write = positions[key].target_next <= partition.offsets(to.topics).end;
+            if is_same_target && (is_backup || reaches_last_write) {
+                self.links.insert(*key, Link { partition, valid_end });
             }
         }
         Ok(())
     }
 
-    /// How far it has read this copy's source.
+    /// Returns how far the relative has read each partition of the current copy's source.
     pub fn read_ends(&self) -> Vec<(SourcePartition, i64)> {
         if self.direction == Direction::Back {
             return Vec::new();
         }
         self.links
             .iter()
-            .map(|(key, link)| (link.own, self.ledger.state.positions[key].next))
+            .map(|(key, link)| (link.partition, self.ledger.state.positions[key].next))
             .collect()
     }
 
-    /// Its runs, as they lead from this copy's source to its target.
-    pub fn runs(&mut self, each: &mut dyn FnMut(SourcePartition, Direction, Run)) -> Result {
+    /// Calls `on_run` with the relative's offset mappings, turned so that they lead from the current source to the
+    /// current target.
+    pub fn runs(&mut self, on_run: &mut dyn FnMut(SourcePartition, Direction, Run)) -> Result {
         self.ledger.replay(&mut |key, run| {
             let Some(link) = self.links.get(&key) else { return };
+
             for part in run.outdated_from(link.valid_end) {
                 match self.direction {
-                    Direction::Same => each(link.own, Direction::Same, part),
+                    Direction::Same => on_run(link.partition, Direction::Same, part),
                     Direction::Back if part.is_outdated => {}
-                    Direction::Back => each(link.own, Direction::Back, Run::new(part.in_target(), part.source.start)),
+                    Direction::Back => {
+                        let reversed = Run::new(part.in_target(), part.source.start);
+                        on_run(link.partition, Direction::Back, reversed);
+                    }
                 }
             }
         })?;
-        // No group needs what it has passed over: markers, and what its rules have left out.
-        for (key, link) in self.links.iter().filter(|_| self.direction == Direction::Back) {
-            let read = 0..self.ledger.state.positions[key].next.min(link.valid_end);
-            each(link.own, Direction::Back, Run::new(read, 0).outdated());
+
+        // A copy in the opposite direction has skipped some offsets of the current target: transaction markers, and
+        // records that its rules exclude. No group needs to read those. An outdated run over all that it has read marks
+        // them as accounted for, without mapping any offset.
+        if self.direction == Direction::Back {
+            for (key, link) in &self.links {
+                let read_end = self.ledger.state.positions[key].next.min(link.valid_end);
+                on_run(link.partition, Direction::Back, Run::new(0..read_end, 0).outdated());
+            }
         }
         Ok(())
     }

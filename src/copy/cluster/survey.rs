@@ -1,4 +1,4 @@
-//! Asks a cluster what it has.
+//! Reads the state of a cluster that a copy needs: topics, offsets, configs, ACLs and the committed offsets of groups.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -18,11 +18,15 @@ use crate::error::{Error, Result, refused};
 use crate::inventory::{Cleanup, Facts, Groups, Inventory, Topic, With};
 use crate::transfer::source::{Source, offsets_of};
 
+fn names_of(topics: &[Topic]) -> Vec<String> {
+    topics.iter().map(|topic| topic.name.clone()).collect()
+}
+
 fn partitions_of(topics: &[Topic]) -> impl Iterator<Item = TopicPartition> + use<'_> {
     topics.iter().flat_map(offsets_of).map(|(partition, _)| partition)
 }
 
-/// The first record at or after a time, or else the end.
+/// Returns for each partition the offset of the first record at or after a time, or its end if there is no such record.
 pub(crate) async fn offsets_at(admin: &Admin, topics: &[Topic], ms: i64) -> Result<HashMap<TopicPartition, i64>> {
     let spec = OffsetSpec::Timestamp(ms.max(0));
     let with_records = topics
@@ -31,17 +35,20 @@ pub(crate) async fn offsets_at(admin: &Admin, topics: &[Topic], ms: i64) -> Resu
         .filter(|(_, offsets)| offsets.end > 0)
         .map(|(partition, _)| partition);
     let found = offsets(admin, with_records, spec, IsolationLevel::ReadCommitted).await?;
-    let start = |(partition, offsets): (TopicPartition, std::ops::Range<i64>)| {
-        let found = found.get(&partition).copied().filter(|offset| *offset >= 0);
-        (partition, found.unwrap_or(offsets.end))
-    };
-    Ok(topics.iter().flat_map(offsets_of).map(start).collect())
+
+    let mut starts = HashMap::new();
+    for (partition, offsets) in topics.iter().flat_map(offsets_of) {
+        let start = found.get(&partition).copied().filter(|offset| *offset >= 0);
+        starts.insert(partition, start.unwrap_or(offsets.end));
+    }
+    Ok(starts)
 }
 
 pub(crate) async fn acls(admin: &Admin) -> Result<BTreeSet<AclBinding>> {
     Ok(kt_ops::plan::acls::all_acls(admin).await?)
 }
 
+/// Returns the configs that are set on the topic itself, rather than inherited from the broker.
 fn overrides(configs: &[ConfigEntry]) -> BTreeMap<String, String> {
     let of_topic = configs
         .iter()
@@ -61,12 +68,12 @@ fn cleanup(configs: &[ConfigEntry]) -> Option<Cleanup> {
     })
 }
 
-/// Returns false if the source has not responded. A topic that is gone keeps its configs.
+/// Updates the configs in `topics` and `facts`. Returns false if they may be stale, because the source has not
+/// responded or a topic was recreated. A deleted topic keeps its last configs.
 pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], facts: &mut [Facts]) -> bool {
-    let names: Vec<_> = topics.iter().map(|topic| topic.name.clone()).collect();
-    let described = configs(admin, ResourceType::Topic, &names).await;
+    let described = configs(admin, ResourceType::Topic, &names_of(topics)).await;
 
-    // A namesake has other configs than the records were written with.
+    // The configs of a recreated topic do not apply to the records that were copied from the old one.
     if !are_unchanged(admin, topics).await {
         return false;
     }
@@ -87,7 +94,7 @@ pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], facts: &
     true
 }
 
-/// Those whose leader does not respond within the client's timeout.
+/// Returns the partitions whose leader does not respond within the client's timeout.
 pub(crate) async fn offline(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> BTreeSet<TopicPartition> {
     let lookups: Vec<_> = partitions
         .iter()
@@ -101,7 +108,8 @@ pub(crate) async fn offline(admin: &Admin, partitions: &BTreeSet<TopicPartition>
         .collect()
 }
 
-/// The `offline` partitions count as empty.
+/// Reads the named topics, with the configs, ACLs and groups that `with` selects. The `offline` partitions count as
+/// empty.
 pub(crate) async fn inventory(
     admin: &Admin,
     names: &[String],
@@ -112,11 +120,26 @@ pub(crate) async fn inventory(
     for name in names {
         kt_formats::topic_name::validate(name).map_err(refused)?;
     }
-    let mut topics = Vec::new();
+
+    let mut topics = describe_topics(admin, names, with).await?;
+    if with.acls {
+        read_acls(admin, &mut topics).await?;
+    }
+    read_groups(admin, &mut topics).await?;
+    read_offsets(admin, &mut topics, offline, tell).await?;
+
+    let origin = admin.cluster().await?.cluster_id.clone().unwrap_or_default();
+    Ok(Inventory { origin, topics })
+}
+
+/// Reads the ids, partition counts and configs of topics. Their offsets and groups are still empty.
+async fn describe_topics(admin: &Admin, names: &[String], with: With) -> Result<Vec<Topic>> {
     let (described, configs) = tokio::join!(
         admin.describe_topics(names, false),
         configs(admin, ResourceType::Topic, names)
     );
+
+    let mut topics = Vec::new();
     for ((name, topic), configs) in described.into_iter().zip(configs) {
         let topic = topic.map_err(|e| match e.code {
             ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {
@@ -124,6 +147,8 @@ pub(crate) async fn inventory(
             }
             _ => e.into(),
         })?;
+
+        // If configs are not copied, they only supply `max.message.bytes`, and the copy can do without that.
         let configs = if with.configs {
             configs?
         } else {
@@ -140,83 +165,104 @@ pub(crate) async fn inventory(
             ..Topic::default()
         });
     }
-    if with.acls {
-        let all = acls(admin).await?;
-        for topic in &mut topics {
-            let entries = all
-                .iter()
-                .filter(|acl| kt_ops::plan::acls::covers(&acl.pattern, AclResourceType::Topic, &topic.name))
-                .map(|acl| acl.entry.clone());
-            topic.acls = Some(BTreeSet::from_iter(entries).into_iter().collect());
-        }
-    }
-    read_groups(admin, &mut topics).await?;
+    Ok(topics)
+}
 
-    let ask = async |spec, isolation| {
-        let online = partitions_of(&topics).filter(|partition| !offline.contains(partition));
+async fn read_acls(admin: &Admin, topics: &mut [Topic]) -> Result {
+    let bindings = acls(admin).await?;
+
+    for topic in topics {
+        let entries: BTreeSet<_> = bindings
+            .iter()
+            .filter(|acl| kt_ops::plan::acls::covers(&acl.pattern, AclResourceType::Topic, &topic.name))
+            .map(|acl| acl.entry.clone())
+            .collect();
+        topic.acls = Some(entries.into_iter().collect());
+    }
+    Ok(())
+}
+
+/// Sets the offsets of each partition, from its log start offset to its last stable offset.
+async fn read_offsets(
+    admin: &Admin,
+    topics: &mut [Topic],
+    offline: &BTreeSet<TopicPartition>,
+    tell: &dyn Fn(&str),
+) -> Result {
+    let list_offsets = async |spec, isolation| {
+        let online = partitions_of(topics).filter(|partition| !offline.contains(partition));
         let mut found = offsets(admin, online, spec, isolation).await?;
 
         found.extend(offline.iter().map(|partition| (partition.clone(), 0)));
         Ok::<_, Error>(found)
     };
-    let highest = ask(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
-    let (ends, firsts) = tokio::try_join!(
-        ask(OffsetSpec::Latest, IsolationLevel::ReadCommitted),
-        ask(OffsetSpec::Earliest, IsolationLevel::ReadCommitted)
+
+    // The high watermarks are read first, so that records which arrive in between do not look like an open transaction.
+    let high_watermarks = list_offsets(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
+    let (ends, starts) = tokio::try_join!(
+        list_offsets(OffsetSpec::Latest, IsolationLevel::ReadCommitted),
+        list_offsets(OffsetSpec::Earliest, IsolationLevel::ReadCommitted)
     )?;
-    let open = Vec::from_iter(partitions_of(&topics).filter(|tp| ends[tp] < highest[tp]));
-    if !open.is_empty() {
+
+    let with_open_transaction: Vec<_> = partitions_of(topics)
+        .filter(|partition| ends[partition] < high_watermarks[partition])
+        .collect();
+    if !with_open_transaction.is_empty() {
         tell(&format!(
             "in {}, the records from an open transaction on are not committed yet",
-            wording::list("partition", &open)
+            wording::list("partition", &with_open_transaction)
         ));
     }
-    for topic in &mut topics {
+
+    for topic in topics {
         topic.partitions = offsets_of(topic)
-            .map(|(tp, _)| firsts[&tp].min(ends[&tp])..ends[&tp])
+            .map(|(partition, _)| starts[&partition].min(ends[&partition])..ends[&partition])
             .collect();
     }
-    let origin = admin.cluster().await?.cluster_id.clone().unwrap_or_default();
-    Ok(Inventory { origin, topics })
+    Ok(())
 }
 
+/// Reads the cleanup policy, the share groups and the offset metadata of each topic.
 pub(crate) async fn facts(admin: &Admin, topics: &[Topic]) -> Result<Vec<Facts>> {
-    let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
-    let all = configs(admin, ResourceType::Topic, &names).await.into_iter();
-    let mut facts = Vec::from_iter(all.map(|configs| Facts {
-        cleanup: configs.ok().as_deref().and_then(cleanup),
-        ..Facts::default()
-    }));
+    let described = configs(admin, ResourceType::Topic, &names_of(topics)).await;
+    let mut facts: Vec<_> = described
+        .into_iter()
+        .map(|configs| Facts {
+            cleanup: configs.ok().as_deref().and_then(cleanup),
+            ..Facts::default()
+        })
+        .collect();
+
     read_share_groups(admin, topics, &mut facts).await?;
     read_offset_metadata(admin, topics, &mut facts).await?;
     Ok(facts)
 }
 
 async fn list_groups(admin: &Admin, protocols: &[&str]) -> Result<Vec<String>> {
-    let all = admin
-        .list_groups(&ListGroupsOptions::default())
-        .await?
-        .all()?
-        .into_iter();
-    Ok(all
+    let groups = admin.list_groups(&ListGroupsOptions::default()).await?.all()?;
+    Ok(groups
+        .into_iter()
         .filter(|group| protocols.contains(&group.protocol.as_str()))
         .map(|group| group.group_id)
         .collect())
 }
 
-/// Reads the start offsets anew, for the topics that have groups.
+/// Updates the start offsets of share groups, in the topics whose groups are copied.
 pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], facts: &mut [Facts]) -> Result {
-    let wanted = topics.iter().zip(facts).filter(|(topic, _)| topic.groups.is_some());
-    let mut wanted = BTreeMap::from_iter(wanted.map(|(topic, facts)| (topic.name.as_str(), &mut facts.share_groups)));
-    if wanted.is_empty() {
+    let mut groups_by_topic: BTreeMap<_, _> = topics
+        .iter()
+        .zip(facts)
+        .filter(|(topic, _)| topic.groups.is_some())
+        .map(|(topic, facts)| (topic.name.as_str(), &mut facts.share_groups))
+        .collect();
+    if groups_by_topic.is_empty() {
         return Ok(());
     }
-    for (group, offsets) in admin
-        .list_share_group_offsets(&list_groups(admin, &["share"]).await?)
-        .await
-    {
+
+    let share_groups = list_groups(admin, &["share"]).await?;
+    for (group, offsets) in admin.list_share_group_offsets(&share_groups).await {
         for (partition, start) in offsets? {
-            if let (Some(groups), Some(start)) = (wanted.get_mut(&*partition.topic), start) {
+            if let (Some(groups), Some(start)) = (groups_by_topic.get_mut(&*partition.topic), start) {
                 groups
                     .entry(group.clone())
                     .or_default()
@@ -227,7 +273,8 @@ pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], facts: &m
     Ok(())
 }
 
-/// Reads the metadata of the offsets that `topics` have. That of an offset which has moved since is omitted.
+/// Reads the metadata of the committed offsets in `topics`. If a group has committed another offset since, its metadata
+/// is omitted.
 pub(crate) async fn read_offset_metadata(admin: &Admin, topics: &[Topic], facts: &mut [Facts]) -> Result {
     let indexes: HashMap<&str, usize> = topics.iter().map(|topic| topic.name.as_str()).zip(0..).collect();
     let groups: BTreeSet<&String> = topics
@@ -263,7 +310,8 @@ pub(crate) async fn read_offset_metadata(admin: &Admin, topics: &[Topic], facts:
     Ok(())
 }
 
-/// Why the groups of the source may be incomplete. Brokers silently omit those that the user may not describe.
+/// Returns a warning if the source may have more groups than it lists. Brokers silently omit the groups that the user
+/// is not authorized to describe.
 pub(crate) async fn hidden_groups(source: &Source, topics: &[Topic]) -> Result<Option<&'static str>> {
     let Some(admin) = source.admin() else {
         return Ok(None);
@@ -300,46 +348,53 @@ pub(crate) async fn blocked_partitions(admin: &Admin, topic: &Topic) -> Result<V
     Ok(blocked.map(|(partition, _)| partition).collect())
 }
 
-/// The topics of a target, with their ids and offsets. One that is missing has no partitions.
+/// Reads the offsets of the target's topics, given their descriptions. A missing topic has no partitions in the result.
 pub(crate) async fn copies(admin: &Admin, names: &[String], found: &[Option<TopicDescription>]) -> Result<Vec<Topic>> {
-    let topic = |(name, found): (&String, &Option<TopicDescription>)| Topic {
-        name: name.clone(),
-        id: found.as_ref().map(|found| found.topic_id).unwrap_or_default(),
-        partitions: vec![0..0; found.as_ref().map_or(0, |found| found.partitions.len())],
-        ..Topic::default()
-    };
-    let mut topics = Vec::from_iter(names.iter().zip(found).map(topic));
-    let ask = async |spec| offsets(admin, partitions_of(&topics), spec, IsolationLevel::ReadUncommitted).await;
-    let (firsts, ends) = tokio::try_join!(ask(OffsetSpec::Earliest), ask(OffsetSpec::Latest))?;
+    let mut topics = Vec::new();
+    for (name, found) in names.iter().zip(found) {
+        let mut topic = Topic {
+            name: name.clone(),
+            ..Topic::default()
+        };
+        if let Some(found) = found {
+            topic.id = found.topic_id;
+            topic.partitions = vec![0..0; found.partitions.len()];
+        }
+        topics.push(topic);
+    }
+
+    let list_offsets = async |spec| offsets(admin, partitions_of(&topics), spec, IsolationLevel::ReadUncommitted).await;
+    let (starts, ends) = tokio::try_join!(list_offsets(OffsetSpec::Earliest), list_offsets(OffsetSpec::Latest))?;
+
     for topic in &mut topics {
-        topic.partitions = offsets_of(topic).map(|(tp, _)| firsts[&tp]..ends[&tp]).collect();
+        topic.partitions = offsets_of(topic)
+            .map(|(partition, _)| starts[&partition]..ends[&partition])
+            .collect();
     }
     Ok(topics)
 }
 
-/// Reads the committed offsets anew, for the topics that have groups.
+/// Updates the committed offsets, in the topics whose groups are copied.
 pub(crate) async fn read_groups(admin: &Admin, topics: &mut [Topic]) -> Result {
-    let mut wanted: BTreeMap<&str, &mut Groups> = topics
+    let mut groups_by_topic: BTreeMap<&str, &mut Groups> = topics
         .iter_mut()
         .filter_map(|topic| Some((topic.name.as_str(), topic.groups.as_mut()?)))
         .collect();
-    if wanted.is_empty() {
+    if groups_by_topic.is_empty() {
         return Ok(());
     }
+
     // The offsets of a streams group are stored like those of a consumer group.
-    let all = Vec::from_iter(
-        list_groups(admin, &["", "consumer", "streams"])
-            .await?
-            .into_iter()
-            .map(|group| (group, None)),
-    );
-    for (group, offsets) in admin.list_group_offsets(&all, false).await {
+    let groups = list_groups(admin, &["", "consumer", "streams"]).await?;
+    let requests: Vec<_> = groups.into_iter().map(|group| (group, None)).collect();
+
+    for (group, offsets) in admin.list_group_offsets(&requests, false).await {
         let offsets = match offsets {
             Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => continue,
             offsets => offsets?,
         };
         for (partition, committed) in offsets {
-            if let (Some(groups), Some(committed)) = (wanted.get_mut(&*partition.topic), committed) {
+            if let (Some(groups), Some(committed)) = (groups_by_topic.get_mut(&*partition.topic), committed) {
                 groups
                     .entry(group.clone())
                     .or_default()
@@ -350,23 +405,31 @@ pub(crate) async fn read_groups(admin: &Admin, topics: &mut [Topic]) -> Result {
     Ok(())
 }
 
-/// Whether the topics are still those of the inventory. If not, the offsets of groups may be about others.
+/// Returns false if one of the topics was recreated. Offsets and configs that were just read may then belong to the new
+/// topic.
 pub(crate) async fn are_unchanged(admin: &Admin, topics: &[Topic]) -> bool {
-    let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
-    let described = admin.describe_topics(&names, false).await;
-    let is_other = |(topic, (_, now)): (&Topic, &(String, Result<TopicDescription, ApiError>))| {
-        now.as_ref().is_ok_and(|now| topic.differs_from(now.topic_id))
-    };
-    !topics.iter().zip(&described).any(is_other)
+    let described = admin.describe_topics(&names_of(topics), false).await;
+
+    for (topic, (_, current)) in topics.iter().zip(&described) {
+        if current
+            .as_ref()
+            .is_ok_and(|current| topic.differs_from(current.topic_id))
+        {
+            return false;
+        }
+    }
+    true
 }
 
-/// The names of the configs that the cluster's topics can have, if it tells. `new` is a topic that is about to be created.
+/// Returns the names of all topic configs that the cluster supports, if it reports them. `new` names a topic that is
+/// about to be created.
 pub(crate) async fn config_names(admin: &Admin, new: &str) -> Option<BTreeSet<String>> {
     if let Some(names) = admin.topic_config_names(new).await {
         return Some(names);
     }
-    // Before Kafka 2.4.
-    let any = admin.list_topics(true).await.ok()?.pop()?.name;
-    let configs = configs(admin, ResourceType::Topic, &[any]).await.pop()?.ok()?;
+
+    // Before Kafka 2.4, the names have to be taken from the configs of an existing topic.
+    let existing = admin.list_topics(true).await.ok()?.pop()?.name;
+    let configs = configs(admin, ResourceType::Topic, &[existing]).await.pop()?.ok()?;
     Some(configs.into_iter().map(|entry| entry.name).collect())
 }

@@ -1,4 +1,7 @@
-//! Hands pieces to the producer, and notes each batch in the ledger before it is sent and once it has arrived.
+//! Produces the copied batches to a target cluster, and keeps the ledger in step.
+//!
+//! No batch is sent before its ledger entry is flushed, and each acknowledgement is recorded in order. That lets the
+//! next run resume without duplicates, wherever this one is killed.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -17,22 +20,25 @@ use crate::planning::read_plan::OffsetsToRead;
 use crate::transfer::shape::{Piece, count};
 use crate::transfer::sink::{SourcePartition, Written};
 
+/// Reading pauses while this many bytes are waiting to be acknowledged.
 const QUEUE_BYTES: usize = 12 << 20;
 
-/// Where the records of a partition go.
+/// A partition's key in the ledger, and the partition of the target that its records go to.
 struct Route {
     key: Key,
     to: TopicPartition,
 }
 
-/// A piece that is not written in full yet. One without a batch only waits for those before it.
+/// A piece that is not fully acknowledged yet.
 struct Queued {
+    /// `None` for a piece without records. Such a piece only advances the position, once the pieces before it are done.
     batch: Option<BatchId>,
     piece: Piece,
-    /// How many of its records have arrived.
+    /// How many of its records are acknowledged. The producer may split a batch into parts.
     arrived: usize,
 }
 
+/// The pieces of one partition, the oldest first.
 struct Queue {
     route: Route,
     pieces: VecDeque<Queued>,
@@ -43,36 +49,43 @@ pub(crate) struct Writer {
     producer: Producer,
     history: History,
     queues: BTreeMap<SourcePartition, Queue>,
+    /// The partition of the source for each partition of the target.
     sources: HashMap<TopicPartition, SourcePartition>,
     queued_bytes: usize,
-    /// The first error. What has arrived beside it is told first.
+    /// The first error. [`Writer::step`] returns it on the next call, after the batches that were acknowledged with it.
     failure: Option<Error>,
 }
 
 impl Writer {
-    pub(super) fn new(admin: Admin, mut producer: Producer, history: History, work: &OffsetsToRead) -> Self {
-        let (mut queues, mut sources) = (BTreeMap::new(), HashMap::new());
-        for from in work.ranges.iter().map(|range| range.partition) {
+    pub(super) fn new(admin: Admin, mut producer: Producer, history: History, to_read: &OffsetsToRead) -> Self {
+        let mut queues = BTreeMap::new();
+        let mut sources = HashMap::new();
+
+        for from in to_read.ranges.iter().map(|range| range.partition) {
             let key = history.key(from).expect("the run has begun");
             let route = Route {
                 key,
                 to: from.named(&history.copies),
             };
             producer.expect_topic(&route.to, history.copies[from.topic].id);
-            // A batch of a killed run may still be on its way. The broker only knows it again under the same id.
-            let at = &history.ledger.state.positions[&route.key];
-            if !at.unconfirmed.is_empty() && at.producer != NO_PRODUCER {
-                let (id, epoch) = at.producer;
+
+            // A batch of a killed run may still be in flight. The broker discards a duplicate only if it has the same
+            // producer id and sequence number, so the producer resumes with those.
+            let position = &history.ledger.state.positions[&route.key];
+            if !position.unconfirmed.is_empty() && position.producer != NO_PRODUCER {
+                let (id, epoch) = position.producer;
                 let sequence = Sequence {
                     producer: ProducerId { id, epoch },
-                    number: at.sequence,
+                    number: position.sequence,
                 };
-                producer.resume_with_unconfirmed(&route.to, sequence, at.unconfirmed_records());
+                producer.resume_with_unconfirmed(&route.to, sequence, position.unconfirmed_records());
             }
+
             sources.insert(route.to.clone(), from);
             let pieces = VecDeque::new();
             queues.insert(from, Queue { route, pieces });
         }
+
         Self {
             admin,
             producer,
@@ -84,6 +97,7 @@ impl Writer {
         }
     }
 
+    /// Whether round trips to the target are short.
     pub fn is_near(&self) -> bool {
         self.admin.is_near()
     }
@@ -96,11 +110,12 @@ impl Writer {
         self.failure.is_some() || !self.producer.is_idle()
     }
 
-    /// Returns the piece if it is done at once, because it has no batch.
+    /// Queues a piece. A piece without a batch is returned as written at once, if no other piece is waiting before it.
     pub fn push(&mut self, from: SourcePartition, piece: Piece) -> Result<Vec<Written>> {
         let Some(queue) = self.queues.get_mut(&from) else {
             return Ok(Vec::new());
         };
+
         self.queued_bytes += piece.size();
         let batch = piece
             .batch
@@ -111,11 +126,11 @@ impl Writer {
             piece,
             arrived: 0,
         });
-        self.pass(from)
+        self.pop_empty_pieces(from)
     }
 
     /// Takes the pieces without a batch off the front of a queue.
-    fn pass(&mut self, from: SourcePartition) -> Result<Vec<Written>> {
+    fn pop_empty_pieces(&mut self, from: SourcePartition) -> Result<Vec<Written>> {
         let mut passed = Vec::new();
         if let Some(queue) = self.queues.get_mut(&from) {
             while let Some(Queued { batch: None, piece, .. }) = queue.pieces.front() {
@@ -131,23 +146,25 @@ impl Writer {
         self.producer.discard_queued();
     }
 
-    /// Sends what can be sent, and waits for an answer. Cancel safe.
+    /// Drives the producer to its next event, and returns the pieces that were acknowledged. Cancel safe.
     pub async fn step(&mut self) -> Result<Vec<Written>> {
         if let Some(e) = self.failure.take() {
             return Err(e);
         }
+
         let mut written = Vec::new();
         match self.producer.next().await {
             Progress::Numbered(parts) => {
-                let noted = parts.iter().try_for_each(|part| self.note_sent(part));
-                // The next run could not tell what has become of a batch that is sent without its note.
-                noted
-                    .and_then(|()| self.history.ledger.flush())
-                    .inspect_err(|_| self.producer.abandon())?;
+                // These parts have their sequence numbers, but are not sent yet. If one were sent without a ledger
+                // entry, the next run could not find out whether it has arrived.
+                if let Err(e) = self.note_all_sent(&parts) {
+                    self.producer.abandon();
+                    return Err(e);
+                }
             }
             Progress::Done(outcomes) => {
                 for outcome in outcomes {
-                    if let Err(e) = self.conclude(outcome, &mut written) {
+                    if let Err(e) = self.record_outcome(outcome, &mut written) {
                         self.failure.get_or_insert(e);
                         self.producer.discard_queued();
                     }
@@ -162,6 +179,14 @@ impl Writer {
         &self.queues[&self.sources[partition]]
     }
 
+    fn note_all_sent(&mut self, parts: &[Numbered]) -> Result {
+        for part in parts {
+            self.note_sent(part)?;
+        }
+        self.history.ledger.flush()
+    }
+
+    /// Records that a part of a batch is about to be sent.
     fn note_sent(&mut self, Numbered { part, sequence }: &Numbered) -> Result {
         let queue = self.queue_of(&part.partition);
         let key = queue.route.key;
@@ -169,48 +194,58 @@ impl Writer {
             return Ok(());
         };
 
+        // `ahead` counts the unacknowledged records before this part.
         let queued = &queue.pieces[index];
-        let earlier: i64 = queue
+        let records_in_earlier_pieces: i64 = queue
             .pieces
             .range(..index)
             .map(|queued| count(&queued.piece.runs))
             .sum();
-        let ahead = earlier + part.records.start as i64 - queue.pieces[0].arrived as i64;
+        let ahead = records_in_earlier_pieces + part.records.start as i64 - queue.pieces[0].arrived as i64;
 
         let Piece { runs, next, .. } = queued.piece.part(part);
         let (producer, sequence) = match sequence {
             Some(Sequence { producer, number }) => ((producer.id, producer.epoch), *number),
             None => (NO_PRODUCER, 0),
         };
-        let at = &self.history.ledger.state.positions[&key];
-        let is_renumbered = at.producer != producer || (producer != NO_PRODUCER && at.sequence != sequence);
+
+        // The ledger derives all sequence numbers from that of the oldest unacknowledged record. If that record has a
+        // new producer id or sequence number, the position starts over from there.
+        let position = &self.history.ledger.state.positions[&key];
+        let is_renumbered = position.producer != producer || (producer != NO_PRODUCER && position.sequence != sequence);
         if ahead == 0 && is_renumbered {
             let renumbered = Position {
                 producer,
                 sequence,
                 unconfirmed: Vec::new(),
-                ..at.clone()
+                ..position.clone()
             };
             self.history.ledger.note(Entry::At(key, Box::new(renumbered)))?;
         }
+
         self.history.ledger.note(Entry::Sent(key, Sent { runs, next, ahead }))
     }
 
-    fn conclude(&mut self, Outcome { part, result, .. }: Outcome, written: &mut Vec<Written>) -> Result {
+    /// Records the broker's response to a part of a batch, and adds what is now complete to `written`.
+    fn record_outcome(&mut self, Outcome { part, result, .. }: Outcome, written: &mut Vec<Written>) -> Result {
         let from = self.sources[&part.partition];
         let Some(queue) = self.queues.get_mut(&from) else {
             return Ok(());
         };
-        // After an error, the pieces behind it fail, too.
+
+        // Only the oldest unacknowledged part counts. After an error, the parts behind it fail too, and are ignored.
         let is_next = |queued: &&mut Queued| queued.batch == Some(part.batch) && queued.arrived == part.records.start;
         let Some(queued) = queue.pieces.front_mut().filter(is_next) else {
             return Ok(());
         };
-        let (key, piece) = (queue.route.key, queued.piece.part(&part));
+
+        let key = queue.route.key;
+        let piece = queued.piece.part(&part);
         let arrival = result.map_err(|cause| Error::Write {
             offset: piece.runs.first().map_or(piece.next, |run| run.start),
             cause: Box::new(cause),
         })?;
+
         if arrival.known_offset().is_none() {
             return Err(refused(format!(
                 "partition {} of the target accepted a batch without reporting its offset",
@@ -224,6 +259,7 @@ impl Writer {
                 part.partition
             )));
         }
+
         self.history
             .ledger
             .note(Entry::Arrived(key, count(&piece.runs), arrival.offset))?;
@@ -233,23 +269,28 @@ impl Writer {
         if queued.piece.ends_with(&part) {
             self.queued_bytes -= queued.piece.size();
             queue.pieces.pop_front();
-            // A mark for every batch would take decompressing them all.
-            if queue.pieces.iter().all(|queued| queued.batch.is_none())
-                && let Some(mut mark) = Mark::of(&part.bytes).filter(|_| arrival.log_append_time_ms.is_none())
+
+            // Only the last queued batch gives a mark, because taking one means decompressing the batch. A mark
+            // includes the timestamp, so it would not match a record whose timestamp the broker has replaced.
+            let is_last_batch = queue.pieces.iter().all(|queued| queued.batch.is_none());
+            if is_last_batch
+                && arrival.log_append_time_ms.is_none()
+                && let Some(mut mark) = Mark::of(&part.bytes)
             {
                 mark.offset = arrival.offset;
                 self.history.ledger.note(Entry::Marked(key, mark))?;
             }
-            written.extend(self.pass(from)?);
+            written.extend(self.pop_empty_pieces(from)?);
         }
-        // Without the right to read the topic's configs, nothing else tells.
+
+        // Without permission to describe the configs, this response is the only sign that the topic uses LogAppendTime.
         match arrival.log_append_time_ms {
             Some(_) => Err(replaced_timestamps(&part.partition.topic)),
             None => Ok(()),
         }
     }
 
-    /// Tells the next run that it need not look for batches, if that is so.
+    /// Marks the ledger as closed if no batch is unconfirmed, so that the next run need not search the target.
     pub fn close(&mut self) -> Result {
         let is_settled = self
             .history
@@ -257,7 +298,7 @@ impl Writer {
             .state
             .positions
             .values()
-            .all(|at| at.unconfirmed.is_empty());
+            .all(|position| position.unconfirmed.is_empty());
         if is_settled {
             self.history.ledger.note(Entry::Closed)
         } else {
@@ -265,6 +306,7 @@ impl Writer {
         }
     }
 
+    /// Records the latest account of a partition.
     pub fn note(&mut self, from: SourcePartition, account: Account) -> Result {
         self.history
             .ledger
@@ -275,6 +317,7 @@ impl Writer {
         self.history.ledger.sync()
     }
 
+    /// Translates the source's committed offsets, and commits them in the target.
     pub async fn move_groups(&mut self, topics: &[Topic], facts: &[Facts]) -> Result<Remarks> {
         let translation = Translation::new(&mut self.history, topics, facts, self.queues.keys().copied())?;
         translation.apply(&self.admin, false).await

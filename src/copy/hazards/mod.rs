@@ -1,9 +1,15 @@
-//! What a copy would destroy, double or expose. It is found before anything is written.
+//! Finds what a copy would destroy, duplicate or expose, before anything is written.
+//!
+//! This file has the checks of retention, compaction and encryption. Two more checks compare records, and apply where
+//! the target has records that no known copy has written:
+//!
+//! - [`repeats`] notices that the target already has the source's records, although no ledger says so.
+//! - [`newer_keys`] finds records that would replace newer values in a compacted target.
 
 mod newer_keys;
 mod repeats;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::admin::{IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
@@ -16,12 +22,13 @@ use crate::backup::Pruned;
 use crate::compare::digests::Log;
 use crate::error::Result;
 use crate::options::NewerKeys;
-use crate::planning::read_plan::ReadPlan;
+use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
 use crate::transfer::shape::Shaper;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::Kind;
 use crate::{backup, cluster};
 
+/// A harmful consequence of a copy, which the user should see before it runs.
 #[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Hazard {
@@ -35,14 +42,18 @@ pub enum Hazard {
     TooLarge(String),
     #[error("topic {0} is compacted only in the target, which will keep just the last record of each key")]
     Compacted(String),
-    #[error("older records would replace the newer values or tombstones of {} in the compacted topic {topic} of the target", count(*.keys, "key"))]
+    #[error(
+        "older records would replace the newer values or tombstones of {} in the compacted topic {topic} of the target",
+        count(*.keys, "key")
+    )]
     NewerKeys { topic: String, keys: usize },
     #[error(
         "older records may replace newer ones in the compacted topic {0} of the target; checking that needs Read on it"
     )]
     UnknownKeys(String),
     #[error(
-        "if topic {0} of the target is compacted, older records may replace newer ones; checking that needs DescribeConfigs"
+        "if topic {0} of the target is compacted, older records may replace newer ones; checking that needs \
+         DescribeConfigs"
     )]
     UnknownPolicy(String),
     #[error("older records may replace newer ones that wait behind an open transaction in the compacted partition {0}")]
@@ -50,10 +61,14 @@ pub enum Hazard {
     #[error("topic {topic} of the target deletes records after only {}", short_duration(*.retention_ms))]
     ShortRetention { topic: String, retention_ms: i64 },
     #[error(
-        "topic {0} of the target already has records of this copy, but there is no ledger of that here, so they would be there twice"
+        "topic {0} of the target already has records of this copy, but there is no ledger of that here, so they \
+         would be there twice"
     )]
     Repeats(String),
-    #[error("--keep deletes {} in {} of topic {topic} from the backup", count(*.records as usize, "record"), count(*.files, "file"))]
+    #[error(
+        "--keep deletes {} in {} of topic {topic} from the backup",
+        count(*.records as usize, "record"), count(*.files, "file")
+    )]
     Pruned { topic: String, files: usize, records: i64 },
     #[error("the source is encrypted, but the new files will be plaintext; to encrypt them, add --encrypt-to")]
     Plaintext,
@@ -71,6 +86,7 @@ impl Hazard {
     }
 }
 
+/// Finds the hazards of writing to a backup.
 pub(crate) fn of_backup(read_plan: &ReadPlan, target: &backup::Prepared) -> Vec<Hazard> {
     let mut hazards: Vec<_> = Hazard::of_pruning(&target.expiring(&read_plan.facts)).collect();
 
@@ -80,7 +96,8 @@ pub(crate) fn of_backup(read_plan: &ReadPlan, target: &backup::Prepared) -> Vec<
     hazards
 }
 
-/// Fails for a hazard that nobody wants by default. Takes the records that must yield to newer ones out of the task.
+/// Finds the hazards of writing to a cluster. Fails for duplicates and overwritten keys, unless the options allow them.
+/// With `--newer-keys keep`, it also removes the outdated records from the read plan.
 pub(crate) async fn of_cluster(
     read_plan: &mut ReadPlan,
     target: &mut cluster::Prepared,
@@ -89,22 +106,55 @@ pub(crate) async fn of_cluster(
     let mut hazards: Vec<_> = target.losses().await.into_iter().map(Hazard::NewConfigs).collect();
     hazards.extend(of_cleanup(read_plan, target).await?);
 
-    let mut foreign = target.history.foreign_offsets()?;
+    let foreign = target.history.foreign_offsets()?;
     let shapers = shapers_with_offsets(read_plan);
+    let mut overlaps = find_overlaps(read_plan, &shapers, target, foreign);
+    hazards.extend(stop_at_open_transactions(target, &mut overlaps).await?);
+    hazards.extend(repeats::check(&read_plan.order, &overlaps).await?);
+
+    // A topic whose configs cannot be described may be compacted. `--newer-keys keep` assumes that it is, and the other
+    // modes only warn.
+    let keeps_newer_keys = read_plan.order.newer_keys == NewerKeys::Keep;
+    if !keeps_newer_keys {
+        let topics: BTreeSet<usize> = overlaps.iter().map(|overlap| overlap.partition.topic).collect();
+        for topic in topics {
+            if target.are_configs_hidden[topic] {
+                hazards.push(Hazard::UnknownPolicy(read_plan.order.options.names[topic].clone()));
+            }
+        }
+    }
+    overlaps.retain(|overlap| {
+        let topic = overlap.partition.topic;
+        target.are_compacted[topic] || (keeps_newer_keys && target.are_configs_hidden[topic])
+    });
+
+    let outdated = newer_keys::check(&read_plan.order, &overlaps, &mut hazards, tell).await?;
+    for (partition, offsets) in outdated {
+        skip_records(&mut read_plan.to_read, partition, &offsets);
+    }
+    Ok(hazards)
+}
+
+/// Pairs each range to read with the span of the target's partition that holds its `foreign` records, if it has any.
+fn find_overlaps<'a>(
+    read_plan: &'a ReadPlan,
+    shapers: &'a [Shaper<'a>],
+    target: &'a cluster::Prepared,
+    mut foreign: HashMap<SourcePartition, Ranges>,
+) -> Vec<Overlap<'a>> {
+    let (cluster, copies) = target.history.target();
     let mut overlaps = Vec::new();
 
-    for range in read_plan
-        .to_read
-        .ranges
-        .iter()
-        .filter(|range| !range.offsets.is_empty())
-    {
+    for range in &read_plan.to_read.ranges {
+        if range.offsets.is_empty() {
+            continue;
+        }
+
         let partition = range.partition;
         let foreign = foreign.remove(&partition).unwrap_or_default();
         let Some(offsets) = foreign.iter().reduce(|first, last| first.start..last.end) else {
             continue;
         };
-        let (cluster, copies) = target.history.target();
 
         overlaps.push(Overlap {
             partition,
@@ -123,34 +173,20 @@ pub(crate) async fn of_cluster(
             foreign,
         });
     }
+    overlaps
+}
 
-    hazards.extend(stop_at_open_transactions(target, &mut overlaps).await?);
-    hazards.extend(repeats::check(&read_plan.order, &overlaps).await?);
-
-    let mut may_be_compacted: BTreeSet<usize> = overlaps.iter().map(|overlap| overlap.partition.topic).collect();
-    may_be_compacted.retain(|topic| target.are_configs_hidden[*topic]);
-    if read_plan.order.newer_keys != NewerKeys::Keep {
-        for topic in std::mem::take(&mut may_be_compacted) {
-            hazards.push(Hazard::UnknownPolicy(read_plan.order.options.names[topic].clone()));
-        }
+/// Makes the copy skip records of the source, by treating them as already present in the target.
+fn skip_records(to_read: &mut OffsetsToRead, partition: SourcePartition, skipped: &Ranges) {
+    let account = to_read.accounts.entry(partition).or_default();
+    if account.first_skipped.is_none() {
+        account.first_skipped = skipped.iter().next().map(|offsets| offsets.start);
     }
 
-    overlaps.retain(|overlap| {
-        let topic = overlap.partition.topic;
-        target.are_compacted[topic] || may_be_compacted.contains(&topic)
-    });
-    let outdated = newer_keys::check(&read_plan.order, &overlaps, &mut hazards, tell).await?;
-
-    for (partition, offsets) in outdated {
-        let account = read_plan.to_read.accounts.entry(partition).or_default();
-        account.first_skipped = account
-            .first_skipped
-            .or(offsets.iter().next().map(|offsets| offsets.start));
-
-        let present = read_plan.to_read.present.entry(partition).or_default();
-        offsets.iter().for_each(|offsets| present.offsets.insert(offsets));
+    let present = to_read.present.entry(partition).or_default();
+    for offsets in skipped.iter() {
+        present.offsets.insert(offsets);
     }
-    Ok(hazards)
 }
 
 /// Only committed records can be compared, so each range of the target ends at its last stable offset.
@@ -189,7 +225,7 @@ struct Overlap<'a> {
     foreign: Ranges,
 }
 
-/// Only the records that the copy would write pass these, and they keep their offsets.
+/// Returns shapers that yield the records as the copy would write them, but with the source's offsets.
 fn shapers_with_offsets(read_plan: &ReadPlan) -> Vec<Shaper<'_>> {
     let keep_offsets = |shaper| Shaper {
         keeps_offsets: true,
@@ -199,29 +235,34 @@ fn shapers_with_offsets(read_plan: &ReadPlan) -> Vec<Shaper<'_>> {
     read_plan.shapers(None).into_iter().map(keep_offsets).collect()
 }
 
-/// What the target's retention and compaction will do to the copied records.
+/// Finds what the target's retention and compaction would do to the copied records.
 async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<Vec<Hazard>> {
     let name = |topic: usize| read_plan.order.options.names[topic].clone();
 
     let mut samples = read_plan.samples();
     samples.retain(|sample| target.retentions[sample.partition.topic].is_some());
-    let is_expired =
-        |topic: usize, ms: i64| target.retentions[topic].is_some_and(|age| (0..read_plan.began_ms - age).contains(&ms));
-
+    let is_expired = |topic: usize, timestamp: i64| {
+        target.retentions[topic].is_some_and(|retention_ms| (0..read_plan.began_ms - retention_ms).contains(&timestamp))
+    };
     let too_old = read_plan.topics_with(&samples, is_expired).await?;
-    let mut hazards: Vec<_> = too_old.iter().copied().map(name).map(Hazard::TooOld).collect();
-    hazards.extend(
-        too_large(read_plan, target)
-            .await?
-            .into_iter()
-            .map(name)
-            .map(Hazard::TooLarge),
-    );
+
+    let mut hazards = Vec::new();
+    for &topic in &too_old {
+        hazards.push(Hazard::TooOld(name(topic)));
+    }
+    for topic in too_large(read_plan, target).await? {
+        hazards.push(Hazard::TooLarge(name(topic)));
+    }
+
+    // The remaining hazards depend only on configs, and are shown only for the first run.
+    if read_plan.to_read.is_resumed {
+        return Ok(hazards);
+    }
 
     for (topic, facts) in read_plan.facts.iter().enumerate() {
-        if let Some(retention_ms @ ..IMMINENT_MS) = target.retentions[topic]
+        if let Some(retention_ms) = target.retentions[topic]
+            && retention_ms < IMMINENT_MS
             && !too_old.contains(&topic)
-            && !read_plan.to_read.is_resumed
         {
             hazards.push(Hazard::ShortRetention {
                 topic: name(topic),
@@ -229,18 +270,16 @@ async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<
             });
         }
 
-        if target.are_compacted[topic]
-            && facts.cleanup.is_some()
-            && facts.tombstone_ms().is_none()
-            && !read_plan.to_read.is_resumed
-        {
+        let is_source_uncompacted = facts.cleanup.is_some() && facts.tombstone_ms().is_none();
+        if target.are_compacted[topic] && is_source_uncompacted {
             hazards.push(Hazard::Compacted(name(topic)));
         }
     }
     Ok(hazards)
 }
 
-/// Estimates the size of each partition from its first batches.
+/// Returns the topics with a partition that would exceed the target's `retention.bytes`. The size of each partition is
+/// estimated from its first batches.
 async fn too_large(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<BTreeSet<usize>> {
     let lengths: BTreeMap<_, _> = read_plan
         .to_read
@@ -262,9 +301,8 @@ async fn too_large(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<B
             .map(|batch| i64::from(batch.header.last_offset_delta) + 1)
             .sum();
 
-        if Some((bytes as i64).saturating_mul(lengths[&partition]) / offsets.max(1))
-            > target.size_limits[partition.topic]
-        {
+        let estimated_size = (bytes as i64).saturating_mul(lengths[&partition]) / offsets.max(1);
+        if target.size_limits[partition.topic].is_none_or(|limit| estimated_size > limit) {
             topics.insert(partition.topic);
         }
     }

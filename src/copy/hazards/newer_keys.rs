@@ -1,4 +1,7 @@
 //! Finds the records that would replace newer values in a compacted target, or bring back keys that it has deleted.
+//!
+//! Compaction keeps the last record of a key by offset, not by timestamp. So an old record that is appended by a copy
+//! wins over a newer record that the target's own producers have written.
 
 use std::collections::HashMap;
 
@@ -10,12 +13,14 @@ use crate::error::{Error, Result, refused};
 use crate::options::{NewerKeys, Order};
 use crate::transfer::sink::SourcePartition;
 
-/// So many fit a table of 17 MiB. With more, both logs are read once for each share of the keys.
+/// The number of keys that are held in memory at once, in a table of 17 MiB. With more keys, both logs are read once
+/// for each slice of the key hashes.
 const MAX_KEYS: usize = 450_000;
 
 /// The target's last record of a key.
 struct Current {
     timestamp: i64,
+    /// A hash of the record.
     content: u64,
     /// Whether the source's last record of the key is older, and differs.
     is_threatened: bool,
@@ -23,18 +28,21 @@ struct Current {
 
 #[derive(Default)]
 struct Conflicts {
+    /// The number of keys whose value in the target would be replaced by an older, different value.
     keys: usize,
     /// The offsets of the source's records that are older than the target's.
     outdated: Vec<i64>,
 }
 
-/// Returns the offsets of the source that the copy has to skip.
+/// Checks the overlaps of compacted topics, and acts on the conflicts as `--newer-keys` says. Returns the offsets of
+/// the source that the copy has to skip.
 pub(super) async fn check(
     order: &Order,
     overlaps: &[Overlap<'_>],
     hazards: &mut Vec<Hazard>,
     tell: &dyn Fn(&str),
 ) -> Result<Vec<(SourcePartition, Ranges)>> {
+    let keeps_newer = order.newer_keys == NewerKeys::Keep;
     let mut skipped = Vec::new();
 
     for of_topic in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
@@ -42,8 +50,8 @@ pub(super) async fn check(
         let mut keys = 0;
 
         for overlap in of_topic {
-            let conflicts = match find(overlap, order.newer_keys == NewerKeys::Keep).await {
-                Err(Error::Kafka(e)) if e.is_authorization() && order.newer_keys != NewerKeys::Keep => {
+            let conflicts = match find_conflicts(overlap, keeps_newer).await {
+                Err(Error::Kafka(e)) if e.is_authorization() && !keeps_newer => {
                     hazards.push(Hazard::UnknownKeys(topic.clone()));
                     break;
                 }
@@ -56,8 +64,10 @@ pub(super) async fn check(
             }
         }
 
+        if keys == 0 {
+            continue;
+        }
         match order.newer_keys {
-            _ if keys == 0 => {}
             NewerKeys::Keep => tell(&format!(
                 "skipping the records of {} with newer values in topic {topic} of the target",
                 count(keys, "key")
@@ -74,7 +84,8 @@ pub(super) async fn check(
     Ok(skipped)
 }
 
-async fn find(overlap: &Overlap<'_>, wants_offsets: bool) -> Result<Conflicts> {
+/// Compares the records of one partition by key. Each pass covers as many key hashes as fit into memory.
+async fn find_conflicts(overlap: &Overlap<'_>, collects_offsets: bool) -> Result<Conflicts> {
     let mut conflicts = Conflicts::default();
     let mut next_hash = Some(0);
 
@@ -90,7 +101,7 @@ async fn find(overlap: &Overlap<'_>, wants_offsets: bool) -> Result<Conflicts> {
             let is_older = digest.timestamp < current.timestamp;
 
             current.is_threatened = is_older && digest.content != current.content;
-            if is_older && wants_offsets {
+            if is_older && collects_offsets {
                 conflicts.outdated.push(digest.offset);
             }
         }
@@ -99,7 +110,8 @@ async fn find(overlap: &Overlap<'_>, wants_offsets: bool) -> Result<Conflicts> {
     Ok(conflicts)
 }
 
-/// The keys whose hashes begin at `first_hash`, as many as fit. Also returns the last hash that is covered.
+/// Reads the target's last record of each key, by key hash. It covers the hashes from `first_hash` on, as many as fit
+/// into memory, and also returns the last hash that it covers.
 async fn current_values(overlap: &Overlap<'_>, first_hash: u64) -> Result<(HashMap<u64, Current>, u64)> {
     let mut values = HashMap::new();
     let mut last_hash = u64::MAX;
@@ -120,12 +132,13 @@ async fn current_values(overlap: &Overlap<'_>, first_hash: u64) -> Result<(HashM
                 },
             );
         } else {
+            // A known copy has written the last record of this key so far, so there is no foreign value to protect.
             values.remove(&digest.key);
         }
 
         if values.len() >= MAX_KEYS {
             last_hash = first_hash.midpoint(last_hash);
-            // Removing entries in place would leave markers, which make the table grow.
+            // The table is rebuilt, because removing entries in place would leave deletion markers that make it grow.
             let kept: Vec<_> = values.drain().filter(|(hash, _)| *hash <= last_hash).collect();
             values.extend(kept);
         }

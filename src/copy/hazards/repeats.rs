@@ -1,4 +1,8 @@
-//! Notices a copy whose ledger is missing or outdated, as on another machine. It would write its records a second time.
+//! Notices that a copy would write its records a second time, because its ledger is missing or outdated. That happens
+//! when a copy is repeated on another machine, for example.
+//!
+//! The check compares samples: it looks for a record of the source among those records of the target that no known copy
+//! has written.
 
 use std::collections::HashSet;
 
@@ -8,9 +12,10 @@ use crate::error::{Error, Result, refused};
 use crate::options::{Order, Start};
 use crate::planning::look_ahead::SAMPLE;
 
-/// So many partitions of each topic are sampled.
+/// How many partitions of each topic are sampled.
 const PARTITIONS: usize = 3;
 
+/// Returns a hazard for each topic that would get duplicates. For a copy from the beginning, that is an error instead.
 pub(super) async fn check(order: &Order, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
     let mut hazards = Vec::new();
     if order.options.restarts || order.sequel.is_some() {
@@ -28,8 +33,8 @@ pub(super) async fn check(order: &Order, overlaps: &[Overlap<'_>]) -> Result<Vec
     // Ranges such as `--last 1h` may overlap on purpose.
     match (hazards.first(), order.options.start) {
         (Some(hazard), Start::First) => Err(refused(format!(
-            "{hazard}; run it with the journal directory of the earlier run (KT_JOURNAL), start later with --from-time, or \
-             copy everything again with --restart"
+            "{hazard}; run it with the journal directory of the earlier run (KT_JOURNAL), start later with \
+             --from-time, or copy everything again with --restart"
         ))),
         _ => Ok(hazards),
     }
@@ -38,7 +43,7 @@ pub(super) async fn check(order: &Order, overlaps: &[Overlap<'_>]) -> Result<Vec
 async fn has_common_record(partitions: &[Overlap<'_>]) -> Result<bool> {
     for overlap in partitions.iter().take(PARTITIONS) {
         match compare_samples(overlap).await {
-            // Whoever may write to a target need not be allowed to read it.
+            // A user with Write permission on a target may lack Read permission.
             Err(Error::Kafka(e)) if e.is_authorization() => break,
             Ok(false) => {}
             result => return result,
@@ -47,7 +52,8 @@ async fn has_common_record(partitions: &[Overlap<'_>]) -> Result<bool> {
     Ok(false)
 }
 
-/// Either side may have deleted its oldest records, so the samples begin at the later of their first timestamps.
+/// Whether samples of both sides have a record in common. Either side may have deleted its oldest records, so the
+/// samples begin at the later of their first timestamps.
 async fn compare_samples(overlap: &Overlap<'_>) -> Result<bool> {
     let mut from_ms = i64::MIN;
     for log in [&overlap.source, &overlap.target] {
@@ -62,28 +68,31 @@ async fn compare_samples(overlap: &Overlap<'_>) -> Result<bool> {
     Ok(!in_source.is_disjoint(&in_target))
 }
 
-/// The timestamps and hashes of the first records from a time on.
-async fn sample(log: &Log<'_>, from_ms: i64, counts: impl Fn(i64) -> bool) -> Result<HashSet<(i64, u64)>> {
+/// Reads [`SAMPLE`] records from the time `from_ms` on. Returns the timestamps and hashes of those whose offset passes
+/// `is_included`.
+async fn sample(log: &Log<'_>, from_ms: i64, is_included: impl Fn(i64) -> bool) -> Result<HashSet<(i64, u64)>> {
     let mut range = log.range.clone();
     let topic = std::slice::from_ref(&log.topics[range.partition.topic]);
     let starts = log
         .source
         .starts(topic, Start::Time(from_ms), &Default::default())
         .await?;
-    range.offsets.start = range
-        .offsets
-        .start
-        .max(starts.get(&range.partition.named(log.topics)).copied().unwrap_or(0));
+    let start = starts.get(&range.partition.named(log.topics)).copied().unwrap_or(0);
+    range.offsets.start = range.offsets.start.max(start);
 
     let mut digests = Log { range, ..*log }.open_tolerantly()?;
     let mut sample = HashSet::new();
-    let mut left = SAMPLE;
+    let mut remaining = SAMPLE;
 
-    while left > 0
+    while remaining > 0
         && let Some(digest) = digests.next().await?
     {
-        left -= i64::from(digest.timestamp >= from_ms);
-        if digest.timestamp >= from_ms && counts(digest.offset) {
+        if digest.timestamp < from_ms {
+            continue;
+        }
+
+        remaining -= 1;
+        if is_included(digest.offset) {
             sample.insert((digest.timestamp, digest.content));
         }
     }

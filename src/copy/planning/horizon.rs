@@ -1,7 +1,8 @@
-//! Ends a run before the first record that is too new, if the next run will have a later bound.
+//! Ends a run before the first record that is too new, if the end time is relative to the present.
 //!
-//! A fixed bound is a rule that leaves records out for good. With one such as `1h ago`, they are only not due yet. To pass over
-//! them would lose them, or copy them out of their order.
+//! A fixed end time is a rule that skips newer records for good. With an end time such as `1h ago`, they are only not
+//! due yet, and a later run has to copy them. Reading past such a record would lose it, or copy it out of order. So
+//! each partition stops at its first record that is too new, which is called its horizon.
 
 use std::collections::HashMap;
 
@@ -11,32 +12,70 @@ use crate::accounting::shortfall::Shortfall;
 use crate::error::{Result, refused};
 use crate::options::Start;
 use crate::planning::read_plan::ReadPlan;
+use crate::transfer::sink::SourcePartition;
 use crate::transfer::source::Step;
 
 /// The first record of a partition that is too new.
 struct Horizon {
     offset: i64,
     timestamp: i64,
-    /// The records after it that are due.
+    /// How many records after it are old enough to be due.
     waiting: u64,
 }
 
 impl ReadPlan {
+    /// Shortens each range to its horizon, and reports the due records that have to wait behind it.
     pub async fn stop_at_horizon(&mut self, tell: &dyn Fn(&str)) -> Result {
-        let options = &self.order.options;
-        let Some(until) = options.until.filter(|_| self.order.until_moves) else {
+        let Some(until) = self.order.moving_until() else {
             return Ok(());
         };
-        let firsts = self
-            .source
-            .starts(&self.topics, Start::Time(until), &options.selection)
-            .await?;
+        let horizons = self.find_horizons(until).await?;
+
+        for range in &mut self.to_read.ranges {
+            let Some(&Horizon {
+                offset,
+                timestamp,
+                waiting,
+            }) = horizons.get(&range.partition)
+            else {
+                continue;
+            };
+            range.offsets.end = offset;
+            if waiting == 0 {
+                continue;
+            }
+
+            let partition = range.partition.named(&self.topics);
+            let is_in_future = timestamp > self.began_ms;
+            if is_in_future {
+                self.to_read.gaps.push(Shortfall::BehindFutureRecord {
+                    partition,
+                    offset,
+                    records: waiting,
+                });
+            } else {
+                let what =
+                    format!("{waiting} records of partition {partition} are due, but wait behind offset {offset}");
+                tell(&format!(
+                    "warning: {what}, which is newer; a later run copies them, and so does a fixed --until-time"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    async fn find_horizons(&self, until: i64) -> Result<HashMap<SourcePartition, Horizon>> {
+        // A lookup by timestamp saves reading the records that are certainly older than the end time.
+        let selection = &self.order.options.selection;
+        let starts = self.source.starts(&self.topics, Start::Time(until), selection).await?;
         let mut tails = self.to_read.ranges.clone();
         for tail in &mut tails {
-            let first = firsts.get(&tail.partition.named(&self.topics));
-            tail.offsets.start = tail.offsets.start.max(first.copied().unwrap_or(0));
+            let start = starts.get(&tail.partition.named(&self.topics));
+            tail.offsets.start = tail.offsets.start.max(start.copied().unwrap_or(0));
         }
-        let (mut scan, mut horizons) = (self.source.scan(&tails, &self.topics)?, HashMap::new());
+
+        let mut scan = self.source.scan(&tails, &self.topics)?;
+        let mut horizons = HashMap::new();
         loop {
             let load = match scan.next().await? {
                 Step::Load(load) => load,
@@ -46,47 +85,29 @@ impl ReadPlan {
                 | Step::Damaged(_)
                 | Step::Changed(_) => continue,
                 Step::Missing(gap) => return Err(refused(format!("cannot determine which records are due: {gap}"))),
-                Step::End => break,
+                Step::End => return Ok(horizons),
             };
-            let horizon: &mut Option<Horizon> = horizons.entry(scan.own(&load.partition)).or_default();
-            load.visit(|record| match horizon {
-                Some(horizon) => horizon.waiting += u64::from(record.timestamp < until),
-                None if record.timestamp >= until => {
-                    *horizon = Some(Horizon {
-                        offset: record.offset,
-                        timestamp: record.timestamp,
-                        waiting: 0,
-                    })
+
+            let partition = scan.own(&load.partition);
+            let mut horizon: Option<Horizon> = horizons.remove(&partition);
+            load.visit(|record| {
+                let is_due = record.timestamp < until;
+                match &mut horizon {
+                    Some(horizon) if is_due => horizon.waiting += 1,
+                    None if !is_due => {
+                        horizon = Some(Horizon {
+                            offset: record.offset,
+                            timestamp: record.timestamp,
+                            waiting: 0,
+                        });
+                    }
+                    Some(_) | None => {}
                 }
-                None => {}
             })?;
-        }
-        for range in &mut self.to_read.ranges {
-            let Some(Some(Horizon {
-                offset,
-                timestamp,
-                waiting,
-            })) = horizons.remove(&range.partition)
-            else {
-                continue;
-            };
-            range.offsets.end = offset;
-            let what = format!(
-                "{waiting} records of partition {} are due, but wait behind offset {offset}",
-                range.partition.named(&self.topics)
-            );
-            match waiting {
-                0 => {}
-                _ if timestamp > self.began_ms => self.to_read.gaps.push(Shortfall::BehindFutureRecord {
-                    partition: range.partition.named(&self.topics),
-                    offset,
-                    records: waiting,
-                }),
-                _ => tell(&format!(
-                    "warning: {what}, which is newer; a later run copies them, and so does a fixed --until-time"
-                )),
+
+            if let Some(horizon) = horizon {
+                horizons.insert(partition, horizon);
             }
         }
-        Ok(())
     }
 }

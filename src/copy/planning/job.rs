@@ -1,4 +1,7 @@
-//! Plans a copy, and checks it before anything is written.
+//! A [`Job`] is one run of a copy, and the entry point of this crate.
+//!
+//! [`Job::prepare`] plans the run, and makes every check that is possible without changing the target. The caller can
+//! then show the planned edits and hazards, before [`Job::execute`] sets up the target and copies the records.
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -11,7 +14,7 @@ use kt_ops::records::{Filter, Pattern};
 
 use crate::accounting::shortfall::Shortfall;
 use crate::catalog::Carrier;
-use crate::error::{Result, refused};
+use crate::error::{Result, about, refused};
 use crate::hazards::{self, Hazard};
 use crate::inventory::{Inventory, Topic};
 use crate::options::Order;
@@ -21,7 +24,7 @@ use crate::transfer::sink::{Earlier, Sink, SourcePartition};
 use crate::transfer::source::{Cluster, Kind, Source};
 use crate::{backup, cluster};
 
-/// A [`Target`], with all that a backup can be.
+/// Where a job copies to. It extends [`Target`], whose fields are released, by the settings of a backup.
 #[derive(Debug)]
 pub enum Destination {
     Cluster {
@@ -31,17 +34,19 @@ pub enum Destination {
     Backup(backup::Storing),
 }
 
+/// Where a job copies to.
 #[derive(Debug)]
 #[allow(clippy::large_enum_variant, reason = "a copy has one, and its fields are released")]
 pub enum Target {
     Cluster {
         cluster: Cluster,
-        /// Where to note how far the copy has come. With `None`, it cannot be resumed.
+        /// The directory for the ledgers, which record how far the copy has come. With `None`, it cannot be resumed.
         state: Option<PathBuf>,
     },
     Backup(PathBuf),
 }
 
+/// A target that has been checked, but not changed.
 #[derive(Debug)]
 pub(crate) enum Prepared {
     Cluster(Box<cluster::Prepared>),
@@ -49,6 +54,7 @@ pub(crate) enum Prepared {
 }
 
 impl Prepared {
+    /// Returns how far earlier runs have come in a partition.
     pub fn earlier(&self, partition: SourcePartition) -> Option<Earlier> {
         match self {
             Self::Cluster(target) => target.history.earlier(partition),
@@ -63,17 +69,18 @@ pub struct Job {
     pub(crate) read_plan: ReadPlan,
     pub(crate) target: Prepared,
     hazards: Vec<Hazard>,
-    /// For [`Job::gaps`].
+    /// The messages of the plan's shortfalls, which [`Job::gaps`] lends out.
     gap_texts: Vec<String>,
     /// Holds the ledger of a copy that cannot be resumed.
     _scratch: Option<tempfile::TempDir>,
 }
 
-async fn check_apart(source: &Source, target: &Destination, inventory: &Inventory, names: &[String]) -> Result {
-    let mut seen = HashMap::new();
+/// Checks that the names in the target are valid and distinct, and that nothing would be both read and written.
+async fn check_no_collisions(source: &Source, target: &Destination, inventory: &Inventory, names: &[String]) -> Result {
+    let mut sources_by_target = HashMap::new();
     for (topic, name) in inventory.topics.iter().zip(names) {
         kt_formats::topic_name::validate(name).map_err(refused)?;
-        if let Some(other) = seen.insert(name, &topic.name) {
+        if let Some(other) = sources_by_target.insert(name, &topic.name) {
             return Err(refused(format!("both {other} and {} would become {name}", topic.name)));
         }
         if kt_formats::topic_name::is_internal(name) {
@@ -82,15 +89,22 @@ async fn check_apart(source: &Source, target: &Destination, inventory: &Inventor
             )));
         }
     }
+
     match (&source.0, target) {
         (Kind::Cluster(from), Destination::Cluster { cluster: to, .. }) => {
             if from.admin.cluster().await?.cluster_id != to.admin.cluster().await?.cluster_id {
                 return Ok(());
             }
-            // Clusters that were set up from the same example have the same id, but their topics have not.
-            for topic in inventory.topics.iter().filter(|topic| seen.contains_key(&topic.name)) {
-                let there = to.admin.describe_topics(std::slice::from_ref(&topic.name), false).await;
-                if matches!(&there[..], [(_, Ok(there))] if !topic.differs_from(there.topic_id)) {
+
+            // Clusters that were set up from the same example share a cluster id, so only the topic ids show whether a
+            // topic is the same.
+            for topic in inventory
+                .topics
+                .iter()
+                .filter(|topic| sources_by_target.contains_key(&topic.name))
+            {
+                let in_target = to.admin.describe_topics(std::slice::from_ref(&topic.name), false).await;
+                if matches!(&in_target[..], [(_, Ok(in_target))] if !topic.differs_from(in_target.topic_id)) {
                     let name = &topic.name;
                     return Err(refused(format!(
                         "topic {name} would be both read and written; choose another target, or --rename"
@@ -107,7 +121,7 @@ async fn check_apart(source: &Source, target: &Destination, inventory: &Inventor
 }
 
 impl Job {
-    /// `tell` gets what the user should know.
+    /// Plans a copy, and checks it without changing the target. `tell` receives notes and warnings for the user.
     ///
     /// # Errors
     /// The target cannot take the records, or the source does not fit an earlier run.
@@ -119,18 +133,20 @@ impl Job {
         order: Order,
         tell: &dyn Fn(&str),
     ) -> LocalBoxFuture<'_, Result<Self>> {
-        Self::check(source, inventory, target, order, tell).boxed_local()
+        Self::plan_and_check(source, inventory, target, order, tell).boxed_local()
     }
 
-    async fn check(
+    async fn plan_and_check(
         source: Source,
         inventory: Inventory,
         target: Destination,
         order: Order,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
-        let (began_ms, options) = (kt_java::lang::now_ms(), &order.options);
-        check_apart(&source, &target, &inventory, &options.names).await?;
+        let began_ms = kt_java::lang::now_ms();
+        let options = &order.options;
+
+        check_no_collisions(&source, &target, &inventory, &options.names).await?;
         if options.follows && source.admin().is_none() {
             return Err(refused("a backup cannot be followed"));
         }
@@ -139,34 +155,43 @@ impl Job {
         }
 
         let facts = source.facts(&inventory.topics).await?;
-        let (mut work, mut limits, mut scratch) = (OffsetsToRead::default(), None, None);
+        let mut to_read = OffsetsToRead::default();
+        let mut limits = None;
+        let mut scratch = None;
+
         let target = match target {
             Destination::Backup(storing) => {
                 let target = backup::Prepared::new(storing, &inventory, options, tell).await?;
-                work.gaps
-                    .extend(target.damage.iter().cloned().map(Shortfall::DamagedTarget));
-                work.gaps.extend(order.offline.iter().cloned().map(Shortfall::Offline));
+                for damage in &target.damage {
+                    to_read.gaps.push(Shortfall::DamagedTarget(damage.clone()));
+                }
+                for partition in &order.offline {
+                    to_read.gaps.push(Shortfall::Offline(partition.clone()));
+                }
                 Prepared::Backup(Box::new(target))
             }
             Destination::Cluster { cluster, state } => {
                 let state = match state {
                     Some(dir) => dir,
-                    None => scratch
-                        .insert(tempfile::tempdir().map_err(crate::error::about(&std::env::temp_dir()))?)
-                        .path()
-                        .to_owned(),
+                    None => {
+                        let dir = tempfile::tempdir().map_err(about(&std::env::temp_dir()))?;
+                        scratch.insert(dir).path().to_owned()
+                    }
                 };
+
                 let mut target = cluster::Prepared::new(*cluster, &source, &inventory, &order, &state, tell).await?;
-                (work.present, limits) = (target.history.present()?, Some(target.limits.clone()));
+                to_read.present = target.history.present()?;
+                limits = Some(target.limits.clone());
                 Prepared::Cluster(Box::new(target))
             }
         };
+
         let read_plan = ReadPlan {
             source,
             topics: inventory.topics,
             facts,
             order,
-            to_read: work,
+            to_read,
             limits,
             began_ms,
         };
@@ -177,7 +202,8 @@ impl Job {
             gap_texts: Vec::new(),
             _scratch: scratch,
         };
-        job.choose_work(tell).await?;
+
+        job.choose_offsets(tell).await?;
         job.read_plan.stop_at_horizon(tell).await?;
         job.look_ahead(tell).await?;
 
@@ -189,7 +215,7 @@ impl Job {
         Ok(job)
     }
 
-    /// What the user should see before the job runs.
+    /// What the copy would destroy, duplicate or expose. The user should see these before the job runs.
     #[doc(hidden)]
     pub fn hazards(&self) -> &[Hazard] {
         &self.hazards
@@ -212,12 +238,13 @@ impl Job {
         }
     }
 
-    /// What is known to be missing already.
+    /// Messages about what should be copied, but is already known to be missing.
     pub fn gaps(&self) -> &[String] {
         &self.gap_texts
     }
 
-    /// For each topic, the number of offsets to read. Not each has a record that is copied.
+    /// For each topic, the number of offsets to read. Fewer records may be copied, for example because of filters or
+    /// compaction.
     pub fn offsets(&self) -> Vec<i64> {
         let mut offsets = vec![0; self.read_plan.topics.len()];
         for range in &self.read_plan.to_read.ranges {
@@ -246,25 +273,29 @@ impl Job {
                 _scratch,
                 ..
             } = self;
-            let ReadPlan {
-                source,
-                topics,
-                to_read: work,
-                order: Order { options, .. },
-                ..
-            } = &read_plan;
+            let topics = &read_plan.topics;
+            let to_read = &read_plan.to_read;
+            let options = &read_plan.order.options;
+
             let sink = match target {
-                Prepared::Cluster(target) => Sink::Cluster(Box::new(target.start(topics, work).await?)),
+                Prepared::Cluster(target) => Sink::Cluster(Box::new(target.start(topics, to_read).await?)),
                 Prepared::Backup(target) => Sink::Backup(Box::new(target.start(&read_plan, watcher).await?)),
             };
+
+            // The scope determines which new topics and partitions a job notices while it follows its source.
             let scope = match (pattern, options.partition) {
                 (Some(pattern), _) => Scope::Matching(pattern),
                 (None, Some(_)) => Scope::Assigned,
                 (None, None) => Scope::Topics,
             };
-            let scan = source.read(&work.ranges, topics, options.follows.then_some(scope))?;
+            let scope = if options.follows { Some(scope) } else { None };
+            let scan = read_plan.source.read(&to_read.ranges, topics, scope)?;
+
             let summary = ReadLoop::new(&read_plan, sink, carrier, watcher).run(scan, stop).await;
-            Filter::unseen_fields(&options.selection.filters).for_each(|note| watcher.tell(&note));
+
+            for note in Filter::unseen_fields(&options.selection.filters) {
+                watcher.tell(&note);
+            }
             Ok(summary)
         }
         .boxed_local()

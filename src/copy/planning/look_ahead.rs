@@ -1,4 +1,7 @@
-//! Reads without writing, to find what would go wrong halfway or silently.
+//! Reads the source without writing, to find problems before the copy starts.
+//!
+//! These checks run before every copy. They catch what would make it fail halfway, such as a record that is too large,
+//! and what would go wrong silently, such as a mistyped mask. [`Job::dry_run`] goes further, and may read all records.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +19,7 @@ use crate::planning::read_plan::ReadPlan;
 use crate::transfer::sink::OffsetRange;
 use crate::transfer::source::Step;
 
-/// How many offsets of each partition are read to see how old its records are.
+/// How many offsets of each partition are read by the checks that only take a sample.
 pub(crate) const SAMPLE: i64 = 1000;
 
 impl Job {
@@ -30,11 +33,13 @@ impl Job {
         Ok(())
     }
 
-    /// The rest of a dry run: it reads all records if one of them could stop the copy, and tries the groups. Returns what
-    /// the copy would lack.
+    /// Completes a dry run, and returns what the copy would lack.
+    ///
+    /// It reads all records if any one of them could stop the copy, and otherwise a sample. It also translates the
+    /// offsets of groups, without committing them.
     ///
     /// # Errors
-    /// Those that the copy would end with.
+    /// The errors that the copy would end with.
     #[doc(hidden)]
     pub fn dry_run<'a>(
         self,
@@ -43,27 +48,33 @@ impl Job {
     ) -> LocalBoxFuture<'a, Result<Vec<Shortfall>>> {
         async move {
             let Self { read_plan, target, .. } = self;
-            let (options, mut gaps) = (&read_plan.order.options, read_plan.to_read.gaps.clone());
+            let options = &read_plan.order.options;
+            let mut gaps = read_plan.to_read.gaps.clone();
+
             let has_rules = !options.masks.is_empty() || !options.selection.filters.is_empty();
-            let reads_all = has_rules || carrier.is_some() || read_plan.source.admin().is_none();
+            let is_from_backup = read_plan.source.admin().is_none();
+            let reads_all = has_rules || carrier.is_some() || is_from_backup;
             let ranges = if reads_all {
                 read_plan.to_read.ranges.clone()
             } else {
                 read_plan.samples()
             };
+
             let shapers = read_plan.shapers(carrier);
             let mut scan = read_plan.source.scan(&ranges, &read_plan.topics)?;
             loop {
                 match scan.next().await? {
-                    Step::Load(load) => drop(
-                        shapers[scan.own(&load.partition).topic].shape(&load, &mut vec![false; options.masks.len()])?,
-                    ),
+                    Step::Load(load) => {
+                        let topic = scan.own(&load.partition).topic;
+                        shapers[topic].shape(&load, &mut vec![false; options.masks.len()])?;
+                    }
                     Step::Missing(gap) => gaps.push(Shortfall::Unread(gap)),
                     Step::Damaged(damage) => gaps.push(Shortfall::DamagedSource(damage)),
                     Step::Changed(_) => {}
                     Step::End => break,
                 }
             }
+
             if let Prepared::Cluster(target) = target {
                 let remarks = target.dry_run_groups(&read_plan).await?;
                 remarks.warnings.iter().for_each(|line| tell(line));
@@ -76,6 +87,7 @@ impl Job {
 }
 
 impl ReadPlan {
+    /// Returns the first [`SAMPLE`] offsets of each range to read.
     pub fn samples(&self) -> Vec<OffsetRange> {
         let mut samples = self.to_read.ranges.clone();
         for OffsetRange { offsets, .. } in &mut samples {
@@ -84,36 +96,50 @@ impl ReadPlan {
         samples
     }
 
-    /// Reads all records that might be too large for the target, and the others until each mask has found its field. A
-    /// mistyped mask would give away what it should hide.
+    /// Checks that every record fits into the target, and that every mask finds its field. A mistyped mask would expose
+    /// what it should hide.
+    ///
+    /// If a topic allows larger batches in the source than in the target, reading goes on to the end. Otherwise it
+    /// stops as soon as there is a record to copy and each mask has matched.
     async fn check_sizes_and_masks(&self) -> Result {
-        let (shapers, masks) = (self.shapers(None), &self.order.options.masks);
-        let is_tight = |topic: usize| {
+        let shapers = self.shapers(None);
+        let masks = &self.order.options.masks;
+
+        let may_be_too_large = |topic: usize| {
             self.topics[topic]
                 .max_message_bytes
                 .is_some_and(|bytes| bytes > shapers[topic].limit)
         };
-        let reads_all = (0..self.topics.len()).any(is_tight);
-        let (mut hits, mut has_records) = (vec![false; masks.len()], false);
+        let reads_all = (0..self.topics.len()).any(may_be_too_large);
+
         let mut ranges = self.to_read.ranges.clone();
-        ranges.retain(|range| !reads_all || !hits.is_empty() || is_tight(range.partition.topic));
+        if reads_all && masks.is_empty() {
+            ranges.retain(|range| may_be_too_large(range.partition.topic));
+        }
+
         let mut scan = self.source.scan(&ranges, &self.topics)?;
-        while (reads_all || !has_records || hits.contains(&false))
-            && let Some(load) = scan.next_load().await?
-        {
-            let pieces = shapers[scan.own(&load.partition).topic].shape(&load, &mut hits)?;
+        let mut mask_hits = vec![false; masks.len()];
+        let mut has_records = false;
+        while reads_all || !has_records || mask_hits.contains(&false) {
+            let Some(load) = scan.next_load().await? else { break };
+
+            // Shaping fails for a record that is too large.
+            let pieces = shapers[scan.own(&load.partition).topic].shape(&load, &mut mask_hits)?;
             has_records |= pieces.iter().any(|piece| piece.batch.is_some());
         }
-        match masks.iter().zip(hits).find(|(_, hit)| !hit) {
-            // What an earlier run has checked holds for the few records that have come since.
-            Some((mask, _)) if has_records && !self.to_read.is_resumed => {
-                Err(refused(format!("--mask {mask}: no record has this field")))
-            }
-            _ => Ok(()),
+
+        // The first run has checked the masks, and the few records that have come since may well lack the field.
+        if !has_records || self.to_read.is_resumed {
+            return Ok(());
+        }
+        match masks.iter().zip(mask_hits).find(|(_, hit)| !hit) {
+            Some((mask, _)) => Err(refused(format!("--mask {mask}: no record has this field"))),
+            None => Ok(()),
         }
     }
 
-    /// The topics in which some ranges have a record to copy whose time passes a test.
+    /// Returns the topics that have a batch to copy in `ranges` for which `test` holds. `test` gets the topic's index,
+    /// and the batch's first timestamp.
     pub async fn topics_with(
         &self,
         ranges: &[OffsetRange],
@@ -121,24 +147,27 @@ impl ReadPlan {
     ) -> Result<BTreeSet<usize>> {
         let shapers = self.shapers(None);
         let mut scan = self.source.scan(ranges, &self.topics)?;
-        let asked = BTreeSet::from_iter(ranges.iter().map(|range| range.partition.topic));
-        let (mut found, mut hits) = (BTreeSet::new(), vec![false; self.order.options.masks.len()]);
-        while found != asked
+        let candidates: BTreeSet<_> = ranges.iter().map(|range| range.partition.topic).collect();
+        let mut mask_hits = vec![false; self.order.options.masks.len()];
+
+        let mut found = BTreeSet::new();
+        while found != candidates
             && let Some(load) = scan.next_load().await?
         {
             let topic = scan.own(&load.partition).topic;
-            let pieces = shapers[topic].shape(&load, &mut hits)?;
-            let mut firsts = pieces
+            let pieces = shapers[topic].shape(&load, &mut mask_hits)?;
+            let mut batches = pieces
                 .iter()
                 .filter_map(|piece| Batch::parse(piece.batch.as_ref()?).ok()?);
-            if firsts.any(|batch| test(topic, batch.header.base_timestamp)) {
+            if batches.any(|batch| test(topic, batch.header.base_timestamp)) {
                 found.insert(topic);
             }
         }
         Ok(found)
     }
 
-    /// All backups of a cluster share a ledger. So the restore of one that reaches further back would only resume.
+    /// Reports a backup that has older records than the backup that was restored before. All backups of a cluster share
+    /// a ledger, so restoring this one only resumes, and would silently skip those records.
     async fn check_older_backup(&mut self, target: &mut cluster::Prepared) -> Result {
         if self.source.admin().is_some()
             || !self.to_read.is_resumed
@@ -151,17 +180,23 @@ impl ReadPlan {
         let mut older = Vec::new();
 
         for OffsetRange { partition, offsets } in &self.to_read.ranges {
+            let account = &self.to_read.accounts[partition];
+
+            // The offsets before `end` were neither copied nor deliberately skipped, and this run does not read them
+            // either.
+            let start = partition.offsets(&self.topics).start;
             let end = offsets
                 .start
                 .min(first_copied.get(partition).copied().unwrap_or(i64::MAX))
-                .min(self.to_read.accounts[partition].first_skipped.unwrap_or(i64::MAX));
-            let unreported = self.to_read.accounts[partition]
-                .lost
-                .absent(&(partition.offsets(&self.topics).start..end));
-            older.extend(unreported.iter().next().map(|offsets| OffsetRange {
-                partition: *partition,
-                offsets,
-            }));
+                .min(account.first_skipped.unwrap_or(i64::MAX));
+
+            let unreported = account.lost.absent(&(start..end));
+            if let Some(offsets) = unreported.iter().next() {
+                older.push(OffsetRange {
+                    partition: *partition,
+                    offsets,
+                });
+            }
         }
 
         for topic in self.topics_with(&older, |_, _| true).await? {
@@ -172,18 +207,20 @@ impl ReadPlan {
         Ok(())
     }
 
-    /// Looks for records that would arrive after newer ones of another copy.
+    /// Looks for records that would be appended after newer records, which another copy has already written. That is
+    /// refused for a compacted topic, and a warning otherwise.
     async fn check_order(&self, target: &cluster::Prepared, tell: &dyn Fn(&str)) -> Result {
         let mut older = self.to_read.ranges.clone();
         for OffsetRange { partition, offsets } in &mut older {
-            offsets.end = offsets.end.min(
-                self.to_read
-                    .present
-                    .get(partition)
-                    .map_or(0, |present| present.copied_end),
-            );
+            let copied_end = self
+                .to_read
+                .present
+                .get(partition)
+                .map_or(0, |present| present.copied_end);
+            offsets.end = offsets.end.min(copied_end);
         }
         older.retain(|range| !range.offsets.is_empty());
+
         for topic in self.topics_with(&older, |_, _| true).await? {
             let name = &self.topics[topic].name;
             let what =

@@ -1,8 +1,10 @@
-//! Everything that a copy decides and checks before it writes a record.
+//! Everything that a copy decides and checks before it writes a record. Read the files in this order:
 //!
-//! A [`job`] is the copy that the user has asked for. Preparing it chooses the [`offsets`] that this run has to read, up to
-//! a [`horizon`]. The result is a [`read_plan`], which `transfer` carries out. [`look_ahead`] reads the same records
-//! without writing them, to find what would fail halfway.
+//! 1. [`job`] is the entry point. It prepares a copy with the following steps, and then executes it.
+//! 2. [`read_plan`] is the result of those steps, which `transfer` carries out.
+//! 3. [`offsets`] chooses the offsets that this run has to read.
+//! 4. [`horizon`] ends the run before the records that are too new for a relative end time.
+//! 5. [`look_ahead`] reads records without writing them, to find what would fail halfway.
 
 pub(crate) mod horizon;
 pub(crate) mod job;

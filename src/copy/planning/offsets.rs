@@ -1,4 +1,7 @@
-//! Decides which offsets a run reads, and accounts for those that it cannot.
+//! Decides which offsets a run reads, and accounts for the offsets that it can no longer read.
+//!
+//! A partition that an earlier run has copied resumes where that run stopped, after a check that the source still has
+//! the same log. Any other partition starts where the options say.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
@@ -16,156 +19,132 @@ use crate::planning::read_plan::ReadPlan;
 use crate::transfer::sink::{Earlier, OffsetRange, SourcePartition};
 use crate::transfer::source::Kind;
 
-type Earliers = BTreeMap<SourcePartition, Earlier>;
+/// How far earlier runs have come, in the partitions that they have copied.
+type ResumePoints = BTreeMap<SourcePartition, Earlier>;
 
 impl Job {
-    pub(crate) async fn choose_work(&mut self, tell: &dyn Fn(&str)) -> Result {
-        let chosen = self.read_plan.partitions()?;
-        let mut earliers =
-            Earliers::from_iter(chosen.iter().filter_map(|own| Some((*own, self.target.earlier(*own)?))));
-        self.check_earlier_runs(&mut earliers, tell).await?;
-        let read_plan = &mut self.read_plan;
-        let first = if read_plan.order.sequel.is_some() {
-            Start::First
-        } else {
-            read_plan.order.options.start
-        };
-        // A range only chooses where a topic begins. Its later partitions are read from their start.
-        let resumed = HashMap::<_, _>::from_iter(earliers.iter().map(|(own, earlier)| (own.topic, &earlier.account)));
-        let new = read_plan
-            .topics
+    /// Fills in the ranges and the accounts of the read plan.
+    pub(crate) async fn choose_offsets(&mut self, tell: &dyn Fn(&str)) -> Result {
+        let partitions = self.read_plan.selected_partitions()?;
+
+        let mut resume_points: ResumePoints = partitions
             .iter()
-            .enumerate()
-            .filter(|(index, _)| !resumed.contains_key(index));
-        let new = Vec::from_iter(new.map(|(_, topic)| topic.clone()));
-        let starts = read_plan
-            .source
-            .starts(&new, first, &read_plan.order.options.selection)
-            .await?;
+            .filter_map(|&partition| Some((partition, self.target.earlier(partition)?)))
+            .collect();
+        self.check_earlier_runs(&mut resume_points, tell).await?;
 
-        // A copy of selected records does not continue another one.
-        let options = &read_plan.order.options;
-        let is_selective = options.until.is_some() || !options.selection.filters.is_empty();
+        self.read_plan.add_ranges(partitions, &resume_points).await?;
+        self.read_plan.to_read.is_resumed = !resume_points.is_empty();
 
-        for own in chosen {
-            let (partition, offsets) = (own.named(&read_plan.topics), own.offsets(&read_plan.topics));
-            let (start, mut account) = match (earliers.get(&own), starts.get(&partition)) {
-                (Some(earlier), _) => (earlier.next, earlier.account.clone()),
-                (None, Some(start)) if *start > offsets.end && matches!(first, Start::Offset(_)) => {
-                    return Err(refused(format!(
-                        "there is no offset {start} in partition {partition}; it ends at {}",
-                        offsets.end
-                    )));
-                }
-                (None, start) => {
-                    let usual = if resumed.contains_key(&own.topic) {
-                        0
-                    } else if is_selective {
-                        offsets.start
-                    } else {
-                        // What lies between another copy, such as a restore, and the start of the source is lost.
-                        let read_end = read_plan.to_read.present.get(&own).and_then(|present| present.read_end);
-                        offsets.start.min(read_end.unwrap_or(i64::MAX))
-                    };
-                    (
-                        start.copied().unwrap_or(usual).min(offsets.end),
-                        Account {
-                            began_ms: Some(read_plan.began_ms),
-                            ..Account::default()
-                        },
-                    )
-                }
-            };
-            account.from_ms = match resumed.get(&own.topic) {
-                Some(earlier) if read_plan.order.start_moves => earlier.from_ms,
-                _ => read_plan.order.options.start.time(),
-            };
-            read_plan.add(own, start, account);
-        }
-        read_plan.to_read.is_resumed = !earliers.is_empty();
-        if read_plan.order.sequel.is_none() {
-            read_plan.tell_history(&earliers, tell);
+        if self.read_plan.order.sequel.is_none() {
+            self.read_plan.report_earlier_runs(&resume_points, tell);
         }
         Ok(())
     }
 
-    /// Refuses to go on in what is not the same log. Of one that was truncated, a cluster gets the records that have taken
-    /// the place of the lost ones.
-    async fn check_earlier_runs(&mut self, earliers: &mut Earliers, tell: &dyn Fn(&str)) -> Result {
-        let mut unfit = BTreeMap::new();
-        for (partition, earlier) in &*earliers {
-            match self.check_topic(*partition, earlier) {
-                Err(Error::Topics(reasons)) => unfit.extend(reasons),
-                checked => checked?,
-            }
-        }
-        if !unfit.is_empty() {
-            return Err(Error::Topics(unfit));
-        }
+    /// Refuses to resume in a log that is not the one that earlier runs have read. If a log was truncated, a copy to a
+    /// cluster moves its resume point back, and so gets the records that have replaced the lost ones.
+    async fn check_earlier_runs(&mut self, resume_points: &mut ResumePoints, tell: &dyn Fn(&str)) -> Result {
+        self.check_topics(resume_points)?;
 
-        let accounts = Vec::from_iter(earliers.iter().map(|(own, earlier)| (*own, earlier.account.clone())));
+        let accounts: Vec<_> = resume_points
+            .iter()
+            .map(|(partition, earlier)| (*partition, earlier.account.clone()))
+            .collect();
         let lineages = lineage::trace(&self.read_plan.source, &self.read_plan.topics, &accounts).await?;
-        let (mut doubtful, mut untraced) = (Vec::new(), Vec::new());
-        for (own, earlier) in earliers {
-            let (partition, offsets) = (own.named(&self.read_plan.topics), own.offsets(&self.read_plan.topics));
-            let has_id = !earlier.topic_id.is_nil();
-            let what = if has_id {
-                "truncated"
-            } else {
-                "truncated, or deleted and created again"
-            };
-            let what = format!("partition {partition} of the source was {what}");
-            // A leader forgets the epochs before the start of its log.
-            if lineages[own] == Lineage::SameBefore(offsets.start) && offsets.start > 0 && !offsets.is_empty() {
-                untraced.push(partition.clone());
+
+        let mut may_be_truncated = Vec::new();
+        let mut may_be_recreated = Vec::new();
+        for (&partition, earlier) in resume_points {
+            let name = partition.named(&self.read_plan.topics);
+            let offsets = partition.offsets(&self.read_plan.topics);
+            let lineage = lineages[&partition];
+
+            // A leader forgets the epochs before its log start offset, so it cannot report a truncation before that
+            // offset.
+            if lineage == Lineage::SameBefore(offsets.start) && offsets.start > 0 && !offsets.is_empty() {
+                may_be_truncated.push(name.clone());
             }
-            match lineages[own] {
-                Lineage::SameBefore(end) if end < earlier.next => self.rewind(*own, earlier, end)?,
-                Lineage::Other => {
-                    return Err(self.unfit(
-                        *own,
-                        &format!("{what}: it has other records than the last run has read"),
-                    ));
-                }
-                Lineage::Unknown if !has_id && (1..offsets.end).contains(&earlier.next) => doubtful.push(partition),
-                Lineage::SameBefore(_) | Lineage::Unknown => {}
+            if lineage == Lineage::Unknown && earlier.topic_id.is_nil() && (1..offsets.end).contains(&earlier.next) {
+                may_be_recreated.push(name);
             }
-            if offsets.end < earlier.next {
-                return Err(self.unfit(
-                    *own,
-                    &format!(
-                        "{what}: it ends at {}, but was copied up to {}",
-                        offsets.end, earlier.next
-                    ),
-                ));
-            }
+
+            self.check_log(partition, earlier, lineage)?;
         }
-        if !untraced.is_empty() {
-            let partitions = wording::list("partition", &untraced);
+
+        if !may_be_truncated.is_empty() {
+            let partitions = wording::list("partition", &may_be_truncated);
             tell(&format!(
-                "warning: the source has changed leaders and deleted records, so a truncation before its start would go unnoticed in {partitions}"
+                "warning: the source has changed leaders and deleted records, so a truncation before its start would \
+                 go unnoticed in {partitions}"
             ));
         }
-        if !doubtful.is_empty() {
+        if !may_be_recreated.is_empty() {
             tell(&format!(
-                "warning: the source has no topic ids, and no record that is known from the last run, so a topic that was created \
-                 again would go unnoticed in {}",
-                wording::list("partition", &doubtful)
+                "warning: the source has no topic ids, and no record that is known from the last run, so a topic \
+                 that was created again would go unnoticed in {}",
+                wording::list("partition", &may_be_recreated)
             ));
         }
         Ok(())
     }
 
-    fn check_topic(&self, own: SourcePartition, earlier: &Earlier) -> Result {
-        let (topic, order) = (&self.read_plan.topics[own.topic], &self.read_plan.order);
-        let name = &topic.name;
-        if order.sequel.as_ref().is_some_and(|sequel| sequel.is_recreated(name)) || topic.differs_from(earlier.topic_id)
-        {
-            return Err(self.unfit(
-                own,
-                &format!("topic {name} of the source was deleted and created again since the last run"),
-            ));
+    /// Rewinds a partition whose log was truncated at a known offset. Fails if the log has changed in any other way.
+    fn check_log(&mut self, partition: SourcePartition, earlier: &mut Earlier, lineage: Lineage) -> Result {
+        let name = partition.named(&self.read_plan.topics);
+        let cause = if earlier.topic_id.is_nil() {
+            "truncated, or deleted and created again"
+        } else {
+            "truncated"
+        };
+        let what = format!("partition {name} of the source was {cause}");
+
+        match lineage {
+            Lineage::SameBefore(end) if end < earlier.next => self.rewind(partition, earlier, end)?,
+            Lineage::Other => {
+                let why = format!("{what}: it has other records than the last run has read");
+                return Err(self.cannot_resume(partition, &why));
+            }
+            Lineage::SameBefore(_) | Lineage::Unknown => {}
         }
+
+        let end = partition.offsets(&self.read_plan.topics).end;
+        if end < earlier.next {
+            let why = format!("{what}: it ends at {end}, but was copied up to {}", earlier.next);
+            return Err(self.cannot_resume(partition, &why));
+        }
+        Ok(())
+    }
+
+    /// Checks the topic of each resume point. Errors that concern single topics are collected, so that all are
+    /// reported.
+    fn check_topics(&self, resume_points: &ResumePoints) -> Result {
+        let mut reasons_by_topic = BTreeMap::new();
+        for (partition, earlier) in resume_points {
+            match self.check_topic(*partition, earlier) {
+                Ok(()) => {}
+                Err(Error::Topics(reasons)) => reasons_by_topic.extend(reasons),
+                Err(e) => return Err(e),
+            }
+        }
+
+        if !reasons_by_topic.is_empty() {
+            return Err(Error::Topics(reasons_by_topic));
+        }
+        Ok(())
+    }
+
+    fn check_topic(&self, partition: SourcePartition, earlier: &Earlier) -> Result {
+        let topic = &self.read_plan.topics[partition.topic];
+        let order = &self.read_plan.order;
+        let name = &topic.name;
+
+        let was_seen_recreated = order.sequel.as_ref().is_some_and(|sequel| sequel.is_recreated(name));
+        if was_seen_recreated || topic.differs_from(earlier.topic_id) {
+            let why = format!("topic {name} of the source was deleted and created again since the last run");
+            return Err(self.cannot_resume(partition, &why));
+        }
+
         if earlier.account.ids == Some(Ids::Translated) && !order.translates {
             return Err(refused(format!(
                 "the last run has translated the schema ids of topic {name}, and this one would mix in those of the \
@@ -175,35 +154,43 @@ impl Job {
         Ok(())
     }
 
-    fn rewind(&mut self, own: SourcePartition, earlier: &mut Earlier, mut end: i64) -> Result {
-        let (partition, offsets) = (own.named(&self.read_plan.topics), own.offsets(&self.read_plan.topics));
-        match earlier.account.end().filter(|read| end < *read) {
-            Some(read) => {
+    /// Moves a resume point back to `end`, where the source was truncated. A backup keeps the source's offsets, so it
+    /// cannot take other records at offsets that it already has.
+    fn rewind(&mut self, partition: SourcePartition, earlier: &mut Earlier, mut end: i64) -> Result {
+        if let Some(read_end) = earlier.account.end()
+            && end < read_end
+        {
+            let name = partition.named(&self.read_plan.topics);
+            let lost = end..read_end;
+
+            if matches!(self.target, Prepared::Backup(_)) {
                 let what = format!(
-                    "partition {partition} of the source was truncated: it has lost the records at {}",
-                    in_words(&(end..read))
+                    "partition {name} of the source was truncated: it has lost the records at {}",
+                    in_words(&lost)
                 );
-                if matches!(self.target, Prepared::Backup(_)) {
-                    return Err(self.unfit(own, &format!("{what}, which the backup has")));
-                }
-                self.read_plan.to_read.gaps.push(Shortfall::Truncated {
-                    partition,
-                    offsets: end..read,
-                });
+                return Err(self.cannot_resume(partition, &format!("{what}, which the backup has")));
             }
-            // No record was found there, so reading it again cannot double one.
-            None => end = end.max(offsets.start).min(earlier.next),
+            self.read_plan.to_read.gaps.push(Shortfall::Truncated {
+                partition: name,
+                offsets: lost,
+            });
+        } else {
+            // Earlier runs found no record from `end` on, so reading those offsets again cannot cause a duplicate.
+            let log_start = partition.offsets(&self.read_plan.topics).start;
+            end = end.max(log_start).min(earlier.next);
         }
+
         earlier.next = end;
         earlier.account.rewind(end);
         match &mut self.target {
-            Prepared::Cluster(target) => target.history.rewind(own, end),
+            Prepared::Cluster(target) => target.history.rewind(partition, end),
             Prepared::Backup(_) => Ok(()),
         }
     }
 
-    fn unfit(&self, own: SourcePartition, why: &str) -> Error {
-        let name = &self.read_plan.topics[own.topic].name;
+    /// Builds the error for a topic that cannot be resumed, with the advice that suits the target.
+    fn cannot_resume(&self, partition: SourcePartition, why: &str) -> Error {
+        let name = &self.read_plan.topics[partition.topic].name;
         match self.target {
             Prepared::Cluster(_) => refused(format!("{why}; {}", restart_advice(name))),
             Prepared::Backup(_) => Error::of_topic(
@@ -215,61 +202,159 @@ impl Job {
 }
 
 impl ReadPlan {
-    fn partitions(&self) -> Result<Vec<SourcePartition>> {
-        let wanted = self.order.options.partition;
-        self.topics.iter().try_for_each(|topic| topic.check_partition(wanted))?;
+    /// Returns the partitions that `--partition` selects, without those that are offline.
+    fn selected_partitions(&self) -> Result<Vec<SourcePartition>> {
+        let selected = self.order.options.partition;
+        for topic in &self.topics {
+            topic.check_partition(selected)?;
+        }
+
         Ok(SourcePartition::all(&self.topics)
-            .filter(|own| wanted.is_none_or(|n| n == own.number))
+            .filter(|partition| selected.is_none_or(|number| number == partition.number))
             .filter(|partition| !self.order.offline.contains(&partition.named(&self.topics)))
             .collect())
     }
 
-    /// What other copies have not brought to the target.
-    fn absent(&self, own: SourcePartition, offsets: &Range<i64>) -> Ranges {
-        self.to_read
-            .present
-            .get(&own)
-            .map_or(&Ranges::default(), |present| &present.offsets)
-            .absent(offsets)
+    /// Decides where each partition starts, and adds its range to the plan.
+    async fn add_ranges(&mut self, partitions: Vec<SourcePartition>, resume_points: &ResumePoints) -> Result {
+        let resumed_topics: HashMap<usize, &Account> = resume_points
+            .iter()
+            .map(|(partition, earlier)| (partition.topic, &earlier.account))
+            .collect();
+
+        // The start option applies only to topics that are copied for the first time. A partition that is added to a
+        // topic later is read from its beginning, and so is everything new in a job that takes over from another job.
+        let start_option = if self.order.sequel.is_some() {
+            Start::First
+        } else {
+            self.order.options.start
+        };
+        let new_topics: Vec<_> = self
+            .topics
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| !resumed_topics.contains_key(index))
+            .map(|(_, topic)| topic.clone())
+            .collect();
+        let requested_starts = self
+            .source
+            .starts(&new_topics, start_option, &self.order.options.selection)
+            .await?;
+
+        for partition in partitions {
+            let resumed_topic = resumed_topics.get(&partition.topic);
+
+            let (start, mut account) = match resume_points.get(&partition) {
+                Some(earlier) => (earlier.next, earlier.account.clone()),
+                None => {
+                    let name = partition.named(&self.topics);
+                    let end = partition.offsets(&self.topics).end;
+                    let start = match requested_starts.get(&name) {
+                        Some(&start) if start > end && matches!(start_option, Start::Offset(_)) => {
+                            return Err(refused(format!(
+                                "there is no offset {start} in partition {name}; it ends at {end}"
+                            )));
+                        }
+                        Some(&start) => start,
+                        None if resumed_topic.is_some() => 0,
+                        None => self.default_start(partition),
+                    };
+
+                    let account = Account {
+                        began_ms: Some(self.began_ms),
+                        ..Account::default()
+                    };
+                    (start.min(end), account)
+                }
+            };
+
+            // A relative start time stays what it was in the topic's first run, so that no records in between are
+            // skipped.
+            account.from_ms = match resumed_topic {
+                Some(earlier) if self.order.start_moves => earlier.from_ms,
+                _ => self.order.options.start.time(),
+            };
+            self.add_range(partition, start, account);
+        }
+        Ok(())
     }
 
-    fn add(&mut self, own: SourcePartition, wanted: i64, mut account: Account) {
-        let (partition, offsets) = (own.named(&self.topics), own.offsets(&self.topics));
-        for lost in self.absent(own, &(wanted..offsets.start)).iter() {
+    /// Returns where a partition of a new topic starts if the options name no start.
+    fn default_start(&self, partition: SourcePartition) -> i64 {
+        let log_start = partition.offsets(&self.topics).start;
+
+        // A copy of selected records does not continue another copy.
+        let options = &self.order.options;
+        if options.until.is_some() || !options.selection.filters.is_empty() {
+            return log_start;
+        }
+
+        // If another copy, such as a restore, ended before the log start offset, the records in between are lost.
+        // Starting at the end of that copy gets them reported.
+        match self
+            .to_read
+            .present
+            .get(&partition)
+            .and_then(|present| present.read_end)
+        {
+            Some(read_end) => log_start.min(read_end),
+            None => log_start,
+        }
+    }
+
+    /// Returns those of `offsets` whose records the target does not have through other copies.
+    fn absent(&self, partition: SourcePartition, offsets: &Range<i64>) -> Ranges {
+        match self.to_read.present.get(&partition) {
+            Some(present) => present.offsets.absent(offsets),
+            None => Ranges::default().absent(offsets),
+        }
+    }
+
+    /// Adds a partition to the plan. What the source no longer has from `desired_start` on is accounted for as lost.
+    fn add_range(&mut self, partition: SourcePartition, desired_start: i64, mut account: Account) {
+        let name = partition.named(&self.topics);
+        let offsets = partition.offsets(&self.topics);
+
+        for lost in self.absent(partition, &(desired_start..offsets.start)).iter() {
             self.to_read.gaps.push(Shortfall::Deleted {
-                partition: partition.clone(),
+                partition: name.clone(),
                 offsets: lost.clone(),
             });
             account.lost.insert(lost);
         }
+
+        // A copy from a backup inherits what that backup has lost.
         if let Kind::Backup(backup) = &self.source.0 {
-            let from = if let Start::Offset(offset) = self.order.options.start {
-                offset
-            } else {
-                0
+            let from = match self.order.options.start {
+                Start::Offset(offset) => offset,
+                _ => 0,
             };
-            self.to_read.gaps.extend(backup.gaps(&partition, from));
-            let stored = backup.account(partition);
-            stored
-                .lost
-                .within(&(from..i64::MAX))
-                .iter()
-                .for_each(|lost| account.lost.insert(lost));
+            self.to_read.gaps.extend(backup.gaps(&name, from));
+
+            let stored = backup.account(name);
+            for lost in stored.lost.within(&(from..i64::MAX)).iter() {
+                account.lost.insert(lost);
+            }
             account.may_lack_tombstones |= stored.may_lack_tombstones;
         }
-        let mut start = wanted.max(offsets.start);
-        if let Some(present) = self.to_read.present.get(&own) {
-            // The last of them is read, so that the next run knows the log by it.
-            start = start.max(present.offsets.first_absent(start).min(offsets.end) - 1);
+
+        // Leading records that the target already has are not read, except for the last one. That record gives the
+        // account a mark, by which the next run recognizes the log.
+        let mut start = desired_start.max(offsets.start);
+        if let Some(present) = self.to_read.present.get(&partition) {
+            let first_needed = present.offsets.first_absent(start).min(offsets.end);
+            start = start.max(first_needed - 1);
         }
-        self.to_read.accounts.insert(own, account);
+
+        self.to_read.accounts.insert(partition, account);
         self.to_read.ranges.push(OffsetRange {
-            partition: own,
+            partition,
             offsets: start..offsets.end,
         });
     }
 
-    fn tell_history(&self, earliers: &Earliers, tell: &dyn Fn(&str)) {
+    /// Reports that the copy resumes, and repeats what earlier runs have lost.
+    fn report_earlier_runs(&self, resume_points: &ResumePoints, tell: &dyn Fn(&str)) {
         if self.to_read.is_resumed {
             let is_relative = self.order.start_moves || matches!(self.order.options.start, Start::Last(_));
             let more = if is_relative {
@@ -279,15 +364,14 @@ impl ReadPlan {
             };
             tell(&format!("resuming where an earlier run stopped{more}"));
         }
+
         let mut lost = Vec::new();
-        for (own, earlier) in earliers {
+        for (&partition, earlier) in resume_points {
             for offsets in earlier.account.lost.iter() {
-                let partition = own.named(&self.topics);
-                lost.extend(
-                    self.absent(*own, &offsets)
-                        .iter()
-                        .map(|part| format!("{} of {partition}", in_words(&part))),
-                );
+                let name = partition.named(&self.topics);
+                for part in self.absent(partition, &offsets).iter() {
+                    lost.push(format!("{} of {name}", in_words(&part)));
+                }
             }
         }
         if !lost.is_empty() {
@@ -296,12 +380,14 @@ impl ReadPlan {
                 wording::brief(&lost)
             ));
         }
-        let doubtful = self
+
+        let doubtful: Vec<_> = self
             .to_read
             .accounts
             .iter()
-            .filter(|(_, account)| account.may_lack_tombstones);
-        let doubtful = Vec::from_iter(doubtful.map(|(own, _)| own.named(&self.topics)));
+            .filter(|(_, account)| account.may_lack_tombstones)
+            .map(|(partition, _)| partition.named(&self.topics))
+            .collect();
         if !doubtful.is_empty() {
             tell(&format!(
                 "warning: an earlier run may have missed tombstones of {}",

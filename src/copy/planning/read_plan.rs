@@ -1,4 +1,4 @@
-//! What a job reads, once that has been decided.
+//! The result of planning a copy: which offsets of which topics to read, and what to do to their records.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -12,33 +12,41 @@ use crate::transfer::shape::Shaper;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::Source;
 
-/// What a job reads, and how it shapes that.
+/// What a job reads, and the options that it applies.
 #[derive(Debug)]
 pub(crate) struct ReadPlan {
     pub source: Source,
     pub topics: Vec<Topic>,
+    /// One entry for each topic.
     pub facts: Vec<Facts>,
     pub order: Order,
     pub to_read: OffsetsToRead,
-    /// For each topic, the largest batch that a cluster takes. `None` for a backup.
+    /// For each topic, the size of the largest batch that the target cluster accepts. `None` if the target is a backup.
     pub limits: Option<Vec<usize>>,
+    /// When planning began, in ms since 1970.
     pub began_ms: i64,
 }
 
 impl ReadPlan {
-    /// One for each topic.
+    /// Creates a shaper for each topic.
     pub fn shapers<'a>(&'a self, carrier: Option<&'a dyn Carrier>) -> Vec<Shaper<'a>> {
         let mut shapers: Vec<_> = (0..self.topics.len())
             .map(|topic| Shaper::of(&self.order.options, topic, carrier))
             .collect();
+
+        // Only a target cluster has limits, and it also assigns its own offsets.
         for (shaper, limit) in shapers.iter_mut().zip(self.limits.iter().flatten()) {
-            (shaper.limit, shaper.keeps_offsets) = (*limit, false);
+            shaper.limit = *limit;
+            shaper.keeps_offsets = false;
         }
-        for (own, account) in &self.to_read.accounts {
-            shapers[own.topic].times.from = account.from_ms;
+
+        for (partition, account) in &self.to_read.accounts {
+            shapers[partition.topic].times.from = account.from_ms;
         }
-        for (own, present) in &self.to_read.present {
-            shapers[own.topic].present.insert(own.number, &present.offsets);
+        for (partition, present) in &self.to_read.present {
+            shapers[partition.topic]
+                .present
+                .insert(partition.number, &present.offsets);
         }
         shapers
     }
@@ -46,22 +54,26 @@ impl ReadPlan {
 
 #[derive(Debug, Default)]
 pub(crate) struct OffsetsToRead {
+    /// One range for each partition to copy. It is empty if the partition has nothing new.
     pub ranges: Vec<OffsetRange>,
+    /// The account of each of those partitions at the start of this run.
     pub accounts: BTreeMap<SourcePartition, Account>,
-    /// What other copies have brought to the target, or taken from it.
+    /// The records to skip: other copies have transferred them, or the target has newer values of their keys.
     pub present: HashMap<SourcePartition, Present>,
-    /// What should be copied and cannot.
+    /// What should be copied, but is already known to be missing.
     pub gaps: Vec<Shortfall>,
+    /// Whether any partition continues from an earlier run.
     pub is_resumed: bool,
 }
 
-/// The records of a partition that the target has through relatives.
+/// The records of a partition that the target already has, through other copies between the same topics.
 #[derive(Debug, Default)]
 pub(crate) struct Present {
-    /// In the source.
+    /// Their offsets in the source.
     pub offsets: Ranges,
-    /// The end of those that were copied there, and have not come from there.
+    /// The source offset after the last record that was copied to the target. Records that were copied from the target
+    /// to the source do not count.
     pub copied_end: i64,
-    /// How far those copies have read.
+    /// How far those other copies have read the source.
     pub read_end: Option<i64>,
 }

@@ -1,7 +1,7 @@
-//! Hides fields of JSON keys and values. All other bytes stay as they are.
+//! Implements `--mask`: replaces fields of JSON keys and values with placeholders. All other bytes stay as they are,
+//! because the JSON is edited in place rather than serialized again.
 
 use std::fmt;
-use std::ops::Range;
 use std::str::FromStr;
 
 use kt_ops::records::members::Members;
@@ -35,40 +35,52 @@ impl FromStr for Mask {
     }
 }
 
+/// Collects the values at the path `steps`, as slices of the JSON text, in the order in which they appear.
 fn find<'a>(json: &'a RawValue, steps: &[Step], found: &mut Vec<&'a str>) -> serde_json::Result<()> {
     let text = json.get();
-    match steps.split_first() {
-        None => found.push(text),
-        Some((Step::Field(name), rest)) if text.starts_with('{') => {
-            for (_, member) in serde_json::from_str::<Members<'_>>(text)?
-                .0
-                .iter()
-                .filter(|(n, _)| n == name)
-            {
-                find(member, rest, found)?;
+    let Some((step, rest)) = steps.split_first() else {
+        found.push(text);
+        return Ok(());
+    };
+
+    match step {
+        // An object may repeat a name, and every occurrence is masked.
+        Step::Field(field) if text.starts_with('{') => {
+            let members = serde_json::from_str::<Members<'_>>(text)?;
+            for (name, member) in &members.0 {
+                if name == field {
+                    find(member, rest, found)?;
+                }
             }
         }
-        Some((Step::Index(index), rest)) if text.starts_with('[') => {
+        Step::Index(index) if text.starts_with('[') => {
             let items = serde_json::from_str::<Vec<&RawValue>>(text)?;
-            let from = if *index < 0 { items.len() } else { 0 };
-            if let Some(item) = from.checked_add_signed(*index).and_then(|at| items.get(at)) {
+
+            // A negative index counts from the end.
+            let origin = if *index < 0 { items.len() } else { 0 };
+            if let Some(item) = origin
+                .checked_add_signed(*index)
+                .and_then(|position| items.get(position))
+            {
                 find(item, rest, found)?;
             }
         }
-        // A path leads through a list even if it does not say so: the field must not slip through.
-        Some((step, rest)) if text.starts_with('[') => {
+        // A path descends into an array even without `[]`, so that no field escapes the mask.
+        Step::Each | Step::Field(_) if text.starts_with('[') => {
+            let item_steps = if matches!(step, Step::Each) { rest } else { steps };
             for item in serde_json::from_str::<Vec<&RawValue>>(text)? {
-                find(item, if matches!(step, Step::Each) { rest } else { steps }, found)?;
+                find(item, item_steps, found)?;
             }
         }
-        Some((Step::Each, rest)) => find(json, rest, found)?,
-        Some((Step::Field(_) | Step::Index(_), _)) => {}
+        // For the same reason, `[]` treats any other value as an array of one item.
+        Step::Each => find(json, rest, found)?,
+        Step::Field(_) | Step::Index(_) => {}
     }
     Ok(())
 }
 
-/// Of the same type, so that consumers can still read it.
-fn stand_in(json: &str) -> &'static str {
+/// Returns a placeholder of the same JSON type, so that consumers can still deserialize the record.
+fn placeholder(json: &str) -> &'static str {
     match json.as_bytes().first() {
         Some(b'"') => r#""***""#,
         Some(b'{') => "{}",
@@ -80,24 +92,29 @@ fn stand_in(json: &str) -> &'static str {
 }
 
 impl Mask {
-    /// `None` if the field is not there. A schema id may come before the JSON.
+    /// Returns the masked key or value, or `None` if it does not have the field.
     pub(crate) fn apply(&self, bytes: &[u8]) -> serde_json::Result<Option<Vec<u8>>> {
+        // The JSON may follow a schema id (a zero byte and four more), or a UTF-8 byte order mark.
         let json = match bytes {
             [0, _, _, _, _, json @ ..] | [0xef, 0xbb, 0xbf, json @ ..] | json => json,
         };
-        let mut found = Vec::new();
-        find(serde_json::from_slice(json)?, &self.steps, &mut found)?;
-        let place = |field: &str| -> Range<usize> {
-            let start = field.as_ptr().addr() - bytes.as_ptr().addr();
-            start..start + field.len()
-        };
-        let (mut masked, mut done) = (Vec::new(), 0);
-        for field in &found {
-            masked.extend_from_slice(&bytes[done..place(field).start]);
-            masked.extend_from_slice(stand_in(field).as_bytes());
-            done = place(field).end;
+
+        let mut fields = Vec::new();
+        find(serde_json::from_slice(json)?, &self.steps, &mut fields)?;
+        if fields.is_empty() {
+            return Ok(None);
         }
-        Ok((!found.is_empty()).then(|| [&masked, &bytes[done..]].concat()))
+
+        let mut masked = Vec::new();
+        let mut copied_up_to = 0;
+        for field in fields {
+            // Each field is a slice of `bytes`, so its address gives its position.
+            let start = field.as_ptr().addr() - bytes.as_ptr().addr();
+            masked.extend_from_slice(&bytes[copied_up_to..start]);
+            masked.extend_from_slice(placeholder(field).as_bytes());
+            copied_up_to = start + field.len();
+        }
+        Ok(Some([&masked, &bytes[copied_up_to..]].concat()))
     }
 }
 

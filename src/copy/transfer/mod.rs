@@ -1,5 +1,13 @@
-//! Carries out a read plan. The [`read_loop`] takes batches from a [`source`], has them [`shape`]d for the target, which can
-//! [`mask`] fields, and hands them to a [`sink`].
+//! Carries out a read plan: moves the records from the source to the target.
+//!
+//! The data flows through the files in this order:
+//!
+//! 1. [`source`] reads a cluster or a backup. It yields a `Load`, which is some batches of one partition.
+//! 2. [`shape`] turns each load into `Piece`s, which are batches that the target accepts. It applies filters, schema
+//!    ids, and the field masks of [`mask`].
+//! 3. [`sink`] writes the pieces to a cluster or a backup.
+//!
+//! [`read_loop`] drives those three steps, and takes the checkpoints.
 
 pub(crate) mod mask;
 pub(crate) mod read_loop;

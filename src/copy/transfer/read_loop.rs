@@ -1,4 +1,7 @@
-//! Moves the records, at the allowed rate, and notes how far it has come.
+//! The main loop of a copy: reads the source, shapes its batches, and writes them to the sink at the allowed rate.
+//!
+//! Every few seconds, a checkpoint makes the progress durable. A copy that follows its source also copies the offsets
+//! of groups then. However the loop ends, it waits briefly for the batches in flight, and takes a last checkpoint.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::ops::Range;
@@ -22,51 +25,57 @@ use crate::transfer::sink::{Sink, SourcePartition, Written};
 use crate::transfer::source::{Change, Kind, Load, Scan, Step};
 
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
-/// How long a copy that ends early waits for the batches that are under way.
-const DRAIN_LIMIT: Duration = Duration::from_secs(2);
+/// How long a copy that ends early waits for the batches that are in flight.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a copy that is told to stop waits for its last checkpoint.
-const STOP_LIMIT: Duration = Duration::from_secs(10);
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a checkpoint of a copy that follows its source waits for the groups, or for the configs.
-const GROUPS_LIMIT: Duration = Duration::from_secs(10);
-const PROBE_LIMIT: Duration = Duration::from_secs(2);
+const REFRESH_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a checkpoint waits for the leaders of offline partitions.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The configs of 100 topics are read at each checkpoint, and those of more topics less often.
 const CONFIGS_INTERVAL_PER_TOPIC: Duration = Duration::from_millis(50);
+/// Timers fire late. The rate limiter makes up for a delay up to this long, so that the copy reaches the allowed rate.
+const MAX_TIMER_DELAY: Duration = Duration::from_millis(20);
 
-/// What the target has got.
+/// How much has been written to the target.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Count {
     pub records: i64,
     pub bytes: u64,
 }
 
+/// Why a job has ended.
 #[derive(Debug)]
 pub enum Ending {
     Done,
     Stopped,
-    /// The source has a new partition, a new topic or a recreated one. All that was read is written.
+    /// The source has a new partition, a new topic or a recreated topic, so another job has to take over. All records
+    /// that were read have been written.
     Changed(Sequel),
     Failed(Error),
 }
 
 #[derive(Debug)]
 pub struct Summary {
-    /// For each topic.
+    /// One entry for each topic.
     pub counts: Vec<Count>,
     /// What should have been copied and was not.
     pub gaps: Vec<Shortfall>,
     pub ending: Ending,
 }
 
-/// Shows a copy to the user.
+/// Shows the progress of a copy to the user.
 pub trait Watcher {
-    /// So many more offsets of the source are done.
+    /// Reports that this many more offsets of the source are done.
     fn advance(&self, offsets: u64);
+    /// Shows a note or a warning.
     fn tell(&self, line: &str);
 }
 
 pub(crate) struct ReadLoop<'a> {
     read_plan: &'a ReadPlan,
-    /// Those of the task, with the latest offsets of groups.
+    /// The read plan's topics, updated with the latest configs and offsets of groups.
     topics: Vec<Topic>,
     facts: Vec<Facts>,
     carrier: Option<&'a dyn Carrier>,
@@ -75,24 +84,30 @@ pub(crate) struct ReadLoop<'a> {
     watcher: &'a dyn Watcher,
     accounts: BTreeMap<SourcePartition, Account>,
     /// The next offset of the source that the target lacks.
-    places: HashMap<SourcePartition, i64>,
+    positions: HashMap<SourcePartition, i64>,
     counts: Vec<Count>,
-    /// The same at the last checkpoint.
+    /// The value of `counts` at the last checkpoint.
     stored_counts: Vec<Count>,
     gaps: Vec<Shortfall>,
-    told: BTreeSet<String>,
+    /// The warnings that were shown already, and are not repeated.
+    reported_lines: BTreeSet<String>,
+    /// What to hand over to the next job, if the source changes.
     sequel: Sequel,
     configs_read_at: Instant,
 }
 
-/// Whether compaction may have removed a record. The markers of transactions look the same.
+/// Whether some offsets of a load have no record, so that compaction may have removed one. Transaction markers leave
+/// the same holes.
 fn has_holes(load: &Load) -> bool {
-    let whole = load
-        .parsed()
-        .map(|batch| batch.header)
-        .filter(|header| header.record_count == header.last_offset_delta + 1);
-    let covered = whole.map(|header| overlap(&(header.base_offset..header.next_offset()), &load.offsets));
-    covered.map(|offsets| offsets.end - offsets.start).sum::<i64>() < load.offsets.end - load.offsets.start
+    let mut covered = 0;
+    for batch in load.parsed() {
+        let header = batch.header;
+        if header.record_count == header.last_offset_delta + 1 {
+            let offsets = overlap(&(header.base_offset..header.next_offset()), &load.offsets);
+            covered += offsets.end - offsets.start;
+        }
+    }
+    covered < load.offsets.end - load.offsets.start
 }
 
 impl<'a> ReadLoop<'a> {
@@ -102,7 +117,8 @@ impl<'a> ReadLoop<'a> {
         carrier: Option<&'a dyn Carrier>,
         watcher: &'a dyn Watcher,
     ) -> Self {
-        // A topic that is still missing is left for a later job.
+        // This job handles the recreated topics that exist again. The topics that are still missing are left for a
+        // later job.
         let mut sequel = read_plan.order.sequel.clone().unwrap_or_default();
         for topic in &read_plan.topics {
             sequel.recreated.remove(&topic.name);
@@ -123,68 +139,54 @@ impl<'a> ReadLoop<'a> {
             sink,
             watcher,
             accounts: read_plan.to_read.accounts.clone(),
-            places: read_plan
+            positions: read_plan
                 .to_read
                 .ranges
                 .iter()
-                .map(|own| (own.partition, own.offsets.start))
+                .map(|range| (range.partition, range.offsets.start))
                 .collect(),
             stored_counts: counts.clone(),
             counts,
             gaps: Vec::new(),
-            told: BTreeSet::new(),
+            reported_lines: BTreeSet::new(),
             configs_read_at: Instant::now(),
             sequel,
         }
     }
 
+    /// Copies until the scan ends, something fails, the source changes, or `stop` is ready.
     pub async fn run(mut self, scan: Scan, stop: impl Future<Output = ()>) -> Summary {
-        let (read_plan, gauge) = (self.read_plan, &self.read_plan.order.gauge);
-        read_plan.to_read.gaps.iter().for_each(|gap| self.report(gap.clone()));
-        gauge.assign(
-            read_plan
-                .to_read
-                .ranges
-                .iter()
-                .map(|own| (own.partition.named(&read_plan.topics), Some(own.offsets.clone()))),
-        );
-        gauge.complete(
-            self.accounts
-                .values()
-                .map(|account| account.complete_ms)
-                .min()
-                .flatten(),
-        );
+        let read_plan = self.read_plan;
+        for gap in &read_plan.to_read.gaps {
+            self.report(gap.clone());
+        }
+        self.init_gauge();
+
+        // A copy that follows its source needs the gauge even without metrics, to know up to which time it is complete.
+        let gauge = &read_plan.order.gauge;
+        let polls_end_offsets = read_plan.order.options.follows || gauge.is_shown();
         let mut ending = tokio::select! {
             biased;
             () = stop => Ending::Stopped,
-            never = gauge.watch(read_plan.source.admin()), if read_plan.order.options.follows || gauge.is_shown() => match never {},
-            end = self.pump(scan) => end.unwrap_or_else(Ending::Failed),
+            never = gauge.watch(read_plan.source.admin()), if polls_end_offsets => match never {},
+            result = self.copy_records(scan) => result.unwrap_or_else(Ending::Failed),
         };
-        let drained = async {
-            self.sink.drop_queued();
-            while self.sink.is_busy() {
-                let written = self.sink.step().await.unwrap_or_default();
-                self.count(written);
-                self.sink.drop_queued();
-            }
-        };
-        // The next run finds out what has become of the rest.
-        let _ = tokio::time::timeout(DRAIN_LIMIT, drained).await;
-        let limit = if matches!(ending, Ending::Stopped) {
-            STOP_LIMIT
-        } else {
-            Duration::MAX
-        };
-        let finished = tokio::time::timeout(limit, self.finish(matches!(ending, Ending::Done))).await;
-        match finished.unwrap_or_else(|_| Err(refused("the target did not acknowledge the last records in time"))) {
-            Err(e) if !matches!(ending, Ending::Failed(_)) => ending = Ending::Failed(e),
-            Err(_) | Ok(()) => {}
+
+        // If this times out, the next run finds out whether the remaining batches have arrived.
+        let _ = tokio::time::timeout(DRAIN_TIMEOUT, self.drain()).await;
+
+        // An earlier failure takes precedence over a failure to finish.
+        let finished = self.finish_in_time(&ending).await;
+        if let Err(e) = finished
+            && !matches!(ending, Ending::Failed(_))
+        {
+            ending = Ending::Failed(e);
         }
-        let counts = if matches!(self.sink, Sink::Backup(_)) {
-            self.stored_counts
-        } else {
-            self.counts
+
+        // Records are part of a backup only once a checkpoint has stored them.
+        let counts = match self.sink {
+            Sink::Backup(_) => self.stored_counts,
+            Sink::Cluster(_) => self.counts,
         };
         Summary {
             counts,
@@ -193,44 +195,79 @@ impl<'a> ReadLoop<'a> {
         }
     }
 
-    async fn pump(&mut self, mut scan: Scan) -> Result<Ending> {
+    fn init_gauge(&self) {
+        let ReadPlan {
+            topics, to_read, order, ..
+        } = self.read_plan;
+
+        let ranges = to_read
+            .ranges
+            .iter()
+            .map(|range| (range.partition.named(topics), Some(range.offsets.clone())));
+        order.gauge.assign(ranges);
+
+        // The minimum is `None` if any partition has never been complete.
+        let complete_ms = self.accounts.values().map(|account| account.complete_ms).min();
+        order.gauge.complete(complete_ms.flatten());
+    }
+
+    /// Waits for the batches in flight, and sends no others.
+    async fn drain(&mut self) {
+        self.sink.drop_queued();
+        while self.sink.is_busy() {
+            let written = self.sink.step().await.unwrap_or_default();
+            self.count_written(written);
+            self.sink.drop_queued();
+        }
+    }
+
+    async fn finish_in_time(&mut self, ending: &Ending) -> Result {
+        let timeout = match ending {
+            Ending::Stopped => STOP_TIMEOUT,
+            _ => Duration::MAX,
+        };
+        let is_done = matches!(ending, Ending::Done);
+
+        match tokio::time::timeout(timeout, self.finish(is_done)).await {
+            Ok(result) => result,
+            Err(_) => Err(refused("the target did not acknowledge the last records in time")),
+        }
+    }
+
+    async fn copy_records(&mut self, mut scan: Scan) -> Result<Ending> {
         let options = &self.read_plan.order.options;
+
+        // Pieces wait in `shaped` until the rate limit allows them, at `allowed_at`.
         let mut shaped = VecDeque::<(SourcePartition, Piece)>::new();
-        let (mut ending, mut allowed_at) = (None, Instant::now());
+        let mut allowed_at = Instant::now();
+        // Once an ending is set, reading stops. The loop returns it when all pieces are written.
+        let mut ending = None;
         let mut checkpoints = tokio::time::interval_at(allowed_at + CHECKPOINT_INTERVAL, CHECKPOINT_INTERVAL);
+
         loop {
             while allowed_at <= Instant::now()
                 && let Some((from, piece)) = shaped.pop_front()
             {
                 if let Some(rate) = options.rate {
-                    // Timers fire late, and that time is not lost.
-                    let since = allowed_at.max(Instant::now() - Duration::from_millis(20));
+                    let since = allowed_at.max(Instant::now() - MAX_TIMER_DELAY);
                     allowed_at = since + Duration::from_secs_f64(piece.size() as f64 / rate as f64);
                 }
                 let written = self.sink.push(from, piece)?;
-                self.count(written);
+                self.count_written(written);
             }
-            if let Some(ending) = ending.take_if(|_| shaped.is_empty() && !self.sink.is_busy()) {
+
+            let is_all_written = shaped.is_empty() && !self.sink.is_busy();
+            if is_all_written && let Some(ending) = ending {
                 return Ok(ending);
             }
+
+            let may_read = ending.is_none() && shaped.is_empty() && self.sink.has_room();
             tokio::select! {
-                written = self.sink.step(), if self.sink.is_busy() => self.count(written?),
+                written = self.sink.step(), if self.sink.is_busy() => self.count_written(written?),
                 () = tokio::time::sleep_until(allowed_at), if !shaped.is_empty() => {}
-                step = scan.next(), if ending.is_none() && shaped.is_empty() && self.sink.has_room() => match step? {
-                    Step::Load(load) => {
-                        let from = scan.own(&load.partition);
-                        shaped.extend(self.shape(from, &load)?.into_iter().map(|piece| (from, piece)));
-                    }
-                    Step::Missing(gap) => self.note_gap(&gap, &scan)?,
-                    Step::Damaged(damage) => {
-                        self.report(Shortfall::DamagedSource(damage.clone()));
-                        self.lose(scan.own(&damage.partition), damage.offsets)?;
-                    }
-                    Step::Changed(change) => ending = self.take_change(change),
-                    Step::End => ending = Some(Ending::Done),
-                },
+                step = scan.next(), if may_read => ending = self.handle_step(step?, &scan, &mut shaped)?,
                 _ = checkpoints.tick() => {
-                    self.pause().await?;
+                    self.checkpoint().await?;
                     if ending.is_none() && self.has_new_leader().await {
                         ending = Some(Ending::Changed(self.sequel.clone()));
                     }
@@ -240,77 +277,131 @@ impl<'a> ReadLoop<'a> {
         }
     }
 
+    /// Handles one event of the source. Returns an ending if reading should stop.
+    fn handle_step(
+        &mut self,
+        step: Step,
+        scan: &Scan,
+        shaped: &mut VecDeque<(SourcePartition, Piece)>,
+    ) -> Result<Option<Ending>> {
+        match step {
+            Step::Load(load) => {
+                let from = scan.own(&load.partition);
+                let pieces = self.shape(from, &load)?;
+                shaped.extend(pieces.into_iter().map(|piece| (from, piece)));
+            }
+            Step::Missing(gap) => self.handle_gap(&gap, scan)?,
+            Step::Damaged(damage) => {
+                self.report(Shortfall::DamagedSource(damage.clone()));
+                self.record_loss(scan.own(&damage.partition), damage.offsets)?;
+            }
+            Step::Changed(change) => return Ok(self.handle_change(change)),
+            Step::End => return Ok(Some(Ending::Done)),
+        }
+        Ok(None)
+    }
+
+    /// Turns a load into pieces, and updates the account of its partition.
     fn shape(&mut self, from: SourcePartition, load: &Load) -> Result<Vec<Piece>> {
-        let (read_plan, name) = (self.read_plan, &load.partition.topic);
-        let pieces = self.shapers[from.topic].shape(load, &mut vec![false; read_plan.order.options.masks.len()])?;
+        let order = &self.read_plan.order;
+        let mut mask_hits = vec![false; order.options.masks.len()];
+        let pieces = self.shapers[from.topic].shape(load, &mut mask_hits)?;
+
         let mut account = self.accounts[&from].clone();
         account.observe(load);
+
         if self.carrier.is_some_and(|carrier| carrier.has_translated(from.topic)) {
-            if account.ids.replace(Ids::Translated) == Some(Ids::Kept) {
+            if account.ids == Some(Ids::Kept) {
                 self.report(Shortfall::MixedSchemaIds(load.partition.clone()));
             }
-        } else if !read_plan.order.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
+            account.ids = Some(Ids::Translated);
+        } else if !order.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
             account.ids = Some(Ids::Kept);
         }
-        let since = account.complete_ms.or(account.began_ms);
-        let is_overdue = self.facts[from.topic]
-            .tombstone_ms()
-            .is_some_and(|ms| since.is_none_or(|since| now_ms() - since > ms));
-        // Without an earlier record in the target, no tombstone is needed.
-        let has_earlier = self.accounts[&from].mark.is_some() || since.is_none();
-        if is_overdue && has_earlier && read_plan.source.admin().is_some() && has_holes(load) {
+
+        if self.may_have_missed_tombstones(from, load) {
             account.may_lack_tombstones = true;
+            let name = &load.partition.topic;
             self.tell_once(format!(
                 "warning: topic {name} was not read to its end within its delete.retention.ms, so compaction may \
                  have removed tombstones, and deleted keys may remain in the target; check with --verify"
             ));
         }
-        self.update(from, |old| *old = account)?;
+
+        self.update_account(from, |old| *old = account)?;
         Ok(pieces)
     }
 
-    fn update(&mut self, from: SourcePartition, change: impl FnOnce(&mut Account)) -> Result {
+    /// Whether compaction may have removed tombstones from a load before the copy got to it. A broker keeps a tombstone
+    /// only for `delete.retention.ms`. The partition's account must not include the load yet.
+    fn may_have_missed_tombstones(&self, from: SourcePartition, load: &Load) -> bool {
+        let Some(tombstone_ms) = self.facts[from.topic].tombstone_ms() else {
+            return false;
+        };
+
+        let account = &self.accounts[&from];
+        let is_at_risk = match account.complete_ms.or(account.began_ms) {
+            // A tombstone matters only if an earlier record was read, which it could delete.
+            Some(since) => now_ms() - since > tombstone_ms && account.mark.is_some(),
+            // Version 1 of the file formats stores neither times nor marks.
+            None => true,
+        };
+
+        let is_from_cluster = self.read_plan.source.admin().is_some();
+        is_at_risk && is_from_cluster && has_holes(load)
+    }
+
+    fn update_account(&mut self, from: SourcePartition, change: impl FnOnce(&mut Account)) -> Result {
         let account = self.accounts.entry(from).or_default();
         change(account);
         self.sink.note(from, account.clone())
     }
 
-    /// What is new has to be checked and set up like the rest, so another job takes over.
-    fn take_change(&mut self, change: Change) -> Option<Ending> {
-        let (Change::Grown(news) | Change::Recreated(news) | Change::Deleted(news)) = &change;
-        self.watcher.tell(&news.to_string());
-        if !matches!(change, Change::Grown(_)) {
-            self.sequel.recreated.insert(news.topic.to_string());
-        }
-        if matches!(change, Change::Deleted(_)) {
-            self.read_plan.order.gauge.remove_topic(&news.topic);
-            return None;
+    /// Ends the job if the source has a new or recreated topic, or a new partition. Those must be checked and set up
+    /// like the rest, so another job takes over. After a deletion, this job continues with the other topics.
+    fn handle_change(&mut self, change: Change) -> Option<Ending> {
+        let (Change::Grown(details) | Change::Recreated(details) | Change::Deleted(details)) = &change;
+        self.watcher.tell(&details.to_string());
+
+        match &change {
+            Change::Grown(_) => {}
+            Change::Recreated(_) => {
+                self.sequel.recreated.insert(details.topic.to_string());
+            }
+            Change::Deleted(_) => {
+                self.sequel.recreated.insert(details.topic.to_string());
+                self.read_plan.order.gauge.remove_topic(&details.topic);
+                return None;
+            }
         }
         Some(Ending::Changed(self.sequel.clone()))
     }
 
-    fn note_gap(&mut self, gap: &Gap, scan: &Scan) -> Result {
+    fn handle_gap(&mut self, gap: &Gap, scan: &Scan) -> Result {
         match gap {
             Gap::Rewound { partition, from, .. } => {
-                let (partition, offset) = (partition.clone(), *from);
-                return Err(Error::SourceTruncated { partition, offset });
+                return Err(Error::SourceTruncated {
+                    partition: partition.clone(),
+                    offset: *from,
+                });
             }
             Gap::Offsets {
                 partition,
                 offsets,
                 cause: Cause::Deleted,
-            } => self.lose(scan.own(partition), offsets.clone())?,
+            } => self.record_loss(scan.own(partition), offsets.clone())?,
             Gap::Offsets { .. } | Gap::Partitions { .. } | Gap::Recreated { .. } => {}
         }
         self.report(Shortfall::Unread(gap.clone()));
         Ok(())
     }
 
-    fn lose(&mut self, from: SourcePartition, offsets: Range<i64>) -> Result {
-        self.update(from, |account| account.lost.insert(offsets))
+    fn record_loss(&mut self, from: SourcePartition, offsets: Range<i64>) -> Result {
+        self.update_account(from, |account| account.lost.insert(offsets))
     }
 
-    /// A copy that follows its source has no end at which to tell.
+    /// Records a shortfall for the summary. A copy that follows its source also shows it at once, because it may never
+    /// end.
     fn report(&mut self, gap: Shortfall) {
         self.read_plan.order.gauge.count_errors(1);
         if self.read_plan.order.options.follows {
@@ -320,77 +411,101 @@ impl<'a> ReadLoop<'a> {
     }
 
     fn tell_once(&mut self, line: String) {
-        if !self.told.contains(&line) {
+        if !self.reported_lines.contains(&line) {
             self.watcher.tell(&line);
-            self.told.insert(line);
+            self.reported_lines.insert(line);
         }
     }
 
-    fn count(&mut self, all: impl IntoIterator<Item = Written>) {
-        for written in all {
-            let (count, own) = (
-                &mut self.counts[written.from.topic],
-                Count {
-                    records: written.records,
-                    bytes: written.bytes as u64,
-                },
+    /// Adds written pieces to the counts, the metrics and the progress display.
+    fn count_written(&mut self, pieces: impl IntoIterator<Item = Written>) {
+        let gauge = &self.read_plan.order.gauge;
+
+        for written in pieces {
+            let added = Count {
+                records: written.records,
+                bytes: written.bytes as u64,
+            };
+            let total = &mut self.counts[written.from.topic];
+            total.records += added.records;
+            total.bytes += added.bytes;
+
+            gauge.advance(
+                &written.from.named(&self.topics),
+                written.next,
+                added,
+                written.timestamp,
             );
-            count.records += own.records;
-            count.bytes += own.bytes;
-            self.read_plan
-                .order
-                .gauge
-                .advance(&written.from.named(&self.topics), written.next, own, written.timestamp);
-            let before = self.places.insert(written.from, written.next).unwrap_or(written.next);
-            self.watcher.advance(u64::try_from(written.next - before).unwrap_or(0));
+
+            let previous = self
+                .positions
+                .insert(written.from, written.next)
+                .unwrap_or(written.next);
+            self.watcher
+                .advance(u64::try_from(written.next - previous).unwrap_or(0));
         }
     }
 
-    /// The checkpoint of a copy that goes on.
-    async fn pause(&mut self) -> Result {
+    /// Takes a periodic checkpoint. A copy that follows its source also copies the offsets of groups.
+    async fn checkpoint(&mut self) -> Result {
         let order = &self.read_plan.order;
-        let reached = order.gauge.reached_ms().filter(|_| order.options.follows);
-        for own in &self.read_plan.to_read.ranges {
-            // A topic that was deleted keeps the last time at which it was complete.
-            if order.gauge.has_partition(&own.partition.named(&self.read_plan.topics)) {
-                self.complete(own.partition, reached)?;
+        let reached_ms = if order.options.follows {
+            order.gauge.reached_ms()
+        } else {
+            None
+        };
+
+        for range in &self.read_plan.to_read.ranges {
+            // The gauge drops a deleted topic, which then keeps the last time at which it was complete.
+            if order
+                .gauge
+                .has_partition(&range.partition.named(&self.read_plan.topics))
+            {
+                self.mark_complete(range.partition, reached_ms)?;
             }
         }
-        let has_current_configs = self.reread_configs().await;
-        self.store(has_current_configs, false).await?;
-        order.gauge.complete(reached);
+
+        let may_prune = self.reread_configs().await;
+        self.store(may_prune, false).await?;
+        order.gauge.complete(reached_ms);
+
         if order.options.follows {
-            let problems = self
-                .move_groups()
-                .await
-                .unwrap_or_else(|e| vec![format!("cannot copy the groups: {e}")]);
+            let problems = match self.move_groups().await {
+                Ok(problems) => problems,
+                Err(e) => vec![format!("cannot copy the groups: {e}")],
+            };
             order.gauge.count_errors(problems.len());
-            problems.into_iter().for_each(|line| self.tell_once(line));
+            for problem in problems {
+                self.tell_once(problem);
+            }
         }
         Ok(())
     }
 
+    /// Takes the last checkpoint. If the copy is done, it also copies the offsets of groups.
     async fn finish(&mut self, is_done: bool) -> Result {
         let read_plan = self.read_plan;
-        for own in &read_plan.to_read.ranges {
+
+        // A partition that has reached its end has all that the source had when it was surveyed or backed up. With a
+        // relative end time, it is complete only up to that time.
+        let until = read_plan.order.moving_until().unwrap_or(i64::MAX);
+        for range in &read_plan.to_read.ranges {
             let as_of = match &read_plan.source.0 {
                 Kind::Cluster(_) => Some(read_plan.began_ms),
-                Kind::Backup(backup) => backup.account(own.partition.named(&read_plan.topics)).complete_ms,
+                Kind::Backup(backup) => backup.account(range.partition.named(&read_plan.topics)).complete_ms,
             };
-            let until = read_plan
-                .order
-                .options
-                .until
-                .filter(|_| read_plan.order.until_moves)
-                .unwrap_or(i64::MAX);
-            if self.places[&own.partition] >= own.offsets.end {
-                self.complete(own.partition, as_of.map(|ms| ms.min(until)))?;
+            if self.positions[&range.partition] >= range.offsets.end {
+                self.mark_complete(range.partition, as_of.map(|ms| ms.min(until)))?;
             }
         }
-        // What is written is noted first, so that a source that is away cannot hold that up.
-        self.sink
-            .close()
-            .and(self.store(!read_plan.order.options.follows, true).await)?;
+
+        // The progress is stored before the groups are read, so that an unreachable source cannot hold it up. It is
+        // stored even if closing fails.
+        let closed = self.sink.close();
+        let may_prune = !read_plan.order.options.follows;
+        let stored = self.store(may_prune, true).await;
+        closed.and(stored)?;
+
         if is_done && self.has_groups() {
             let problems = self.move_groups().await?;
             self.gaps.extend(problems.into_iter().map(Shortfall::Groups));
@@ -399,33 +514,35 @@ impl<'a> ReadLoop<'a> {
         Ok(())
     }
 
-    /// A ledger only needs the time for tombstones.
-    fn complete(&mut self, own: SourcePartition, ms: Option<i64>) -> Result {
-        let is_needed = matches!(self.sink, Sink::Backup(_)) || self.facts[own.topic].tombstone_ms().is_some();
-        match is_needed && ms > self.accounts[&own].complete_ms {
-            true => self.update(own, |account| account.complete_ms = ms),
-            false => Ok(()),
+    /// Records that a partition has all that the source had at the time `ms`. A backup always stores that time. A
+    /// ledger needs it only for compacted topics, to notice missed tombstones.
+    fn mark_complete(&mut self, partition: SourcePartition, ms: Option<i64>) -> Result {
+        let is_needed = matches!(self.sink, Sink::Backup(_)) || self.facts[partition.topic].tombstone_ms().is_some();
+        if is_needed && ms > self.accounts[&partition].complete_ms {
+            self.update_account(partition, |account| account.complete_ms = ms)?;
         }
+        Ok(())
     }
 
-    /// Whether a partition that was skipped can be read now.
+    /// Whether a partition that was skipped as offline can be read now.
     async fn has_new_leader(&self) -> bool {
         let order = &self.read_plan.order;
         match self.read_plan.source.admin() {
             Some(admin) if order.options.follows && !order.offline.is_empty() => {
-                survey::offline(&admin.with_timeout(PROBE_LIMIT), &order.offline).await != order.offline
+                survey::offline(&admin.with_timeout(PROBE_TIMEOUT), &order.offline).await != order.offline
             }
             _ => false,
         }
     }
 
-    /// Returns whether a backup knows the current cleanup policies. Otherwise, it could prune a topic that has become compacted.
+    /// Refreshes the configs of a backup that follows its source. Returns false if the cleanup policies may be stale.
+    /// The backup must not prune then, because a topic may have become compacted.
     async fn reread_configs(&mut self) -> bool {
         let Sink::Backup(writer) = &mut self.sink else {
             return true;
         };
         let admin = match self.read_plan.source.admin() {
-            Some(admin) if self.read_plan.order.options.follows => admin.with_timeout(GROUPS_LIMIT),
+            Some(admin) if self.read_plan.order.options.follows => admin.with_timeout(REFRESH_TIMEOUT),
             _ => return true,
         };
         if self.configs_read_at.elapsed() < CONFIGS_INTERVAL_PER_TOPIC * self.topics.len() as u32 {
@@ -438,10 +555,13 @@ impl<'a> ReadLoop<'a> {
         is_current
     }
 
+    /// Makes the progress durable. `may_prune` lets a backup delete its expired files.
     async fn store(&mut self, may_prune: bool, is_last: bool) -> Result {
         match &mut self.sink {
             Sink::Cluster(writer) => writer.checkpoint()?,
             Sink::Backup(writer) => {
+                // The carrier sees each schema id before its record is written, so no checkpoint has a record without
+                // its schema.
                 for topic in 0..self.topics.len() {
                     if let Some(catalog) = self.carrier.and_then(|carrier| carrier.catalog(topic)) {
                         writer.note_schemas(topic, catalog)?;
@@ -467,17 +587,17 @@ impl<'a> ReadLoop<'a> {
         self.topics.iter().any(|topic| topic.groups.is_some())
     }
 
-    /// Returns the groups that were left out.
+    /// Copies the source's latest committed offsets to the target. Returns a message for each problem.
     async fn move_groups(&mut self) -> Result<Vec<String>> {
         if !self.has_groups() {
             return Ok(Vec::new());
         }
+
         if let Some(admin) = self.read_plan.source.admin() {
-            let admin = &admin.with_timeout(if self.read_plan.order.options.follows {
-                GROUPS_LIMIT
-            } else {
-                admin.timeout()
-            });
+            let follows = self.read_plan.order.options.follows;
+            let timeout = if follows { REFRESH_TIMEOUT } else { admin.timeout() };
+            let admin = &admin.with_timeout(timeout);
+
             survey::read_groups(admin, &mut self.topics).await?;
             survey::read_share_groups(admin, &self.topics, &mut self.facts).await?;
             survey::read_offset_metadata(admin, &self.topics, &mut self.facts).await?;
@@ -487,6 +607,7 @@ impl<'a> ReadLoop<'a> {
                 ]);
             }
         }
+
         let remarks = match &mut self.sink {
             Sink::Cluster(writer) => writer.move_groups(&self.topics, &self.facts).await?,
             Sink::Backup(writer) => {
@@ -494,7 +615,9 @@ impl<'a> ReadLoop<'a> {
                 return Ok(Vec::new());
             }
         };
-        remarks.warnings.into_iter().for_each(|line| self.tell_once(line));
+        for warning in remarks.warnings {
+            self.tell_once(warning);
+        }
         Ok(remarks.gaps)
     }
 }

@@ -1,5 +1,8 @@
-//! Turns the batches of a source into those that a target takes. A batch is only rebuilt if it must change, or if it is
-//! not compressed, so that small ones can be joined.
+//! Turns the batches of a source into batches that the target accepts.
+//!
+//! A batch passes through byte for byte whenever possible. It is rebuilt record by record only if it must change
+//! (because of a filter, a mask, a schema id or a size limit, for example), or if joining small batches is worth the
+//! work.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -7,7 +10,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use kt_client::producer::Part;
 use kt_formats::check::Truth;
-use kt_formats::record::{Batch, BatchOptions, Compression, Record, RecordBatchBuilder, RecordError, TimestampType};
+use kt_formats::record::{Batch, BatchOptions, Compression, Record, RecordBatchBuilder, TimestampType};
 use kt_ops::records::{self, Selection, Times};
 
 use crate::accounting::ranges::Ranges;
@@ -18,27 +21,29 @@ use crate::options::{BATCH_BYTES, Options};
 use crate::transfer::mask::Mask;
 use crate::transfer::source::Load;
 
-/// What a record may take besides its key, value and headers, when it is rebuilt.
-const SLACK: usize = 32;
+/// The bytes that a rebuilt record may need besides its key, value and headers.
+const RECORD_OVERHEAD: usize = 32;
 /// The size from which a batch is not worth joining.
 const LARGE_BYTES: usize = 128 << 10;
-/// With more compressed batches than these in a load, joining them is faster than sending them one by one.
+/// If a load has more compressed batches than this, joining them is faster than sending them one by one to a distant
+/// target.
 const FEW_BATCHES: usize = 4;
 
-/// The ids in the target's registry by those in the source's. `None` for keys or values without a subject.
+/// Maps schema ids of the source's registry to those of the target's. A map is `None` if the keys or values have no
+/// subject.
 #[derive(Clone, Debug, Default)]
 pub struct SchemaIds {
     pub key: Option<HashMap<u32, u32>>,
     pub value: Option<HashMap<u32, u32>>,
 }
 
-/// What to do to the records of a topic.
+/// Applies the rules of a copy to the records of one topic.
 #[derive(Debug)]
 pub(crate) struct Shaper<'a> {
     pub selection: &'a Selection,
     pub times: Times,
     pub masks: &'a [Mask],
-    /// With the index that the topic has for it.
+    /// Translates schema ids. The number is the topic's index in the inventory.
     pub carrier: Option<(&'a dyn Carrier, usize)>,
     /// By partition, the offsets whose records the target has already.
     pub present: HashMap<i32, &'a Ranges>,
@@ -46,21 +51,21 @@ pub(crate) struct Shaper<'a> {
     pub limit: usize,
     /// The size up to which records are joined.
     pub goal: usize,
-    /// A backup keeps the offsets of the source. A broker wants them without holes.
+    /// Whether batches keep the source's offsets, as in a backup. A broker requires consecutive offsets instead.
     pub keeps_offsets: bool,
-    /// The codec of all batches. Without one, each keeps its own.
+    /// The codec for all batches. With `None`, each batch keeps its codec.
     pub codec: Option<Compression>,
     /// Whether many small batches are joined even if that takes compressing them again.
     pub joins_compressed: bool,
 }
 
-/// A batch for the target, or only the news that the source has nothing up to `next`.
+/// A batch for the target. A piece without a batch only says that there is nothing to copy before `next`.
 #[derive(Debug, Default)]
 pub(crate) struct Piece {
     pub batch: Option<Bytes>,
     /// The offsets that its records have in the source.
     pub runs: Vec<Range<i64>>,
-    /// Where the source goes on after it.
+    /// The next offset of the source to copy after this piece.
     pub next: i64,
 }
 
@@ -69,40 +74,53 @@ impl Piece {
         self.batch.as_ref().map_or(0, Bytes::len)
     }
 
-    /// The newest time of its records.
+    /// The newest timestamp of its records.
     pub fn timestamp(&self) -> Option<i64> {
-        Some(Batch::parse(self.batch.as_ref()?).ok()??.header.max_timestamp).filter(|ms| *ms >= 0)
+        let batch = Batch::parse(self.batch.as_ref()?).ok()??;
+        let ms = batch.header.max_timestamp;
+        (ms >= 0).then_some(ms)
     }
 
-    /// Whether a part of its batch is the last one.
+    /// Whether `part` includes the last record of this piece's batch.
     pub fn ends_with(&self, part: &Part) -> bool {
         part.records.end as i64 == count(&self.runs)
     }
 
-    /// The piece that a part of its batch stands for.
+    /// Narrows the piece to a part of its batch. The producer sends a batch in parts if it has to split it.
     pub fn part(&self, part: &Part) -> Self {
-        let (mut skipped, mut wanted) = (part.records.start as i64, part.records.len() as i64);
+        let mut to_skip = part.records.start as i64;
+        let mut to_take = part.records.len() as i64;
+
         let mut runs = Vec::new();
         for run in &self.runs {
-            let start = run.end.min(run.start + skipped);
-            let end = run.end.min(start + wanted);
-            skipped -= start - run.start;
-            wanted -= end - start;
-            runs.extend((start < end).then_some(start..end));
+            let start = run.end.min(run.start + to_skip);
+            let end = run.end.min(start + to_take);
+            to_skip -= start - run.start;
+            to_take -= end - start;
+
+            if start < end {
+                runs.push(start..end);
+            }
         }
-        let last = runs.last().filter(|_| !self.ends_with(part));
+
+        let next = match runs.last() {
+            Some(last) if !self.ends_with(part) => last.end,
+            _ => self.next,
+        };
         Self {
             batch: Some(part.bytes.clone()),
-            next: last.map_or(self.next, |run| run.end),
+            next,
             runs,
         }
     }
 }
 
+/// Counts the offsets in `runs`.
 pub(crate) fn count(runs: &[Range<i64>]) -> i64 {
     runs.iter().map(|run| run.end - run.start).sum()
 }
 
+/// What the rules of a copy do to one record.
 enum Fate {
     Dropped,
     Kept,
@@ -110,28 +128,31 @@ enum Fate {
     Changed([Option<Vec<u8>>; 2]),
 }
 
-struct Open {
+/// The batch that records are being appended to.
+struct OpenBatch {
     builder: RecordBatchBuilder,
     codec: Compression,
     runs: Vec<Range<i64>>,
-    /// That of its first record.
+    /// The timestamp of its first record.
     timestamp: i64,
 }
 
-/// The pieces of one load.
+/// The state while one load is turned into pieces.
 struct Rebuild<'a> {
     shaper: &'a Shaper<'a>,
     load: &'a Load,
     /// Whether each mask has found its field.
-    hits: &'a mut [bool],
-    open: Option<Open>,
+    mask_hits: &'a mut [bool],
+    open: Option<OpenBatch>,
     pieces: Vec<Piece>,
 }
 
 impl<'a> Shaper<'a> {
-    /// For a topic of a copy, as a backup takes it.
+    /// Creates the shaper for one topic, with the settings for a backup: it keeps offsets, and has no size limit.
     pub fn of(options: &'a Options, topic: usize, carrier: Option<&'a dyn Carrier>) -> Self {
+        // Under a rate limit, records are joined only up to what may be sent in a tenth of a second.
         let tenth = options.rate.and_then(|rate| usize::try_from(rate / 10).ok());
+
         Self {
             selection: &options.selection,
             times: Times {
@@ -149,7 +170,8 @@ impl<'a> Shaper<'a> {
         }
     }
 
-    /// A partition takes five batches per round trip, so at a distance their size limits the speed more than the CPU does.
+    /// Makes batches larger. A partition has at most five batches in flight, so with long round trips, the batch size
+    /// limits the throughput more than the CPU does.
     pub fn suit_distant_target(&mut self) {
         self.joins_compressed = true;
 
@@ -159,27 +181,35 @@ impl<'a> Shaper<'a> {
         }
     }
 
+    /// Turns a load into at least one piece. Sets the entry in `mask_hits` of each mask that finds its field.
+    ///
     /// Fails if a record cannot be read, filtered, masked or translated, or is too large.
-    pub fn shape(&self, load: &Load, hits: &mut [bool]) -> Result<Vec<Piece>> {
-        let mut work = Rebuild {
+    pub fn shape(&self, load: &Load, mask_hits: &mut [bool]) -> Result<Vec<Piece>> {
+        let mut rebuild = Rebuild {
             shaper: self,
             load,
-            hits,
+            mask_hits,
             open: None,
             pieces: Vec::new(),
         };
-        load.batches.iter().try_for_each(|bytes| work.take(bytes))?;
-        work.close()?;
-        match work.pieces.last_mut() {
+        for bytes in &load.batches {
+            rebuild.add_batch(bytes)?;
+        }
+        rebuild.close_batch()?;
+
+        // The last piece advances the position to the end of the load, past any skipped records and transaction
+        // markers.
+        match rebuild.pieces.last_mut() {
             Some(last) => last.next = load.offsets.end,
-            None => work.pieces.push(Piece {
+            None => rebuild.pieces.push(Piece {
                 next: load.offsets.end,
                 ..Piece::default()
             }),
         }
-        Ok(work.pieces)
+        Ok(rebuild.pieces)
     }
 
+    /// Whether any rule depends on single records, so that batches have to be decompressed.
     pub fn looks_at_records(&self) -> bool {
         self.carrier.is_some()
             || !self.present.is_empty()
@@ -190,7 +220,7 @@ impl<'a> Shaper<'a> {
 }
 
 impl Rebuild<'_> {
-    fn at(&self, offset: i64, why: impl std::fmt::Display) -> Error {
+    fn error_at(&self, offset: i64, why: impl std::fmt::Display) -> Error {
         Error::Record {
             partition: self.load.partition.clone(),
             offset,
@@ -198,105 +228,144 @@ impl Rebuild<'_> {
         }
     }
 
-    fn take(&mut self, bytes: &Bytes) -> Result {
+    /// Passes a batch through as it is if possible, and otherwise rebuilds it.
+    fn add_batch(&mut self, bytes: &Bytes) -> Result {
         let start = self.load.offsets.start;
-        let batch = Batch::parse(bytes).map_err(|e| self.at(start, e))?;
-        let batch = batch.ok_or_else(|| self.at(start, "a batch is truncated"))?;
+        let batch = Batch::parse(bytes).map_err(|e| self.error_at(start, e))?;
+        let batch = batch.ok_or_else(|| self.error_at(start, "a batch is truncated"))?;
         let header = &batch.header;
-        let own = header.compression().map_err(|e| self.at(header.base_offset, e))?;
-        let codec = self.shaper.codec.unwrap_or(own);
-        let is_whole = header.base_offset >= start && header.next_offset() <= self.load.offsets.end;
-        let is_plain = header.record_count == header.last_offset_delta + 1
-            && header.timestamp_type() == TimestampType::CreateTime
-            && header.delete_horizon_ms().is_none();
-        let joins_compressed = self.shaper.joins_compressed && self.load.batches.len() > FEW_BATCHES;
-        let is_joined = bytes.len() < LARGE_BYTES && (own == Compression::None || joins_compressed);
-        let is_worth_it = codec == own && !is_joined;
-        if is_whole && is_plain && is_worth_it && bytes.len() <= self.shaper.limit && self.stays(&batch)? {
-            self.close()?;
-            self.pieces.push(Piece {
-                batch: Some(bytes.clone()),
-                runs: Vec::from_iter(std::iter::once(header.base_offset..header.next_offset())),
-                next: header.next_offset(),
-            });
-            return Ok(());
+
+        let source_codec = header.compression().map_err(|e| self.error_at(header.base_offset, e))?;
+        let codec = self.shaper.codec.unwrap_or(source_codec);
+
+        let passes_through = codec == source_codec
+            && !self.is_worth_joining(bytes.len(), source_codec)
+            && bytes.len() <= self.shaper.limit
+            && self.is_whole_and_plain(&batch)
+            && self.keeps_all_records(&batch)?;
+        if !passes_through {
+            return self.append_records(&batch, codec);
         }
-        self.each(&batch, |work, record| {
-            let (key, value) = (record.key, record.value);
-            match work.fate(record)? {
-                Fate::Dropped => {}
-                Fate::Kept => work.append(record, codec)?,
-                Fate::Changed([new_key, new_value]) => {
-                    let (key, value) = (new_key.as_deref().or(key), new_value.as_deref().or(value));
-                    work.append(&Record { key, value, ..*record }, codec)?;
-                }
-            }
-            Ok(true)
-        })
-        .map(drop)
+
+        self.close_batch()?;
+        let offsets = header.base_offset..header.next_offset();
+        self.pieces.push(Piece {
+            batch: Some(bytes.clone()),
+            next: offsets.end,
+            runs: vec![offsets],
+        });
+        Ok(())
     }
 
-    /// Whether `test` holds for all records. Stops at the first for which it does not.
-    fn each(&mut self, batch: &Batch<'_>, test: impl Fn(&mut Self, &Record<'_>) -> Result<bool>) -> Result<bool> {
-        let damaged = |work: &Self, e: RecordError| work.at(batch.header.base_offset, e);
-        let mut records = batch.records().map_err(|e| damaged(self, e))?;
+    fn is_worth_joining(&self, size: usize, codec: Compression) -> bool {
+        let joins_compressed = self.shaper.joins_compressed && self.load.batches.len() > FEW_BATCHES;
+        size < LARGE_BYTES && (codec == Compression::None || joins_compressed)
+    }
+
+    /// Whether a batch lies within the load, and looks as a producer has sent it: compaction has left no holes and no
+    /// delete horizon, and the broker has not replaced its timestamps.
+    fn is_whole_and_plain(&self, batch: &Batch<'_>) -> bool {
+        let header = &batch.header;
+        header.base_offset >= self.load.offsets.start
+            && header.next_offset() <= self.load.offsets.end
+            && header.record_count == header.last_offset_delta + 1
+            && header.timestamp_type() == TimestampType::CreateTime
+            && header.delete_horizon_ms().is_none()
+    }
+
+    /// Whether the rules leave every record of a batch as it is.
+    fn keeps_all_records(&mut self, batch: &Batch<'_>) -> Result<bool> {
+        if !self.shaper.looks_at_records() {
+            return Ok(true);
+        }
+
+        let base_offset = batch.header.base_offset;
+        let mut records = batch.records().map_err(|e| self.error_at(base_offset, e))?;
         while let Some(record) = records.next() {
-            let record = record.map_err(|e| damaged(self, e))?;
-            if !test(self, &record)? {
+            let record = record.map_err(|e| self.error_at(base_offset, e))?;
+            if !matches!(self.fate(&record)?, Fate::Kept) {
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    fn stays(&mut self, batch: &Batch<'_>) -> Result<bool> {
-        let is_kept = |work: &mut Self, record: &Record<'_>| Ok(matches!(work.fate(record)?, Fate::Kept));
-        Ok(!self.shaper.looks_at_records() || self.each(batch, is_kept)?)
-    }
+    /// Applies the rules to each record of a batch, and appends the results.
+    fn append_records(&mut self, batch: &Batch<'_>, codec: Compression) -> Result {
+        let base_offset = batch.header.base_offset;
+        let mut records = batch.records().map_err(|e| self.error_at(base_offset, e))?;
 
-    fn fate(&mut self, record: &Record<'_>) -> Result<Fate> {
-        let shaper = self.shaper;
-        if !self.load.offsets.contains(&record.offset)
-            || !shaper.times.contains(record.timestamp)
-            || shaper
-                .present
-                .get(&self.load.partition.partition)
-                .is_some_and(|present| present.contains(record.offset))
-            || !self.matches_filters(record)?
-        {
-            return Ok(Fate::Dropped);
-        }
-        let mut changed = [None, None];
-        for (side, changed) in Side::BOTH.into_iter().zip(&mut changed) {
-            let Some(bytes) = side.of(record) else { continue };
-            if let Some((carrier, topic)) = shaper.carrier {
-                let new = carrier
-                    .new_id(topic, side, record)
-                    .map_err(|why| self.at(record.offset, why))?;
-                *changed = new.map(|id| [&[0][..], &id.to_be_bytes(), &bytes[5..]].concat());
-            }
-            for (n, mask) in shaper
-                .masks
-                .iter()
-                .enumerate()
-                .filter(|(_, mask)| mask.is_key == (side == Side::Key))
-            {
-                let no_json = |e| {
-                    self.at(
-                        record.offset,
-                        format!("{mask} cannot be masked, because the {side} is not JSON: {e}"),
-                    )
-                };
-                if let Some(masked) = mask.apply(changed.as_deref().unwrap_or(bytes)).map_err(no_json)? {
-                    (*changed, self.hits[n]) = (Some(masked), true);
+        while let Some(record) = records.next() {
+            let record = record.map_err(|e| self.error_at(base_offset, e))?;
+            match self.fate(&record)? {
+                Fate::Dropped => {}
+                Fate::Kept => self.append(&record, codec)?,
+                Fate::Changed([new_key, new_value]) => {
+                    let key = new_key.as_deref().or(record.key);
+                    let value = new_value.as_deref().or(record.value);
+                    self.append(&Record { key, value, ..record }, codec)?;
                 }
             }
         }
-        Ok(if changed == [None, None] {
-            Fate::Kept
-        } else {
-            Fate::Changed(changed)
-        })
+        Ok(())
+    }
+
+    fn fate(&mut self, record: &Record<'_>) -> Result<Fate> {
+        let is_selected = self.load.offsets.contains(&record.offset)
+            && self.shaper.times.contains(record.timestamp)
+            && !self.is_in_target(record.offset)
+            && self.matches_filters(record)?;
+        if !is_selected {
+            return Ok(Fate::Dropped);
+        }
+
+        let mut changed = [None, None];
+        for (side, changed) in Side::BOTH.into_iter().zip(&mut changed) {
+            *changed = self.rewrite(record, side)?;
+        }
+
+        match changed {
+            [None, None] => Ok(Fate::Kept),
+            changed => Ok(Fate::Changed(changed)),
+        }
+    }
+
+    fn is_in_target(&self, offset: i64) -> bool {
+        let present = self.shaper.present.get(&self.load.partition.partition);
+        present.is_some_and(|present| present.contains(offset))
+    }
+
+    /// Translates the schema id of a key or a value, and applies the masks. Returns `None` if nothing changes.
+    fn rewrite(&mut self, record: &Record<'_>, side: Side) -> Result<Option<Vec<u8>>> {
+        let Some(bytes) = side.of(record) else {
+            return Ok(None);
+        };
+        let mut changed = None;
+
+        if let Some((carrier, topic)) = self.shaper.carrier {
+            let new_id = carrier
+                .new_id(topic, side, record)
+                .map_err(|why| self.error_at(record.offset, why))?;
+
+            // The payload follows a zero byte and the four bytes of the schema id.
+            changed = new_id.map(|id| [&[0][..], &id.to_be_bytes(), &bytes[5..]].concat());
+        }
+
+        for (index, mask) in self.shaper.masks.iter().enumerate() {
+            if mask.is_key != (side == Side::Key) {
+                continue;
+            }
+
+            let masked = mask.apply(changed.as_deref().unwrap_or(bytes)).map_err(|e| {
+                let why = format!("{mask} cannot be masked, because the {side} is not JSON: {e}");
+                self.error_at(record.offset, why)
+            })?;
+            if masked.is_some() {
+                changed = masked;
+                self.mask_hits[index] = true;
+            }
+        }
+        Ok(changed)
     }
 
     fn matches_filters(&self, record: &Record<'_>) -> Result<bool> {
@@ -305,35 +374,46 @@ impl Rebuild<'_> {
             return Ok(true);
         }
 
-        match records::Record::of(&self.load.partition, record, |record| {
+        let matches = records::Record::of(&self.load.partition, record, |record| {
             selection.evaluate(&record.received)
-        }) {
+        });
+        match matches {
             Truth::Yes => Ok(true),
             Truth::No => Ok(false),
             Truth::Unknown(reason) => Err(refused(reason)),
         }
     }
 
-    fn append(&mut self, record: &Record<'_>, codec: Compression) -> Result {
-        let size = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
-        // No codec adds an eighth to what it cannot compress.
+    /// Whether a record can be appended to the open batch.
+    fn fits(&self, open: &OpenBatch, record: &Record<'_>, codec: Compression) -> bool {
+        // A batch stores offsets as 32-bit deltas.
+        let is_delta_in_range = open
+            .runs
+            .first()
+            .is_some_and(|run| record.offset - run.start < i64::from(i32::MAX));
+        let is_in_next_backup_file =
+            self.shaper.keeps_offsets && record.timestamp.saturating_sub(open.timestamp) > FILE_MS;
+
+        // An eighth of the limit is kept free, which is more than any codec adds to data that it cannot compress.
         let room = self.shaper.goal.min(self.shaper.limit / 8 * 7);
-        let fits = |open: &Open| {
-            let is_near = open
-                .runs
-                .first()
-                .is_some_and(|run| record.offset - run.start < i64::from(i32::MAX));
-            let is_in_next_file =
-                self.shaper.keeps_offsets && record.timestamp.saturating_sub(open.timestamp) > FILE_MS;
-            is_near
-                && !is_in_next_file
-                && open.codec == codec
-                && open.builder.estimated_size() + size.max(record.size_in_bytes) + SLACK <= room
-        };
-        if !self.open.as_ref().is_some_and(fits) {
-            self.close()?;
+        // A mask may have made the key or the value larger than the record was in the source.
+        let payload = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+        let size = payload.max(record.size_in_bytes) + RECORD_OVERHEAD;
+
+        is_delta_in_range
+            && !is_in_next_backup_file
+            && open.codec == codec
+            && open.builder.estimated_size() + size <= room
+    }
+
+    /// Appends a record to the open batch, or to a new batch if it does not fit.
+    fn append(&mut self, record: &Record<'_>, codec: Compression) -> Result {
+        if let Some(open) = &self.open
+            && !self.fits(open, record, codec)
+        {
+            self.close_batch()?;
         }
-        let open = self.open.get_or_insert_with(|| Open {
+        let open = self.open.get_or_insert_with(|| OpenBatch {
             builder: RecordBatchBuilder::new(BatchOptions {
                 base_offset: record.offset,
                 compression: codec,
@@ -343,33 +423,40 @@ impl Rebuild<'_> {
             runs: Vec::new(),
             timestamp: record.timestamp,
         });
+
         match open.runs.last_mut() {
             Some(run) if run.end == record.offset => run.end += 1,
             Some(run) if run.end > record.offset => {
-                return Err(self.at(record.offset, "the offsets are not increasing"));
+                return Err(self.error_at(record.offset, "the offsets are not increasing"));
             }
             _ => open.runs.push(record.offset..record.offset + 1),
         }
-        match self.shaper.keeps_offsets {
-            true => open.builder.append_record_with_offset(record),
-            false => open.builder.append_record(record),
+
+        if self.shaper.keeps_offsets {
+            open.builder.append_record_with_offset(record);
+        } else {
+            open.builder.append_record(record);
         }
         Ok(())
     }
 
-    fn close(&mut self) -> Result {
-        let Some(Open { builder, runs, .. }) = self.open.take() else {
+    /// Turns the open batch, if there is one, into a piece.
+    fn close_batch(&mut self) -> Result {
+        let Some(OpenBatch { builder, runs, .. }) = self.open.take() else {
             return Ok(());
         };
-        let (batch, limit) = (builder.build(), self.shaper.limit);
+        let batch = builder.build();
         let next = runs.last().map_or(self.load.offsets.start, |run| run.end);
+
+        let limit = self.shaper.limit;
         if batch.len() > limit {
             let why = format!(
                 "it takes {} bytes, but the target allows {limit}; raise the topic's max.message.bytes there",
                 batch.len()
             );
-            return Err(self.at(next - 1, why));
+            return Err(self.error_at(next - 1, why));
         }
+
         self.pieces.push(Piece {
             batch: Some(batch),
             runs,

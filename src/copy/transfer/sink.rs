@@ -1,4 +1,4 @@
-//! Writes to a cluster or a backup in the same way.
+//! One interface for writing to a cluster or to a backup, and the small types that describe the progress of a copy.
 
 use std::ops::Range;
 
@@ -10,7 +10,8 @@ use crate::inventory::Topic;
 use crate::transfer::shape::{Piece, count};
 use crate::{backup, cluster};
 
-/// A partition to copy.
+/// Identifies a partition to copy. The target's topics are listed in the same order as the source's, so it also
+/// identifies the corresponding partition of the target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct SourcePartition {
     /// The index of its topic in the inventory.
@@ -29,12 +30,12 @@ impl SourcePartition {
             .map(move |number| Self { topic, number })
     }
 
-    /// `topics` are those of the source, or their copies in the same order.
+    /// Returns the partition's name in the source or in the target, depending on whose `topics` are passed.
     pub fn named(self, topics: &[Topic]) -> TopicPartition {
         TopicPartition::new(topics[self.topic].name.as_str(), self.number)
     }
 
-    /// Empty if that side lacks the partition.
+    /// Returns the partition's offsets in the source or in the target. They are empty if that side lacks the partition.
     pub fn offsets(self, topics: &[Topic]) -> Range<i64> {
         topics[self.topic]
             .partitions
@@ -44,7 +45,7 @@ impl SourcePartition {
     }
 }
 
-/// Offsets of such a partition.
+/// A range of offsets in one partition.
 #[derive(Clone, Debug)]
 pub(crate) struct OffsetRange {
     pub partition: SourcePartition,
@@ -54,7 +55,9 @@ pub(crate) struct OffsetRange {
 /// How far an earlier run has come in a partition of the source.
 #[derive(Clone, Debug)]
 pub(crate) struct Earlier {
+    /// The id that the source's topic had in that run.
     pub topic_id: uuid::Uuid,
+    /// The offset to resume at.
     pub next: i64,
     pub account: Account,
 }
@@ -65,8 +68,9 @@ pub(crate) struct Written {
     pub from: SourcePartition,
     pub records: i64,
     pub bytes: usize,
-    /// The newest among them.
+    /// The newest timestamp among the records.
     pub timestamp: Option<i64>,
+    /// The next offset of the source to copy after these records.
     pub next: i64,
 }
 
@@ -88,6 +92,7 @@ pub(crate) enum Sink {
 }
 
 impl Sink {
+    /// Whether the sink can take more pieces. Reading pauses while it cannot.
     pub fn has_room(&self) -> bool {
         match self {
             Self::Cluster(writer) => writer.has_room(),
@@ -95,6 +100,7 @@ impl Sink {
         }
     }
 
+    /// Whether [`Sink::step`] has work to do.
     pub fn is_busy(&self) -> bool {
         match self {
             Self::Cluster(writer) => writer.is_busy(),
@@ -102,7 +108,8 @@ impl Sink {
         }
     }
 
-    /// Returns what is written at once. In a backup, that counts from the next checkpoint on.
+    /// Queues a piece, and returns what counts as written right away. In a backup, that is durable only after the next
+    /// checkpoint.
     pub fn push(&mut self, from: SourcePartition, piece: Piece) -> Result<Vec<Written>> {
         match self {
             Self::Cluster(writer) => writer.push(from, piece),
@@ -110,6 +117,7 @@ impl Sink {
         }
     }
 
+    /// Records the latest account of a partition.
     pub fn note(&mut self, from: SourcePartition, account: Account) -> Result {
         match self {
             Self::Cluster(writer) => writer.note(from, account)?,
@@ -118,7 +126,7 @@ impl Sink {
         Ok(())
     }
 
-    /// Works on what was pushed. Cancel safe.
+    /// Makes progress on the queued pieces, and returns what has been written since. Cancel safe.
     pub async fn step(&mut self) -> Result<Vec<Written>> {
         match self {
             Self::Cluster(writer) => writer.step().await,
@@ -133,7 +141,7 @@ impl Sink {
         }
     }
 
-    /// Nothing is pushed after this.
+    /// Tells the sink that no more pieces will be pushed.
     pub fn close(&mut self) -> Result {
         match self {
             Self::Cluster(writer) => writer.close(),

@@ -1,4 +1,7 @@
-//! Reads a cluster or a backup in the same way.
+//! One interface for reading from a cluster or from a backup.
+//!
+//! A [`Source`] lists and describes its topics, and opens a [`Scan`] over ranges of offsets. The scan yields [`Step`]s:
+//! mostly a [`Load`] of batches, and otherwise news about missing records or changed topics.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
@@ -21,13 +24,17 @@ use crate::inventory::{Facts, Inventory, Topic, With};
 use crate::options::Start;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 
+const READ_COMMITTED: &str = "read_committed";
+
+/// The connection to a cluster that is the source or the target of a copy.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     pub admin: Admin,
-    /// Those of its client.
+    /// The client properties, from which consumers are created.
     pub props: Properties,
 }
 
+/// A cluster or a backup to read from.
 #[derive(Debug)]
 pub struct Source(pub(crate) Kind);
 
@@ -37,13 +44,13 @@ pub(crate) enum Kind {
     Backup(Backup),
 }
 
-/// The batches that hold some offsets of a partition. The first and the last may reach beyond them.
+/// The batches that hold a range of offsets of one partition. The first and the last batch may reach beyond that range.
 #[derive(Debug)]
 pub(crate) struct Load {
     pub partition: TopicPartition,
     pub topic_id: Uuid,
     pub offsets: Range<i64>,
-    /// Of magic 2, without markers and aborted transactions.
+    /// Batches in message format v2, without transaction markers and aborted transactions.
     pub batches: Vec<Bytes>,
 }
 
@@ -57,14 +64,15 @@ impl Load {
         })
     }
 
-    /// The batches that reach into its offsets.
+    /// Returns the batches that overlap the load's offsets. Batches that cannot be parsed are skipped.
     pub fn parsed(&self) -> impl Iterator<Item = Batch<'_>> {
-        let all = self.batches.iter().filter_map(|bytes| Batch::parse(bytes).ok()?);
-        all.filter(|batch| {
+        let batches = self.batches.iter().filter_map(|bytes| Batch::parse(bytes).ok()?);
+        batches.filter(|batch| {
             batch.header.base_offset < self.offsets.end && batch.header.next_offset() > self.offsets.start
         })
     }
 
+    /// Calls `each` with every record within the load's offsets.
     pub fn visit(&self, mut each: impl FnMut(&Record<'_>)) -> Result {
         for batch in self.parsed() {
             let mut records = batch.records()?;
@@ -78,25 +86,28 @@ impl Load {
     }
 }
 
+/// The next event while reading a source.
 #[derive(Debug)]
 pub(crate) enum Step {
     Load(Load),
+    /// Some records could not be read, for example because retention has deleted them.
     Missing(Gap),
-    /// A load without these records follows.
+    /// A file of a backup is damaged. A load without its records follows.
     Damaged(Damage),
-    /// Only a source that is followed has these.
+    /// The topics have changed. This happens only while a source is followed.
     Changed(Change),
     End,
 }
 
 #[derive(Debug)]
 pub(crate) enum Change {
-    /// It has a new partition or a new topic.
+    /// The source has a new partition or a new topic.
     Grown(TopicChange),
     Recreated(TopicChange),
     Deleted(TopicChange),
 }
 
+/// Reads partitions by their names. [`Scan`] adds the mapping to the topics of an inventory.
 #[derive(Debug)]
 pub(crate) enum Stream {
     Cluster(Box<Consumer>),
@@ -104,16 +115,17 @@ pub(crate) enum Stream {
 }
 
 impl Cluster {
-    fn consumer(&self, isolation: &str) -> Properties {
+    fn consumer_props(&self, isolation: &str) -> Properties {
         let mut props = self.props.clone();
         props.set("isolation.level", isolation);
         props.set("check.crcs", "true");
-        // The records that still exist are wanted.
+        // If retention deletes the next records, reading continues with the oldest record that still exists.
         props.set("auto.offset.reset", "earliest");
         props
     }
 
-    /// Without a scope, each span has an end. The offsets are those of `topics`, as far as they are named there.
+    /// Starts a consumer for `spans`. With a `scope`, it follows the cluster. Without one, every span must have an end.
+    /// `topics` give the topic ids that the offsets belong to, so that the consumer notices a recreated topic.
     pub(crate) fn read(
         &self,
         spans: Vec<Span>,
@@ -121,25 +133,63 @@ impl Cluster {
         scope: Option<Scope>,
         isolation: &str,
     ) -> Result<Stream> {
-        let assignment = |span: Span| Assignment {
-            partition: span.partition,
-            start: consumer::Start::Offset(span.start),
-            end: span.end,
-        };
-        let known = Vec::from_iter(topics.iter().map(|topic| KnownTopic {
-            name: topic.name.as_str().into(),
-            id: topic.id,
-            partitions: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
-        }));
-        let (settings, assignments) = (
-            Settings::new(&self.consumer(isolation)),
-            spans.into_iter().map(assignment).collect(),
-        );
+        let settings = Settings::new(&self.consumer_props(isolation));
+        let assignments = spans
+            .into_iter()
+            .map(|span| Assignment {
+                partition: span.partition,
+                start: consumer::Start::Offset(span.start),
+                end: span.end,
+            })
+            .collect();
+        let known: Vec<_> = topics
+            .iter()
+            .map(|topic| KnownTopic {
+                name: topic.name.as_str().into(),
+                id: topic.id,
+                partitions: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
+            })
+            .collect();
+
         let consumer = match scope {
             Some(scope) => Consumer::assigned(settings, assignments, scope, &known)?,
             None => Consumer::of_range(settings, assignments, &known, LeaderTimeouts::default().silent)?,
         };
         Ok(Stream::Cluster(Box::new(consumer)))
+    }
+
+    /// Finds where the newest `count` selected records of each topic start. A partition with none of them starts at its
+    /// end.
+    async fn starts_of_last(
+        &self,
+        topics: &[Topic],
+        count: usize,
+        selection: &Selection,
+    ) -> Result<HashMap<TopicPartition, i64>> {
+        let mut starts: HashMap<_, _> = topics
+            .iter()
+            .flat_map(offsets_of)
+            .map(|(partition, offsets)| (partition, offsets.end))
+            .collect();
+
+        for topic in topics {
+            let props = self.consumer_props(READ_COMMITTED);
+            let names = std::slice::from_ref(&topic.name);
+            let partitions = Partitions::of_topics(&props, names, LeaderTimeouts::default()).await?;
+
+            let last = records::last::find(partitions, count, selection).await?;
+            if let Some(gap) = last.gaps.first() {
+                return Err(refused(format!("the last records cannot be found: {gap}")));
+            }
+
+            for record in last.records {
+                let partition = TopicPartition::new(topic.name.as_str(), record.partition);
+                starts
+                    .entry(partition)
+                    .and_modify(|start| *start = record.offset.min(*start));
+            }
+        }
+        Ok(starts)
     }
 }
 
@@ -155,7 +205,7 @@ impl Source {
         Self(Kind::Cluster(cluster))
     }
 
-    /// `None` of a backup.
+    /// Returns `None` if the source is a backup.
     pub(crate) fn admin(&self) -> Option<&Admin> {
         match &self.0 {
             Kind::Cluster(cluster) => Some(&cluster.admin),
@@ -165,12 +215,13 @@ impl Source {
 
     pub(crate) async fn facts(&self, topics: &[Topic]) -> Result<Vec<Facts>> {
         match &self.0 {
-            Kind::Cluster(c) => cluster::survey::facts(&c.admin, topics).await,
+            Kind::Cluster(cluster) => cluster::survey::facts(&cluster.admin, topics).await,
             Kind::Backup(backup) => Ok(topics.iter().map(|topic| backup.facts(&topic.name)).collect()),
         }
     }
 
-    /// The schemas of a topic, and the name after which its subjects are called.
+    /// Returns the topic name that a topic's subjects are named after, and its schemas. A backup may have renamed the
+    /// topic.
     #[cfg(feature = "schemas")]
     pub(crate) fn catalog(&self, topic: &Topic) -> (String, crate::catalog::Catalog) {
         let (name, facts) = match &self.0 {
@@ -183,23 +234,30 @@ impl Source {
         )
     }
 
-    /// The topics that it has, without Kafka's own.
+    /// Lists the topics, without Kafka's internal ones.
     ///
     /// # Errors
-    /// The cluster does not answer.
+    /// The cluster does not respond.
     #[doc(hidden)]
     #[boxed]
     pub async fn list_topics(&self) -> Result<Vec<String>> {
         Ok(match &self.0 {
-            Kind::Cluster(c) => c.admin.list_topics(false).await?.into_iter().map(|t| t.name).collect(),
+            Kind::Cluster(cluster) => cluster
+                .admin
+                .list_topics(false)
+                .await?
+                .into_iter()
+                .map(|topic| topic.name)
+                .collect(),
             Kind::Backup(backup) => backup.topics(),
         })
     }
 
-    /// Of a cluster, it has no schemas yet. Of a backup, it has those that were stored.
+    /// Describes topics, with what `with` selects. The inventory of a backup includes the stored schemas. That of a
+    /// cluster has no schemas, because they are in a registry.
     ///
     /// # Errors
-    /// A topic is missing, a leader does not answer, or the source lacks what is asked for.
+    /// A topic is missing, a leader does not respond, or the source lacks what is asked for.
     #[doc(hidden)]
     #[boxed(?Send)]
     pub async fn survey(&self, topics: &[String], with: With, tell: &dyn Fn(&str)) -> Result<Inventory> {
@@ -213,7 +271,7 @@ impl Source {
         let mut partitions = BTreeSet::new();
         let Some(admin) = self.admin() else { return partitions };
 
-        // The survey reports the topics that cannot be described.
+        // A topic that cannot be described is skipped here, because `survey` reports it.
         for (name, topic) in admin.describe_topics(topics, false).await {
             let states = topic.into_iter().flat_map(|topic| topic.partitions);
             partitions.extend(states.map(|state| TopicPartition::new(name.as_str(), state.partition)));
@@ -235,91 +293,74 @@ impl Source {
         tell: &dyn Fn(&str),
     ) -> Result<Inventory> {
         match &self.0 {
-            Kind::Cluster(c) => cluster::survey::inventory(&c.admin, topics, with, offline, tell).await,
+            Kind::Cluster(cluster) => cluster::survey::inventory(&cluster.admin, topics, with, offline, tell).await,
             Kind::Backup(backup) => backup.inventory(topics, with),
         }
     }
 
-    /// Where reading begins, in the partitions where that is not their first offset.
+    /// Resolves `start` to offsets. A partition that has no entry starts at its first offset.
     pub(crate) async fn starts(
         &self,
         topics: &[Topic],
         start: Start,
         selection: &Selection,
     ) -> Result<HashMap<TopicPartition, i64>> {
-        let ends = || {
-            topics
-                .iter()
-                .flat_map(offsets_of)
-                .map(|(partition, offsets)| (partition, offsets.end))
-        };
+        let partitions = topics.iter().flat_map(offsets_of).map(|(partition, _)| partition);
+
         match (start, &self.0) {
             (Start::First, _) => Ok(HashMap::new()),
-            (Start::Time(ms), Kind::Backup(backup)) => Ok(ends()
-                .filter_map(|(tp, _)| Some((tp.clone(), backup.offset_at(tp, ms)?)))
+            (Start::Offset(offset), _) => Ok(partitions.map(|partition| (partition, offset)).collect()),
+            (Start::Time(ms), Kind::Cluster(cluster)) => cluster::survey::offsets_at(&cluster.admin, topics, ms).await,
+            (Start::Time(ms), Kind::Backup(backup)) => Ok(partitions
+                .filter_map(|partition| Some((partition.clone(), backup.offset_at(partition, ms)?)))
                 .collect()),
-            (Start::Offset(offset), _) => Ok(ends().map(|(partition, _)| (partition, offset)).collect()),
-            (Start::Time(ms), Kind::Cluster(c)) => cluster::survey::offsets_at(&c.admin, topics, ms).await,
+            (Start::Last(count), Kind::Cluster(cluster)) => cluster.starts_of_last(topics, count, selection).await,
             (Start::Last(_), Kind::Backup(_)) => Err(refused("for a backup, --last takes a duration such as 10m")),
-            (Start::Last(count), Kind::Cluster(c)) => {
-                let mut starts: HashMap<_, _> = ends().collect();
-                for topic in topics {
-                    let (props, names) = (c.consumer(COMMITTED), std::slice::from_ref(&topic.name));
-                    let partitions = Partitions::of_topics(&props, names, LeaderTimeouts::default()).await?;
-                    let last = records::last::find(partitions, count, selection).await?;
-                    if let Some(gap) = last.gaps.first() {
-                        return Err(refused(format!("the last records cannot be found: {gap}")));
-                    }
-                    for record in last.records {
-                        let partition = TopicPartition::new(topic.name.as_str(), record.partition);
-                        starts
-                            .entry(partition)
-                            .and_modify(|start| *start = record.offset.min(*start));
-                    }
-                }
-                Ok(starts)
-            }
         }
     }
 
+    /// Reads `ranges` to their ends.
     pub(crate) fn scan(&self, ranges: &[OffsetRange], topics: &[Topic]) -> Result<Scan> {
         self.read(ranges, topics, None)
     }
 
-    /// With a scope, it reads on for ever.
+    /// Reads `ranges`. With a `scope`, it ignores their ends, and follows the source.
     pub(crate) fn read(&self, ranges: &[OffsetRange], topics: &[Topic], scope: Option<Scope>) -> Result<Scan> {
-        let span = |OffsetRange { partition, offsets }: &OffsetRange| Span {
-            partition: partition.named(topics),
-            start: offsets.start,
-            end: scope.is_none().then_some(offsets.end),
-        };
-        let spans = Vec::from_iter(
-            ranges
-                .iter()
-                .filter(|range| scope.is_some() || !range.offsets.is_empty())
-                .map(span),
-        );
-        let indexes = BTreeSet::from_iter(ranges.iter().map(|range| range.partition.topic));
+        let follows = scope.is_some();
+        let spans: Vec<_> = ranges
+            .iter()
+            .filter(|range| follows || !range.offsets.is_empty())
+            .map(|range| Span {
+                partition: range.partition.named(topics),
+                start: range.offsets.start,
+                end: if follows { None } else { Some(range.offsets.end) },
+            })
+            .collect();
+        let indexes: BTreeSet<_> = ranges.iter().map(|range| range.partition.topic).collect();
+
         let stream = match &self.0 {
-            _ if spans.is_empty() && scope.is_none() => None,
-            Kind::Cluster(cluster) => Some(cluster.read(
-                spans,
-                &Vec::from_iter(indexes.iter().map(|n| &topics[*n])),
-                scope,
-                COMMITTED,
-            )?),
+            _ if spans.is_empty() && !follows => None,
+            Kind::Cluster(cluster) => {
+                let read_topics: Vec<_> = indexes.iter().map(|&index| &topics[index]).collect();
+                Some(cluster.read(spans, &read_topics, scope, READ_COMMITTED)?)
+            }
             Kind::Backup(backup) => Some(Stream::Backup(backup.read(spans))),
         };
-        let indexes = indexes.into_iter().map(|n| (topics[n].name.clone(), n)).collect();
+
+        let indexes = indexes
+            .into_iter()
+            .map(|index| (topics[index].name.clone(), index))
+            .collect();
         Ok(Scan { stream, indexes })
     }
 }
 
-/// A stream of topics of an inventory.
+/// Reads topics of an inventory.
 #[derive(Debug)]
 pub(crate) struct Scan {
     /// `None` if there is nothing to read.
     stream: Option<Stream>,
+    /// The index of each topic in the inventory, by name.
     indexes: HashMap<String, usize>,
 }
 
@@ -332,7 +373,7 @@ impl Scan {
         }
     }
 
-    /// Passes over what cannot be read.
+    /// Returns the next load, and skips whatever cannot be read.
     pub async fn next_load(&mut self) -> Result<Option<Load>> {
         loop {
             match self.next().await? {
@@ -343,6 +384,7 @@ impl Scan {
         }
     }
 
+    /// Looks up a partition of this scan by its name. This is the inverse of [`SourcePartition::named`].
     pub fn own(&self, partition: &TopicPartition) -> SourcePartition {
         SourcePartition {
             topic: self.indexes[&*partition.topic],
@@ -351,13 +393,11 @@ impl Scan {
     }
 }
 
-const COMMITTED: &str = "read_committed";
-
 /// Each partition of a topic, with its offsets.
 pub(crate) fn offsets_of(topic: &Topic) -> impl Iterator<Item = (TopicPartition, Range<i64>)> + use<'_> {
     let name: std::sync::Arc<str> = topic.name.as_str().into();
     let numbered = (0..).zip(&topic.partitions);
-    numbered.map(move |(n, offsets)| (TopicPartition::new(name.clone(), n), offsets.clone()))
+    numbered.map(move |(number, offsets)| (TopicPartition::new(name.clone(), number), offsets.clone()))
 }
 
 impl Stream {
