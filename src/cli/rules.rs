@@ -21,7 +21,7 @@ pub struct Rules {
     pub finds_cluster: bool,
     /// Waits for a cluster as long as `--wait` says, and only briefly for an unknown topic. Ctrl-C ends the wait.
     pub limits_waits: bool,
-    /// Changes a protected cluster only with `--yes`, notes changes in the journal, rehearses them with `--dry-run`,
+    /// Changes a protected cluster only with `--yes`, notes changes in the journal, only shows them with `--dry-run`,
     /// and cannot make any through a client that was opened to read.
     pub guards_changes: bool,
     /// Reads files, lines, times and durations as Java does, even where it misreads them. Otherwise files are read as

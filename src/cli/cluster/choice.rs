@@ -6,8 +6,7 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 
 use super::connect_deadline::AfterGivingUp;
-use super::{Access, ConnectionOptions, Target, servers_of};
-use crate::args::opts;
+use super::{Access, ConnectionOptions, Session, Target, servers_of};
 use crate::cluster::contexts_file::Contexts;
 use crate::cluster::{connect_deadline, kcat, properties_file, protection, route};
 use crate::process::shutdown;
@@ -19,6 +18,7 @@ use kt_client::props::Properties;
 use kt_client::reach::Observer;
 use kt_client::{ApiError, Bootstrap, ConnectConfig, java_class};
 use kt_ops::journal::Origin;
+use kt_ops::plan::Gate;
 
 /// The server that `kt TOOL` connects to by default.
 pub const DEFAULT_BOOTSTRAP_SERVER: &str = "localhost:9092";
@@ -81,22 +81,28 @@ impl Choice {
     /// # Errors
     /// The properties file cannot be read, or the context does not exist.
     pub fn new(ui: &Ui, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        Self::in_context(ui, ui.common.value(opts::CONTEXT)?, given)
+        ui.session().choose_with(ui, given)
     }
 
     /// Like [`Choice::new`], with the value of `--context`. In a batch, its options stand in for missing ones.
-    pub(crate) fn in_context<'a>(
-        ui: &'a Ui,
-        mut name: Option<&'a str>,
-        mut given: ConnectionOptions<'a>,
+    pub(crate) fn in_context(
+        ui: &Ui,
+        session: &Session,
+        name: Option<&str>,
+        given: ConnectionOptions<'_>,
     ) -> CliResult<Self> {
+        // These two may come to borrow from the pool, so they are declared after it.
+        let pool = session.pool();
+        let mut name = name;
+        let mut given = given;
+
         given.overrides.override_with(&route::properties(&ui.common)?);
-        if let Some(pool) = &ui.clusters.pool {
+        if let Some(pool) = &pool {
             pool.options.fill_in(&mut name, &mut given)?;
         }
         let mut choice = Self::with_context(ui.rules(), name, given)?;
 
-        if ui.changes.trial.is_none() {
+        if session.trial().is_none() {
             super::zookeeper::look_up(ui, &mut choice.connect)?;
         }
         Ok(choice)
@@ -205,10 +211,10 @@ impl Choice {
     }
 
     /// See [`Target::open_over_controllers`].
-    pub(super) fn over_controllers(ui: &Ui, given: ConnectionOptions<'_>) -> CliResult<Self> {
+    pub(super) fn over_controllers(ui: &Ui, session: &Session, given: ConnectionOptions<'_>) -> CliResult<Self> {
         let names_servers = given.servers.is_some();
 
-        let mut choice = Self::new(ui, given)?;
+        let mut choice = session.choose_with(ui, given)?;
         if names_servers {
             choice.connect.props.remove(CONTROLLERS);
         }
@@ -243,52 +249,68 @@ impl Choice {
     ///
     /// # Errors
     /// The command would change a protected cluster, and `--yes` is missing.
-    pub fn open(mut self, ui: &Ui, access: Access) -> CliResult<Target> {
-        if let Some(trial) = &ui.changes.trial {
+    pub fn open(self, ui: &Ui, access: Access) -> CliResult<Target> {
+        self.open_in(ui, &ui.session(), access)
+    }
+
+    /// See [`Choice::open`].
+    pub(crate) fn open_in(mut self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
+        let rules = ui.rules();
+        if let Some(trial) = session.trial() {
             return Ok(Target {
-                trial: Some(trial.clone()),
-                pool: ui.clusters.pool.clone(),
-                ..self.into_target(ui.rules(), Access::Read)
+                trial: Some(trial),
+                pool: session.pool(),
+                ..self.into_target(rules, Access::Read)
             });
         }
-        let access = if ui.is_rehearsing() { Access::Read } else { access };
-        let unused = Vec::from_iter(self.unused_keys.iter().map(|key| kcat::warning_of_unused(key)));
-        for line in self
-            .warnings
-            .iter()
-            .chain(&unused)
-            .chain(&java_class::left_out(self.props()))
-        {
-            ui.warn(line)?;
-        }
 
-        let rules = ui.rules();
+        self.print_warnings(ui)?;
+
         if rules.limits_waits {
             let limit = connect_deadline::limit(&ui.common, self.props())?;
             let limit = (!self.waits_by_itself).then_some(limit);
-            ui.clusters.add(&mut self.connect, limit, self.after_giving_up.clone());
+            session.watch(&mut self.connect, limit, self.after_giving_up.clone());
+
             shutdown::report_progress(|| "nothing was changed".to_owned());
             shutdown::catch_if_interruptible()?;
         }
-        let gate = if rules.guards_changes && access == Access::Change {
-            if !ui.has_yes() {
-                protection::check(&self.connect)?;
-            }
-            shutdown::report_progress(|| "some changes may have been made".to_owned());
-            let asks = ui.can_ask() && !ui.has_yes();
-            ui.changes
-                .gate(self.origin())
-                .inspect(|gate| gate.set_reviewer(move |losses| edits::review(losses, asks)))
-        } else if access == Access::Change {
-            Some(ui.changes.gate_of_script(self.bootstrap_servers()))
-        } else {
-            ui.changes.rehearsal()
+
+        let access = if session.is_dry_run() { Access::Read } else { access };
+        let gate = match access {
+            Access::Read => session.dry_run_gate(),
+            Access::Change if rules.guards_changes => Some(self.guard(ui, session)?),
+            Access::Change => Some(session.changes().gate_of_script(self.bootstrap_servers())),
         };
+
         Ok(Target {
             gate,
-            pool: ui.clusters.pool.clone(),
+            pool: session.pool(),
             ..self.into_target(rules, access)
         })
+    }
+
+    fn print_warnings(&self, ui: &Ui) -> CliResult {
+        let unused = Vec::from_iter(self.unused_keys.iter().map(|key| kcat::warning_of_unused(key)));
+        let left_out = java_class::left_out(self.props());
+
+        self.warnings
+            .iter()
+            .chain(&unused)
+            .chain(&left_out)
+            .try_for_each(|line| ui.warn(line))
+    }
+
+    /// Refuses to change a protected cluster without `--yes`. Returns the gate that writes the journal.
+    fn guard(&self, ui: &Ui, session: &Session) -> CliResult<Arc<Gate>> {
+        if !ui.has_yes() {
+            protection::check(&self.connect)?;
+        }
+        shutdown::report_progress(|| "some changes may have been made".to_owned());
+
+        let asks = ui.can_ask() && !ui.has_yes();
+        let gate = session.gate(self.origin());
+        gate.set_reviewer(move |losses| edits::review(losses, asks));
+        Ok(gate)
     }
 
     /// For a command with which tests watch their application. It does not use up the faults of a `kt broker`.
@@ -300,11 +322,11 @@ impl Choice {
     }
 
     /// Like [`Self::open`], for an administrative tool. As `kt TOOL`, it is [observing](Self::observing) if it only reads.
-    pub(crate) fn open_for_admin(self, ui: &Ui, access: Access) -> CliResult<Target> {
-        if ui.rules().has_defaults && (access == Access::Read || ui.is_rehearsing()) {
-            return self.observing().open(ui, access);
+    pub(crate) fn open_for_admin(self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
+        if ui.rules().has_defaults && (access == Access::Read || session.is_dry_run()) {
+            return self.observing().open_in(ui, session, access);
         }
-        self.open(ui, access)
+        self.open_in(ui, session, access)
     }
 
     pub(crate) fn origin(&self) -> Origin {

@@ -9,8 +9,8 @@ use crate::{CliResult, Ui};
 fn unprotected(ui: &Ui, choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
     if let Some(options) = wait_in.filter(|_| ui.rules().limits_waits) {
         let limit = connect_deadline::limit(options, choice.props())?;
-        ui.clusters
-            .add(&mut choice.connect_config().clone(), Some(limit), AfterGivingUp::Exit);
+        ui.session()
+            .watch(&mut choice.connect_config().clone(), Some(limit), AfterGivingUp::Exit);
     }
     Ok(choice.into_target(ui.rules(), Access::Change))
 }

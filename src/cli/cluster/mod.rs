@@ -2,7 +2,7 @@
 //!
 //! A [`Choice`] says which cluster is meant. Opening it, with the [`Access`] that the command needs, gives the
 //! [`Target`] that clients connect to. `--context`, `--yes` and `--wait` are read here, from [`Ui::common`], so no
-//! command has to know them.
+//! command has to know them. The `Session` keeps what was opened, with the journal and the dry run.
 
 pub mod changes;
 mod choice;
@@ -10,11 +10,13 @@ mod client_log;
 pub mod connect_deadline;
 pub mod contexts_file;
 mod deprecated;
+mod dry_run;
 pub(crate) mod kcat;
 pub(crate) mod opened;
 pub mod properties_file;
 pub mod protection;
 pub(crate) mod route;
+mod session;
 pub mod workers;
 pub(crate) mod zookeeper;
 
@@ -40,6 +42,7 @@ pub use client_log::{
 /// The name that releases had for [`connect_deadline`].
 #[doc(hidden)]
 pub use connect_deadline as patience;
+pub(crate) use session::Session;
 
 /// How long `kt TOOL` waits for a topic that the cluster does not know.
 const UNKNOWN_TOPIC_LIMIT: Duration = Duration::from_secs(1);
@@ -167,29 +170,6 @@ impl ServerArgs {
         Choice::new(ui, self.given())
     }
 
-    /// Chooses the cluster after [`ServerArgs::apply`], and connects to it.
-    pub(crate) async fn admin(&self, ui: &mut Ui, access: Access) -> CliResult<Admin> {
-        let target = Choice::new(ui, self.given())?.open_for_admin(ui, access)?;
-
-        target.admin(ui).await
-    }
-
-    /// Like [`ServerArgs::admin`], for a verb that also has `--bootstrap-controller`.
-    pub(crate) async fn admin_over_controllers(
-        &self,
-        ui: &mut Ui,
-        controllers: Option<&str>,
-        access: Access,
-    ) -> CliResult<Admin> {
-        let given = ConnectionOptions {
-            controllers,
-            ..self.given()
-        };
-        let target = Choice::over_controllers(ui, given)?.open_for_admin(ui, access)?;
-
-        target.admin(ui).await
-    }
-
     /// Makes these the common options of the command.
     pub(crate) fn apply(&self, ui: &mut Ui) {
         if self.context.is_some() {
@@ -282,7 +262,11 @@ impl Target {
     /// # Errors
     /// See [`ConnectionOptions::of`], [`Choice::new`] and [`Choice::open`].
     pub fn open(ui: &Ui, options: &Parsed, access: Access) -> CliResult<Self> {
-        Choice::new(ui, ConnectionOptions::of(options)?)?.open_for_admin(ui, access)
+        let session = &ui.session();
+
+        session
+            .choose_with(ui, ConnectionOptions::of(options)?)?
+            .open_for_admin(ui, session, access)
     }
 
     /// Like [`Target::open`], for tools whose `--bootstrap-server` also replaces `bootstrap.controllers` in the
@@ -291,7 +275,9 @@ impl Target {
     /// # Errors
     /// See [`Target::open`].
     pub fn open_over_controllers(ui: &Ui, options: &Parsed, access: Access) -> CliResult<Self> {
-        Choice::over_controllers(ui, ConnectionOptions::of(options)?)?.open_for_admin(ui, access)
+        let session = &ui.session();
+
+        Choice::over_controllers(ui, session, ConnectionOptions::of(options)?)?.open_for_admin(ui, session, access)
     }
 
     /// Creates an Admin client, and logs the warnings that Java's client logs.

@@ -1,6 +1,5 @@
 //! The clusters that a command has opened, and what their clients have found out for the end of the command.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::admin::Admin;
@@ -15,8 +14,6 @@ use super::connect_deadline::{self, AfterGivingUp, Watching};
 #[derive(Debug, Default)]
 pub(crate) struct Opened {
     clusters: Mutex<Vec<(ConnectConfig, Option<Watching>)>>,
-    /// Only in a batch.
-    pub pool: Option<Arc<Pool>>,
 }
 
 /// What the commands of a batch share.
@@ -55,19 +52,21 @@ impl Pool {
 }
 
 impl Opened {
-    /// Without a `limit`, the clients of the cluster wait by their own timeouts. In a batch, a cluster that is open
-    /// already keeps its observer.
-    pub fn add(&self, connect: &mut ConnectConfig, limit: Option<Duration>, after: AfterGivingUp) {
-        let mut all = self.clusters.lock();
-        match all.iter().find(|(other, watching)| {
-            self.pool.is_some() && is_same(other, connect) && watching.is_some() == limit.is_some()
-        }) {
-            Some((known, _)) => connect.clone_from(known),
-            None => all.push((
-                connect.clone(),
-                limit.and_then(|limit| connect_deadline::start(&connect.props.observer(), limit, after)),
-            )),
-        }
+    /// Without a `limit`, the clients of the cluster wait by their own timeouts.
+    pub fn add(&self, connect: &ConnectConfig, limit: Option<Duration>, after: AfterGivingUp) {
+        let watching = limit.and_then(|limit| connect_deadline::start(&connect.props.observer(), limit, after));
+
+        self.clusters.lock().push((connect.clone(), watching));
+    }
+
+    /// The equal configuration that was added earlier. It has the observer that the cluster's clients report to.
+    pub fn find(&self, connect: &ConnectConfig, has_limit: bool) -> Option<ConnectConfig> {
+        let clusters = self.clusters.lock();
+
+        clusters
+            .iter()
+            .find(|(known, watching)| is_same(known, connect) && watching.is_some() == has_limit)
+            .map(|(known, _)| known.clone())
     }
 
     fn observers(&self) -> Vec<Observer> {

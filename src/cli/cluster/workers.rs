@@ -128,7 +128,7 @@ impl Connect {
     /// # Errors
     /// They are protected, or do not answer.
     pub fn check_protection(&self, ui: &Ui) -> CliResult {
-        if ui.has_yes() || ui.is_rehearsing() {
+        if ui.has_yes() || ui.session().is_dry_run() {
             return Ok(());
         }
         check_protection(&self.workers)
@@ -161,9 +161,11 @@ impl Connect {
     /// The workers do not answer.
     pub fn gate(&self, ui: &Ui) -> CliResult<Option<Arc<Gate>>> {
         let cluster_id = self.workers.cluster_id()?;
-        Ok(ui.changes.gate(Origin {
+        let place = Origin {
             cluster_id,
             ..self.origin.clone()
-        }))
+        };
+
+        Ok(Some(ui.session().gate(place)))
     }
 }

@@ -11,7 +11,7 @@ use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
 use crate::args::values::{self, InvalidValue};
 use crate::args::{key_values, names};
-use crate::cluster::{ServerArgs, properties_file};
+use crate::cluster::{Session, properties_file};
 use crate::records::consuming::{ConsumingArgs, HEADING};
 use crate::records::formats::FormatArgs;
 use crate::records::json_record::RECORD;
@@ -192,13 +192,13 @@ impl Verb for Args {
 
     const JQ_FORMAT: Format = Format::Jsonl;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         self.request_with(ui, None)
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let choice = request.old_options.choose_cluster(ui, servers)?;
-        let client = Client::open(ui, choice, &request.settings)?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let choice = request.old_options.choose_cluster(ui, session)?;
+        let client = Client::open(ui, session, choice, &request.settings)?;
 
         Consumer::new(ui, client, request.consume).await?.run(ui).await
     }
@@ -206,7 +206,7 @@ impl Verb for Args {
 
 impl Args {
     /// `confluent` is the format of the formatter, if the command is one of Confluent's.
-    pub(super) fn request_with(self, ui: &mut Ui, confluent: Option<format::Format>) -> CliResult<Request> {
+    pub(super) fn request_with(self, ui: &Ui, confluent: Option<format::Format>) -> CliResult<Request> {
         if self.consumer_config.is_some() {
             warn_deprecated(ui, "consumer.config", "command-config")?;
         }
@@ -240,7 +240,7 @@ impl Args {
             suggests_registry: true,
         };
         for warning in key_values::typos(&printing.props, FORMATTER_PROPERTIES) {
-            ui.print_err(&warning)?;
+            ui.warn(&warning)?;
         }
 
         let reading = Reading {

@@ -8,7 +8,7 @@ use kt_lines::format::Format;
 use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
 use crate::args::{byte_size, key_values, names, values};
-use crate::cluster::{Access, ServerArgs, properties_file};
+use crate::cluster::{Access, Session, properties_file};
 use crate::records::formats::FormatArgs;
 use crate::records::old_names::{OldClientOptions, warn_deprecated};
 use crate::records::producing::{self, InputArgs};
@@ -140,13 +140,13 @@ impl Verb for Args {
 
     const PRINTS_JSON: bool = false;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         self.request_with(ui, None)
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let choice = request.old_options.choose_cluster(ui, servers)?;
-        let target = choice.open(ui, Access::Change)?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let choice = request.old_options.choose_cluster(ui, session)?;
+        let target = choice.open_in(ui, session, Access::Change)?;
 
         console_producer::run(ui, &target, request.produce).await
     }
@@ -154,7 +154,7 @@ impl Verb for Args {
 
 impl Args {
     /// `confluent` is the format of the line reader, if the command is one of Confluent's.
-    pub(super) fn request_with(self, ui: &mut Ui, confluent: Option<Format>) -> CliResult<Request> {
+    pub(super) fn request_with(self, ui: &Ui, confluent: Option<Format>) -> CliResult<Request> {
         self.warn_of_old_names(ui, confluent.is_some())?;
         self.input.warn_of_unused(ui)?;
 
@@ -186,7 +186,7 @@ impl Args {
         })
     }
 
-    fn warn_of_old_names(&self, ui: &mut Ui, is_confluent: bool) -> CliResult {
+    fn warn_of_old_names(&self, ui: &Ui, is_confluent: bool) -> CliResult {
         if self.producer_config.is_some() {
             warn_deprecated(ui, "producer.config", "command-config")?;
         }
@@ -230,9 +230,9 @@ impl Args {
     }
 }
 
-fn warn_of_unused_properties(ui: &mut Ui, props: &Properties) -> CliResult {
+fn warn_of_unused_properties(ui: &Ui, props: &Properties) -> CliResult {
     for warning in key_values::typos(props, READER_PROPERTIES) {
-        ui.print_err(&warning)?;
+        ui.warn(&warning)?;
     }
 
     // As in Kafka, any other value than `true` is false.
@@ -240,7 +240,7 @@ fn warn_of_unused_properties(ui: &mut Ui, props: &Properties) -> CliResult {
         .get("parse.key")
         .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
     if props.contains_key("key.separator") && !parses_key {
-        ui.print_err("warning: key.separator has no effect without parse.key=true")?;
+        ui.warn("warning: key.separator has no effect without parse.key=true")?;
     }
     Ok(())
 }

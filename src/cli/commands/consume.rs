@@ -11,7 +11,7 @@ use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
 use crate::args::values::{self, InvalidValue};
 use crate::args::{escapes, names};
-use crate::cluster::{Choice, ServerArgs};
+use crate::cluster::Session;
 use crate::records::consuming::{ConsumingArgs, HEADING};
 use crate::records::formats::FormatArgs;
 use crate::records::json_record::RECORD;
@@ -157,7 +157,7 @@ impl Verb for Args {
 
     const JQ_FORMAT: Format = Format::Jsonl;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Self::Request> {
+    fn request(self, ui: &Ui) -> CliResult<Self::Request> {
         let reading = Reading {
             subscription: self.subscription(),
             partitions: self.partition.clone(),
@@ -199,8 +199,8 @@ impl Verb for Args {
         Ok((settings, Consume { reading, printing }))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, (settings, request): Self::Request) -> CliResult {
-        let client = Client::open(ui, Choice::new(ui, servers.given())?, &settings)?;
+    async fn run(ui: &mut Ui, session: &Session, (settings, request): Self::Request) -> CliResult {
+        let client = Client::open(ui, session, session.choose(ui)?, &settings)?;
 
         Consumer::new(ui, client, request).await?.run(ui).await
     }
@@ -279,7 +279,7 @@ impl Args {
     }
 
     /// `-K` and `-H` choose columns of Kafka's formatter.
-    fn formatter_props(&self, ui: &mut Ui) -> CliResult<Properties> {
+    fn formatter_props(&self, ui: &Ui) -> CliResult<Properties> {
         let mut props = Properties::new();
 
         if let Some(separator) = &self.key_separator {
@@ -291,7 +291,7 @@ impl Args {
         }
 
         if !props.is_empty() && !matches!(ui.format(), Format::Kafka | Format::Table) {
-            ui.print_err("warning: --key-separator and --headers have no effect on JSON and CSV")?;
+            ui.warn("warning: --key-separator and --headers have no effect on JSON and CSV")?;
         }
         Ok(props)
     }

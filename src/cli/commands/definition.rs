@@ -7,7 +7,7 @@ use clap::ArgMatches;
 use clap::{Args, FromArgMatches};
 
 use crate::args::tool::Purpose;
-use crate::cluster::ServerArgs;
+use crate::cluster::{ServerArgs, Session};
 use crate::process::runtime;
 use crate::process::shutdown::interruptible;
 use crate::ui::table::Shape;
@@ -34,11 +34,20 @@ pub(crate) trait Verb: Args {
     /// The format that `--jq` implies: one array, or a line for each record.
     const JQ_FORMAT: Format = Format::Json;
 
-    /// Checks what clap cannot, and reads the files that say what to do. It sends no request, changes nothing and does
-    /// not read standard input, because `kt batch` calls it for all of its lines before it runs the first.
-    fn request(self, ui: &mut Ui) -> CliResult<Self::Request>;
+    /// Removes what an earlier run has left, if nobody must find that after a mistake in this command line. It runs
+    /// before [`Verb::request`], but not when `kt batch` only checks a line.
+    fn discard_old_results(&self) -> CliResult {
+        Ok(())
+    }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Self::Request) -> CliResult;
+    /// Checks what clap cannot, and reads the files that say what to do. It may warn, but has no other effect and does
+    /// not read standard input, because `kt batch` calls it for all of its lines before it runs the first.
+    ///
+    /// If the verb has `--dry-run`, the request says so in a field.
+    fn request(self, ui: &Ui) -> CliResult<Self::Request>;
+
+    /// Does the work. A verb that changes the cluster through plans starts with [`Session::begin_change`].
+    async fn run(ui: &mut Ui, session: &Session, request: Self::Request) -> CliResult;
 }
 
 /// A command that declares all of its options itself, and chooses its own runtime.
@@ -90,7 +99,7 @@ pub(crate) struct Command {
     pub after_refusal: Option<fn(&ArgMatches) -> CliResult>,
     /// Adds its options to a clap command.
     pub add_options: fn(clap::Command) -> clap::Command,
-    pub run: fn(&mut Ui, &ArgMatches) -> CliResult,
+    pub run: fn(&mut Ui, &Session, &ArgMatches) -> CliResult,
 }
 
 pub(crate) struct Subcommand {
@@ -125,7 +134,10 @@ impl Command {
         }
     }
 
-    const fn new(add_options: fn(clap::Command) -> clap::Command, run: fn(&mut Ui, &ArgMatches) -> CliResult) -> Self {
+    const fn new(
+        add_options: fn(clap::Command) -> clap::Command,
+        run: fn(&mut Ui, &Session, &ArgMatches) -> CliResult,
+    ) -> Self {
         Self {
             name: "",
             about: "",
@@ -189,7 +201,7 @@ fn add_options<V: Verb>(mut command: clap::Command) -> clap::Command {
     V::augment_args(OutputArgs::augment_args(command))
 }
 
-fn run_verb<V: Verb>(ui: &mut Ui, matches: &ArgMatches) -> CliResult {
+fn run_verb<V: Verb>(ui: &mut Ui, session: &Session, matches: &ArgMatches) -> CliResult {
     kt_java::output::Output::check_variable().map_err(CliError::failed)?;
 
     let servers = if V::CONNECTS {
@@ -207,17 +219,20 @@ fn run_verb<V: Verb>(ui: &mut Ui, matches: &ArgMatches) -> CliResult {
         )));
     }
 
-    let request = read::<V>(matches)?.request(ui)?;
-    if ui.changes.stops_before_running {
-        return Ok(());
+    let args = read::<V>(matches)?;
+    if session.stops_before_running() {
+        return args.request(ui).map(drop);
     }
 
-    run_to_end(Box::pin(V::run(ui, &servers, request)))
+    args.discard_old_results()?;
+    let request = args.request(ui)?;
+
+    run_to_end(Box::pin(V::run(ui, &session.with_options(servers), request)))
 }
 
-fn run_standalone<S: Standalone>(ui: &mut Ui, matches: &ArgMatches) -> CliResult {
+fn run_standalone<S: Standalone>(ui: &mut Ui, session: &Session, matches: &ArgMatches) -> CliResult {
     let args = read::<S>(matches)?;
-    if ui.changes.stops_before_running {
+    if session.stops_before_running() {
         return Ok(());
     }
 

@@ -8,7 +8,7 @@ use super::definition::{Command, Verb};
 use crate::args::names;
 use crate::args::time::{describe_time, parse_time};
 use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::shared::json_layouts::{self, Partitions};
 use crate::shared::plan_file;
 use crate::tools::delete_records::{self, Before, DELETED, Deletion, Offsets, offsets_file};
@@ -64,7 +64,7 @@ pub(crate) struct Args {
 impl Verb for Args {
     type Request = Deletion;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Deletion> {
+    fn request(self, ui: &Ui) -> CliResult<Deletion> {
         let offsets = match &self.offset_json_file {
             Some(path) => read_offsets(path)?,
             None => Offsets::OfTopic {
@@ -81,17 +81,17 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, deletion: Deletion) -> CliResult {
-        // The dry run prints the same rows as a deletion, so it is not a rehearsal of the plan.
+    async fn run(ui: &mut Ui, session: &Session, deletion: Deletion) -> CliResult {
+        // The dry run prints the same rows as a deletion, so it does not use the dry run of the session.
         let access = Access::change_if(!deletion.is_dry_run);
-        let admin = servers.admin(ui, access).await.map_err(CliError::without_causes)?;
+        let admin = session.admin(ui, access).await.map_err(CliError::without_causes)?;
 
         delete_records::run(ui, &admin, deletion).await
     }
 }
 
 impl Args {
-    fn before(&self, ui: &mut Ui) -> CliResult<Before> {
+    fn before(&self, ui: &Ui) -> CliResult<Before> {
         if let Some(offset) = self.before_offset {
             return Ok(Before::Offset(offset));
         }
@@ -101,7 +101,7 @@ impl Args {
         let time_ms = parse_time(text, now).map_err(CliError::usage)?;
 
         // A number can be meant as seconds, milliseconds or a date, and the deletion cannot be undone.
-        ui.print_err(&format!(
+        ui.warn(&format!(
             "--before-time is {}",
             describe_time(time_ms, now.timestamp_millis())
         ))?;

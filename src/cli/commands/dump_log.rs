@@ -15,7 +15,7 @@ use crate::args::byte_size;
 use crate::args::time::parse_time;
 use crate::args::tool::Purpose;
 use crate::cluster::route::RouteArgs;
-use crate::cluster::{Choice, ConnectionOptions, ServerArgs};
+use crate::cluster::{Choice, ConnectionOptions, Session};
 use crate::records::formats::{self, FormatArgs};
 use crate::tools::dump_log::{self, Action, DumpLog, Paths, STRING_DECODER, shapes};
 use crate::ui::Format;
@@ -181,7 +181,7 @@ impl Verb for Args {
     const CONNECTS: bool = false;
     const JQ_FORMAT: Format = Format::Jsonl;
 
-    fn request(mut self, ui: &mut Ui) -> CliResult<DumpLog> {
+    fn request(mut self, ui: &Ui) -> CliResult<DumpLog> {
         self.warn_of_unused(ui)?;
 
         self.filter.extend(self.key.as_ref().map(|key| format!("key={key}")));
@@ -229,7 +229,7 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, _: &ServerArgs, request: DumpLog) -> CliResult {
+    async fn run(ui: &mut Ui, _: &Session, request: DumpLog) -> CliResult {
         dump_log::run(ui, request)
     }
 }
@@ -246,11 +246,11 @@ impl Args {
         }
     }
 
-    fn warn_of_unused(&self, ui: &mut Ui) -> CliResult {
+    fn warn_of_unused(&self, ui: &Ui) -> CliResult {
         let mut decoders = self.decoders.flags().map(|(option, _)| option);
         if let Some(first) = decoders.next() {
             for option in decoders.chain(self.decoders.class_options()) {
-                ui.print_err(&format!("warning: --{option} has no effect with --{first}"))?;
+                ui.warn(&format!("warning: --{option} has no effect with --{first}"))?;
             }
         }
         Ok(())
@@ -324,7 +324,7 @@ impl RegistryArgs {
             overrides: self.route.properties()?,
             ..ConnectionOptions::default()
         };
-        let choice = Choice::in_context(ui, self.context.as_deref(), given)?;
+        let choice = Choice::in_context(ui, &ui.session(), self.context.as_deref(), given)?;
         let setup = Setup {
             is_for_people: ui.out_is_for_people() && !ui.wants_data(),
             ..formats::setup(formats, choice.props())

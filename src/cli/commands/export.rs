@@ -77,7 +77,10 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             path.display()
         )));
     }
-    let target = args.server.choose(ui)?.open_for_admin(ui, Access::Read)?;
+    let target = args
+        .server
+        .choose(ui)?
+        .open_for_admin(ui, &ui.session(), Access::Read)?;
     let admin = target.admin(ui).await?;
     let Export {
         topics,

@@ -138,14 +138,13 @@ pub(super) struct DeleteArgs {
 }
 
 impl DeleteArgs {
-    pub fn into_request(self, ui: &mut Ui) -> DeleteGroups {
-        ui.rehearse_if(self.dry_run);
-
+    pub fn into_request(self) -> DeleteGroups {
         DeleteGroups {
             groups: self.groups.into_groups(),
             deletes_internal_topics: false,
             wait_inactive: self.wait.wait_inactive,
             checks_first: true,
+            is_dry_run: self.dry_run,
         }
     }
 }
@@ -170,14 +169,13 @@ pub(super) struct DeleteOffsetsArgs {
 }
 
 impl DeleteOffsetsArgs {
-    pub fn into_request(self, ui: &mut Ui) -> DeleteOffsets {
-        ui.rehearse_if(self.dry_run);
-
+    pub fn into_request(self) -> DeleteOffsets {
         DeleteOffsets {
             group: self.name.or(self.group).unwrap_or_default(),
             topics: Topics::Named(self.topic),
             wait_inactive: self.wait.wait_inactive,
             checks_first: true,
+            is_dry_run: self.dry_run,
         }
     }
 }
@@ -218,7 +216,7 @@ pub(super) enum TopicsAre {
 }
 
 impl ResetArgs {
-    pub fn into_request(self, ui: &mut Ui, topics_are: TopicsAre) -> CliResult<ResetOffsets> {
+    pub fn into_request(self, ui: &Ui, topics_are: TopicsAre) -> CliResult<ResetOffsets> {
         let scenario = self.scenario.to_scenario();
         self.check_completeness(ui, &scenario, topics_are)?;
         if self.undo_file.is_some() && !self.execute {
@@ -233,7 +231,7 @@ impl ResetArgs {
             Topics::All
         };
         if self.all_topics && scenario.is_file() {
-            ui.print_err("warning: --all-topics has no effect with --from-file, whose rows name the topics")?;
+            ui.warn("warning: --all-topics has no effect with --from-file, whose rows name the topics")?;
         }
 
         Ok(ResetOffsets {

@@ -11,7 +11,7 @@ use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
 use crate::args::values::{self, InvalidValue};
 use crate::args::{escapes, names};
-use crate::cluster::{Access, Choice, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::records::formats::FormatArgs;
 use crate::records::producing::{self, InputArgs};
 #[doc(hidden)]
@@ -96,7 +96,7 @@ impl Verb for Args {
 
     const JQ_FORMAT: Format = Format::Jsonl;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Produce> {
+    fn request(self, ui: &Ui) -> CliResult<Produce> {
         let reader_props = self.reader_props()?;
         let Ok([topic]) = <[String; 1]>::try_from([self.names, self.topic].concat()) else {
             return Err(CliError::usage(
@@ -143,8 +143,8 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, mut request: Produce) -> CliResult {
-        let mut choice = Choice::new(ui, servers.given())?;
+    async fn run(ui: &mut Ui, session: &Session, mut request: Produce) -> CliResult {
+        let mut choice = session.choose(ui)?;
         if let Delivery::SaveFailedLines { unreachable, .. } = &request.delivery {
             choice = choice.notifying_if_unreachable(unreachable.clone());
         }
@@ -153,7 +153,7 @@ impl Verb for Args {
             request.tuning.linger_ms = Some(LINGER_MS);
         }
 
-        let target = choice.open(ui, Access::Change)?;
+        let target = choice.open_in(ui, session, Access::Change)?;
         console_producer::run(ui, &target, request).await
     }
 }

@@ -8,7 +8,7 @@ use kt_lines::format;
 use super::definition::{Command, Effect, Verb};
 use super::{console_consumer, console_producer};
 use crate::args::tool::Purpose;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::ui::Format;
 use crate::{CliResult, Ui};
 
@@ -126,12 +126,12 @@ impl<S: SchemaType> Verb for ConsumerArgs<S> {
 
     const JQ_FORMAT: Format = Format::Jsonl;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Self::Request> {
+    fn request(self, ui: &Ui) -> CliResult<Self::Request> {
         self.console.request_with(ui, Some(S::FORMAT))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Self::Request) -> CliResult {
-        console_consumer::Args::run(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: Self::Request) -> CliResult {
+        console_consumer::Args::run(ui, session, request).await
     }
 }
 
@@ -149,11 +149,11 @@ impl<S: SchemaType> Verb for ProducerArgs<S> {
 
     const PRINTS_JSON: bool = false;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Self::Request> {
+    fn request(self, ui: &Ui) -> CliResult<Self::Request> {
         self.console.request_with(ui, Some(S::FORMAT))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Self::Request) -> CliResult {
-        console_producer::Args::run(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: Self::Request) -> CliResult {
+        console_producer::Args::run(ui, session, request).await
     }
 }

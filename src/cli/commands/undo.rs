@@ -340,7 +340,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         ui.print_err(&format!("connected to that cluster at {}", choice.bootstrap_servers()))?;
     }
     if !ui.wants_data() || args.dry_run {
-        ui.announce(|ui| edits::print(ui, &planned))?;
+        ui.announce(|ui| ui.session().print_edits(ui, &planned))?;
     }
     if !undo.lost.is_empty() {
         ui.print_err(&format!("this cannot restore {}", brief(&undo.lost)))?;
@@ -359,7 +359,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     if args.dry_run {
         return ui.print_err("dry run: nothing was changed");
     }
-    ui.changes.undoes = Some(entry.id);
+    ui.session().changes().mark_as_undo_of(entry.id);
     connectors
         .iter()
         .try_for_each(|(connect, _)| connect.check_protection(ui))?;
@@ -434,7 +434,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         mark(ui, &journal, entry)?;
     }
     if ui.wants_data() {
-        ui.announce(|ui| edits::print(ui, &done))?;
+        ui.announce(|ui| ui.session().print_edits(ui, &done))?;
     }
     end
 }

@@ -6,8 +6,8 @@ use super::compat::Meaning;
 use super::registry::Target;
 use super::{line, trial};
 use crate::args::tool::Purpose;
-use crate::cluster::ServerArgs;
 use crate::cluster::opened::Pool;
+use crate::cluster::{ServerArgs, Session};
 use crate::commands::definition::{Command, Effect, Standalone};
 use crate::process::runtime;
 use crate::{CliError, CliResult, Ui};
@@ -62,7 +62,9 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     let refusal =
         |(line, why): Numbered<String>| CliError::failed(format!("{name}, line {line}: {why}\nnothing was run"));
     let commands = parse(&text).map_err(refusal)?;
-    ui.clusters.pool = Some(Arc::new(Pool::new(args.server.clone())));
+
+    let session = &ui.session();
+    session.share_clients(Arc::new(Pool::new(args.server.clone())));
     let trials = Arc::new(Pool::new(args.server.clone()));
     runtime::sharing(|| {
         check(&trials, &commands).map_err(refusal)?;
@@ -70,7 +72,7 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
             ui.reset();
             args.server.hand_down(words, &mut ui.common);
             let end = match args.dry_run {
-                true => dry_run(ui, &trials, &format!("{name}, line {line}"), words),
+                true => dry_run(ui, session, &trials, &format!("{name}, line {line}"), words),
                 false => line::run(ui, words),
             };
             let Err(e) = end else {
@@ -135,7 +137,7 @@ fn check(trials: &Arc<Pool>, commands: &[Numbered<Vec<String>>]) -> Result<(), N
 }
 
 /// The dry run of a line, as far as it has one.
-fn dry_run(ui: &mut Ui, trials: &Arc<Pool>, place: &str, words: &[String]) -> CliResult {
+fn dry_run(ui: &mut Ui, session: &Session, trials: &Arc<Pool>, place: &str, words: &[String]) -> CliResult {
     let mut dry = words.to_vec();
     dry.extend((!words.iter().any(|word| word == "--dry-run")).then(|| "--dry-run".to_owned()));
     let is_managing = manages_cluster(words);
@@ -144,12 +146,12 @@ fn dry_run(ui: &mut Ui, trials: &Arc<Pool>, place: &str, words: &[String]) -> Cl
     }
     let mut names = words.iter().flat_map(|word| word.split([':', ',', '=', '|']));
     let is_acls = target(words).is_some_and(|target| target.name().starts_with("acls"));
-    if let Some(name) = names.find(|name| !is_acls && ui.changes.rehearsed.contains(*name)) {
+    if let Some(name) = names.find(|name| !is_acls && session.would_have_changed(name)) {
         return ui.print_err(&format!("{place}: not tried, because an earlier line changes {name}"));
     }
     ui.print_err(&format!("{place}:"))?;
     if is_managing {
-        ui.begin_rehearsal();
+        session.begin_dry_run(ui);
     }
     line::run(ui, if is_managing { words } else { &dry })
 }

@@ -7,6 +7,7 @@ use super::registry::Target;
 use super::{help, overview, parser, script, search, tree};
 use crate::args::opts;
 use crate::args::tool::{KAFKA_VERSION, Tool};
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Effect};
 use crate::process::shutdown;
 use crate::ui::{Format, progress};
@@ -29,7 +30,7 @@ impl From<CliResult> for End {
 pub(crate) fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     let End { target, result } = run_silently(ui, words);
 
-    let end = match ui.end_rehearsal(result) {
+    let end = match ui.session().end_dry_run(ui, result) {
         Err(CliError::Usage { .. }) if guesses::is_foreign(words) => {
             conclude(ui, None, Err(CliError::usage("kt has another name for this command")))
         }
@@ -103,17 +104,21 @@ fn run_canonical(ui: &mut Ui, line: Canonical) -> End {
         return Err(e).into();
     }
     ui.connection_options.clone_from(&line.connection);
-    ui.changes.stops_before_running = ui.changes.trial.is_some() && line.target.effect() != Effect::Plans;
+
+    let session = &ui.session();
+    if line.target.effect() != Effect::Plans {
+        session.stop_trial_before_running();
+    }
 
     let target = Some(line.target);
     let result = match line.target {
         _ if line.asks_for_help && help::covers(ui, &line) => help::print(ui, &line),
         Target::Script(tool) => run_script(ui, tool, line),
-        Target::Command(command) if !line.asks_for_version => match parse(ui, command, &line) {
+        Target::Command(command) if !line.asks_for_version => match parse(ui, session, command, &line) {
             Err(e) => Err(e),
             // The errors of these commands show the right form themselves.
-            Ok(matches) if command.is_standalone => return run_command(ui, command, &matches).into(),
-            Ok(matches) => run_command(ui, command, &matches),
+            Ok(matches) if command.is_standalone => return run_command(ui, session, command, &matches).into(),
+            Ok(matches) => run_command(ui, session, command, &matches),
         },
         // Without a verb, a noun can only have been asked for the version.
         Target::Command(_) | Target::Noun(_) => writeln!(ui.out(), "{KAFKA_VERSION}").map_err(CliError::from),
@@ -150,7 +155,7 @@ pub(super) fn apply_notes(ui: &mut Ui, notes: &Notes) -> CliResult {
     notes.warnings.iter().try_for_each(|warning| ui.print_err(warning))
 }
 
-fn parse(ui: &mut Ui, command: &Command, line: &Canonical) -> CliResult<ArgMatches> {
+fn parse(ui: &mut Ui, session: &Session, command: &Command, line: &Canonical) -> CliResult<ArgMatches> {
     let arguments = &line.arguments[..];
     ui.command_line = [&[command.name.to_owned()], arguments].concat();
 
@@ -163,7 +168,7 @@ fn parse(ui: &mut Ui, command: &Command, line: &Canonical) -> CliResult<ArgMatch
     };
 
     if let Some(after_refusal) = command.after_refusal
-        && !ui.changes.stops_before_running
+        && !session.stops_before_running()
         && let Ok(readable) = parser::parse(parser::of(command).ignore_errors(true), command.name, arguments)
     {
         after_refusal(&readable)?;
@@ -183,18 +188,20 @@ fn parse(ui: &mut Ui, command: &Command, line: &Canonical) -> CliResult<ArgMatch
     })
 }
 
-fn run_command(ui: &mut Ui, command: &Command, matches: &ArgMatches) -> CliResult {
+fn run_command(ui: &mut Ui, session: &Session, command: &Command, matches: &ArgMatches) -> CliResult {
     let name: Vec<_> = [command.name].into_iter().chain(matches.subcommand_name()).collect();
-    ui.changes.name_command(name.join(" "));
+    session.changes().name_command(name.join(" "));
 
-    (command.run)(ui, matches)
+    (command.run)(ui, session, matches)
 }
 
 /// Prints the error of a failed command and flushes its output.
 pub(super) fn conclude(ui: &mut Ui, target: Option<Target>, end: CliResult) -> CliResult {
     shutdown::end_if_dropped(ui);
-    let mut end = report_gaps(ui, end);
-    for warning in ui.changes.take_warnings() {
+
+    let session = &ui.session();
+    let mut end = report_gaps(ui, session, end);
+    for warning in session.changes().take_warnings() {
         end = end.and(ui.print_err(&format!("warning: {warning}")));
     }
 
@@ -224,14 +231,14 @@ pub(super) fn conclude(ui: &mut Ui, target: Option<Target>, end: CliResult) -> C
             .and_then(|()| ui.advise(cause)),
         Err(e) => ui.print_err(&ui.worded(e.to_string(), e.plain_text())),
     };
-    let advice = ui.clusters.advice().filter(|_| end.is_err());
+    let advice = session.clusters().advice().filter(|_| end.is_err());
     let advised = advice.map_or(Ok(()), |advice| ui.print_err(&advice));
     end.and(printed).and(advised).and(ui.flush())
 }
 
 /// Fails a command whose list of groups or transactions was incomplete.
-fn report_gaps(ui: &mut Ui, mut end: CliResult) -> CliResult {
-    for gap in ui.clusters.take_gaps() {
+fn report_gaps(ui: &mut Ui, session: &Session, mut end: CliResult) -> CliResult {
+    for gap in session.clusters().take_gaps() {
         end = end.and(ui.print_err(&gap)).and(Err(CliError::reported()));
     }
     end

@@ -74,10 +74,14 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
             .map(|c| c.name)
             .find(|name| words.iter().any(|word| word == name))
     });
-    if ui.changes.stops_before_running {
+
+    let session = ui.session();
+    if session.stops_before_running() {
         return Ok(());
     }
-    ui.changes
+
+    session
+        .changes()
         .name_command([tool.names[0]].into_iter().chain(verb).collect::<Vec<_>>().join(" "));
     runtime::block_on(shutdown::interruptible((tool.run)(ui, Line { tool, words, options })))?
 }

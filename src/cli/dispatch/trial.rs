@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
 
@@ -32,10 +32,11 @@ impl Write for Said {
 pub fn read(pool: &Arc<Pool>, words: &[String]) -> CliResult {
     let said = Said::default();
     let mut silent = Ui::with_streams(Invocation::Kt, Box::new(io::sink()), Box::new(said.clone()));
-    let is_asked = Arc::new(AtomicBool::new(false));
-    (silent.changes.trial, silent.clusters.pool) = (Some(is_asked.clone()), Some(pool.clone()));
-    // So that it asks no question, and saves no file.
-    silent.begin_rehearsal();
+
+    let session = silent.session();
+    session.share_clients(pool.clone());
+    let is_asked = session.begin_trial(&mut silent);
+
     match line::run_silently(&mut silent, words).result {
         Err(usage @ CliError::Usage { .. }) => Err(usage),
         Err(CliError::Exit(0)) => Ok(()),

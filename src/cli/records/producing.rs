@@ -122,9 +122,9 @@ impl InputArgs {
         Ok(())
     }
 
-    pub fn warn_of_unused(&self, ui: &mut Ui) -> CliResult {
+    pub fn warn_of_unused(&self, ui: &Ui) -> CliResult {
         if self.ignore_partitions && !self.is_json() {
-            ui.print_err("warning: --ignore-partitions has no effect without --input-format jsonl")?;
+            ui.warn("warning: --ignore-partitions has no effect without --input-format jsonl")?;
         }
 
         Ok(())

@@ -105,7 +105,7 @@ pub struct Clients {
 
 impl Clients {
     pub async fn open(ui: &Ui, choice: Choice, access: Access) -> CliResult<Self> {
-        let target = choice.open_for_admin(ui, access)?;
+        let target = choice.open_for_admin(ui, &ui.session(), access)?;
 
         let mut props = target.connect.props.clone();
         props.set("bootstrap.servers", target.bootstrap_servers());

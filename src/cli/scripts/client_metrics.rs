@@ -97,7 +97,9 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     check(p)?;
-    let access = ui.access(p.has(opt::ALTER) || p.has(opt::DELETE), p.has(opt::DRY_RUN));
+    let access = ui
+        .session()
+        .begin_script(ui, p.has(opt::ALTER) || p.has(opt::DELETE), p.has(opt::DRY_RUN));
     let target = Target::open(ui, p, access)?;
     let end = act(ui, p, &target).await;
     if let Err(CliError::Exception(e) | CliError::Request(e)) = &end {

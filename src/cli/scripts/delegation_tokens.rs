@@ -98,7 +98,9 @@ static CHANGES: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     let action = check(p)?;
-    let access = ui.access(action != opt::DESCRIBE, p.has(opt::DRY_RUN));
+    let access = ui
+        .session()
+        .begin_script(ui, action != opt::DESCRIBE, p.has(opt::DRY_RUN));
     let target = Target::open(ui, p, access)?;
     let admin = target.admin(ui).await?;
     let end = match action.name {

@@ -14,8 +14,10 @@ use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::args::time::short_duration;
-use crate::cluster::changes;
+use crate::cluster::{Session, changes};
 use crate::process::shutdown::{self, ShutdownSignal};
+#[doc(hidden)]
+pub use crate::released::session::run_moves as run;
 use crate::ui::progress::{self, Work};
 use crate::ui::table::{self, Column};
 use crate::ui::{Format, count};
@@ -94,14 +96,6 @@ pub(crate) async fn warn_of_min_isr(ui: &mut Ui, admin: &Admin, moves: &[Move]) 
         .try_for_each(|warning| ui.print_err(&format!("warning: {warning}")))
 }
 
-/// Makes the moves, with progress on stderr. Without any, it still cleans up after a run that has crashed.
-///
-/// # Errors
-/// Not all were made, or not everything was cleaned up. The message says how to go on.
-pub async fn run(ui: &mut Ui, admin: &Admin, moves: Vec<Move>, pace: Pace) -> CliResult {
-    reach(ui, admin, moves, &Options::at(pace)).await
-}
-
 /// Starts all moves, unless one of them cannot finish or is not safe.
 pub(crate) async fn start_at_once(admin: &Admin, moves: &[Move]) -> CliResult {
     mover::check(admin, moves)
@@ -112,10 +106,16 @@ pub(crate) async fn start_at_once(admin: &Admin, moves: &[Move]) -> CliResult {
     Ok(())
 }
 
-/// Like [`run`], for a goal that demands more than its moves.
-pub(crate) async fn reach(ui: &mut Ui, admin: &Admin, moves: Vec<Move>, options: &Options<'_>) -> CliResult {
+/// Makes the moves, with progress on stderr. Without any, it still cleans up after a run that has crashed.
+pub(crate) async fn reach(
+    ui: &mut Ui,
+    session: &Session,
+    admin: &Admin,
+    moves: Vec<Move>,
+    options: &Options<'_>,
+) -> CliResult {
     warn_of_min_isr(ui, admin, &moves).await?;
-    if ui.is_rehearsing() {
+    if session.is_dry_run() {
         return start_at_once(admin, &moves).await;
     }
 

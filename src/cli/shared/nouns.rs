@@ -5,6 +5,7 @@ use std::time::Duration;
 use kt_client::admin::Admin;
 use kt_ops::plan::Plans;
 
+use crate::cluster::Session;
 use crate::ui::edits;
 use crate::{CliError, CliResult, Ui};
 
@@ -21,11 +22,11 @@ pub fn confirm(ui: &mut Ui, question: &str) -> CliResult {
 }
 
 /// Makes the changes, and prints them as `kt apply` does.
-pub async fn apply(ui: &mut Ui, admin: &Admin, plans: &Plans) -> CliResult {
+pub(crate) async fn apply(ui: &mut Ui, session: &Session, admin: &Admin, plans: &Plans) -> CliResult {
     let outcomes = plans.apply(admin).await;
 
-    ui.announce(|ui| edits::print(ui, &outcomes))?;
-    if outcomes.is_empty() && !ui.is_rehearsing() {
+    ui.announce(|ui| session.print_edits(ui, &outcomes))?;
+    if outcomes.is_empty() && !session.is_dry_run() {
         ui.print_err("nothing had to be changed")?;
     }
     edits::fail_with(edits::failures(&outcomes), "not all changes were made")

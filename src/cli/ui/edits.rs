@@ -4,11 +4,13 @@ use kt_client::wording::brief;
 use kt_ops::plan::losses::Loss;
 use kt_ops::plan::wording::action;
 pub use kt_ops::plan::wording::line;
-use kt_ops::plan::{Edit, Outcome};
+use kt_ops::plan::{Edit, Outcome, Resource};
 use kt_ops::rows;
 
-use super::table::{self, Shape, Sheet};
+use super::table::{self, Receipt, Shape, Sheet};
 use super::{Ui, progress};
+#[doc(hidden)]
+pub use crate::released::session::print_edits as print;
 use crate::{CliError, CliResult};
 
 pub static EDITS: Shape = Shape {
@@ -43,17 +45,23 @@ pub fn planned(edits: impl IntoIterator<Item = Edit>) -> Vec<Outcome> {
 ///
 /// # Errors
 /// Stdout cannot be written.
-pub fn print(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
-    if ui.wants_data() {
-        let mut sheet = Sheet::new(&EDITS);
-        for outcome in outcomes {
-            sheet.push_change(
-                table::values(rows::outcome(outcome)),
-                ui.changes.receipt(&outcome.edit.thing),
-            );
-        }
-        return sheet.print(ui);
+pub(crate) fn print_with_receipts(
+    ui: &mut Ui,
+    outcomes: &[Outcome],
+    receipt: impl Fn(&Resource) -> Receipt,
+) -> CliResult {
+    if !ui.wants_data() {
+        return print_lines(ui, outcomes);
     }
+
+    let mut sheet = Sheet::new(&EDITS);
+    for outcome in outcomes {
+        sheet.push_change(table::values(rows::outcome(outcome)), receipt(&outcome.edit.thing));
+    }
+    sheet.print(ui)
+}
+
+fn print_lines(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
     let has_colour = ui.out_has_colour();
     ui.paged(|ui| {
         for Outcome { edit, .. } in outcomes.iter().filter(|outcome| outcome.error.is_none()) {
@@ -75,7 +83,7 @@ pub fn print(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
 pub(crate) fn print_recorded(ui: &mut Ui, edits: Vec<Edit>) -> CliResult {
     let outcomes = planned(edits);
     if !ui.wants_data() {
-        return print(ui, &outcomes);
+        return print_lines(ui, &outcomes);
     }
 
     let mut sheet = Sheet::new(&EDITS);

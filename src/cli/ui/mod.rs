@@ -18,14 +18,14 @@ pub mod table;
 pub mod terminal;
 mod voice;
 
+use std::cell::RefCell;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 
 use super::{CliError, CliResult};
 use crate::args::opts::Parsed;
-use crate::cluster::changes::Changes;
-use crate::cluster::opened::Opened;
+use crate::cluster::Session;
 use crate::process::system;
 use crate::ui::jq::Filtered;
 use crate::ui::pager::{Output, Pager};
@@ -68,12 +68,15 @@ pub struct Ui {
     pub(crate) connection_options: Vec<String>,
     /// The options of the command line that only earlier releases of Kafka had.
     pub(crate) removed_options: Vec<String>,
-    pub(crate) clusters: Opened,
-    pub(crate) changes: Changes,
+    /// See [`Ui::session`]. Nothing in this module uses it.
+    session: Session,
+    /// See [`Ui::set_silent`].
+    is_silent: bool,
     /// The real stdout, while [`Ui::out`] leads nowhere.
     muted: Option<(Filtered<Escaping<Output>>, Option<Pager>)>,
     out: Filtered<Escaping<Output>>,
-    err: Box<dyn Write + Send>,
+    /// In a cell, so that code which must not change the output can still [warn](Ui::warn).
+    err: RefCell<Box<dyn Write + Send>>,
     out_is_stdout: bool,
     /// The size of the terminal that `out` writes to. `None` if it is not a terminal.
     screen: Option<Screen>,
@@ -133,11 +136,11 @@ impl Ui {
             command_line: Vec::new(),
             connection_options: Vec::new(),
             removed_options: Vec::new(),
-            clusters: Opened::default(),
-            changes: Changes::default(),
+            session: Session::default(),
+            is_silent: false,
             muted: None,
             out: Filtered::new(Escaping::new(out, screen.is_some() && adapts)),
-            err: Box::new(Stderr(terminal::stderr())),
+            err: RefCell::new(Box::new(Stderr(terminal::stderr()))),
             out_is_stdout: true,
             screen,
             err_is_terminal: io::stderr().is_terminal(),
@@ -156,11 +159,11 @@ impl Ui {
             command_line: Vec::new(),
             connection_options: Vec::new(),
             removed_options: Vec::new(),
-            clusters: Opened::default(),
-            changes: Changes::default(),
+            session: Session::default(),
+            is_silent: false,
             muted: None,
             out: Filtered::new(Escaping::new(Output::new(out), false)),
-            err,
+            err: RefCell::new(err),
             out_is_stdout: false,
             screen: None,
             err_is_terminal: false,
@@ -168,6 +171,14 @@ impl Ui {
             format: None,
             held_sheets: None,
         }
+    }
+
+    /// The session of the command that prints here.
+    ///
+    /// Released functions, among them each script's `run`, get nothing but a `Ui`, so they find the session this way.
+    /// Other code takes a `&Session`.
+    pub(crate) fn session(&self) -> Session {
+        self.session.clone()
     }
 
     /// Treats stdout as a terminal of this size, for tests.
@@ -224,6 +235,17 @@ impl Ui {
     pub(crate) fn unmute(&mut self) {
         if let Some(real) = self.muted.take() {
             (self.out, self.pager) = real;
+        }
+    }
+
+    /// A silent `Ui` is muted, asks no questions, and drops notes and notices. It still prints warnings and errors.
+    pub(crate) fn set_silent(&mut self, is_silent: bool) {
+        self.is_silent = is_silent;
+
+        if is_silent {
+            self.mute();
+        } else {
+            self.unmute();
         }
     }
 
@@ -286,12 +308,12 @@ impl Ui {
 
     /// The stream for everything else. Does not flush stdout.
     pub fn err(&mut self) -> &mut (dyn Write + Send) {
-        &mut *self.err
+        &mut **self.err.get_mut()
     }
 
     pub fn flush(&mut self) -> CliResult {
         self.out.flush()?;
-        self.err.flush()?;
+        self.err().flush()?;
         Ok(())
     }
 
@@ -334,8 +356,8 @@ impl Ui {
     /// Waits for Enter. Returns false if the user wants to stop, or at the end of stdin.
     pub fn wait_for_enter(&mut self) -> CliResult<bool> {
         self.out.flush()?;
-        write!(self.err, "\nPress Enter to continue, or q and Enter to stop. ")?;
-        self.err.flush()?;
+        write!(self.err(), "\nPress Enter to continue, or q and Enter to stop. ")?;
+        self.err().flush()?;
         let mut answer = String::new();
         let read = io::stdin().read_line(&mut answer)?;
         Ok(read > 0 && !answer.trim().eq_ignore_ascii_case("q"))
@@ -348,7 +370,7 @@ impl Ui {
 
     /// Whether somebody is there to answer [`Ui::confirm`].
     pub(crate) fn can_ask(&self) -> bool {
-        !self.is_rehearsing() && self.err_is_terminal && io::stdin().is_terminal()
+        !self.is_silent && self.err_is_terminal && io::stdin().is_terminal()
     }
 
     /// Asks a yes-or-no question. Returns true without asking if nobody is there to answer.
@@ -357,7 +379,7 @@ impl Ui {
             return Ok(true);
         }
         self.out.flush()?;
-        Ok(ask(&mut self.err, question)?)
+        Ok(ask(self.err(), question)?)
     }
 
     /// Prints a line to stderr. Flushes stdout first to keep the output in order. `kt TOOL` leaves out the names of
@@ -374,25 +396,22 @@ impl Ui {
             return Ok(flushed?);
         }
         match self.err_is_terminal {
-            true => progress::suspend(|| writeln!(self.err, "{line}"))?,
-            false => writeln!(self.err, "{line}")?,
+            true => progress::suspend(|| writeln!(self.err(), "{line}"))?,
+            false => writeln!(self.err(), "{line}")?,
         }
         Ok(flushed?)
     }
 
-    /// Prints a line to stderr without flushing stdout. Does nothing with streams other than the process's.
+    /// Prints a line to stderr without flushing stdout.
     pub fn warn(&self, line: &str) -> CliResult {
-        if self.out_is_stdout {
-            progress::suspend(|| writeln!(Stderr(terminal::stderr()), "{line}"))?;
-        }
-        Ok(())
+        Ok(progress::suspend(|| writeln!(self.err.borrow_mut(), "{line}"))?)
     }
 
     /// Prints a line that Kafka's tools print to stdout although it is not data, such as a warning or progress. Uses
     /// stderr if stdout is not in Kafka's format.
     pub fn print_notice(&mut self, line: &str) -> CliResult {
         match self.format() {
-            _ if self.is_rehearsing() => Ok(()),
+            _ if self.is_silent => Ok(()),
             Format::Kafka => Ok(writeln!(self.out, "{line}")?),
             _ => self.print_err(line),
         }

@@ -455,7 +455,7 @@ impl Sheet {
     /// Those of `end`.
     pub fn print_and_end(&self, ui: &mut Ui, end: CliResult) -> CliResult {
         self.print(ui)?;
-        let is_shown = ui.out_is_terminal() && ui.format() == Format::Table && !ui.is_rehearsing();
+        let is_shown = ui.out_is_terminal() && ui.format() == Format::Table && !ui.is_silent;
         match end {
             Err(_) if is_shown && self.rows.iter().any(|row| failure(row).is_some()) => Err(CliError::reported()),
             end => end,
@@ -550,9 +550,9 @@ pub fn values(object: Value) -> Vec<Value> {
 
 /// Why the change in this row failed: `orders 0: Not authorized`.
 fn failure(row: &[Value]) -> Option<String> {
-    let (error, thing) = row.split_last()?;
-    let thing: Vec<String> = thing.iter().filter(|v| !v.is_null()).map(cell).collect();
-    Some(format!("{}: {}", thing.join(" "), error.as_str()?))
+    let (error, cells) = row.split_last()?;
+    let subject: Vec<String> = cells.iter().filter(|v| !v.is_null()).map(cell).collect();
+    Some(format!("{}: {}", subject.join(" "), error.as_str()?))
 }
 
 fn cell(v: &Value) -> String {

@@ -31,7 +31,7 @@ impl Ui {
 
     /// Whether [`Ui::note`] prints anything, for notes that take a request.
     pub fn takes_notes(&self) -> bool {
-        self.worded(false, !self.is_rehearsing())
+        self.worded(false, !self.is_silent)
     }
 
     /// Prints a line to stderr that Kafka's script does not have.

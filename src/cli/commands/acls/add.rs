@@ -4,7 +4,7 @@ use clap::ArgGroup;
 use kt_client::admin::PatternType;
 
 use super::selection::{self, EntryArgs, PRINCIPALS, RARE, RESOURCE, ResourceArgs};
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::acls::rules::Rules;
 use crate::tools::acls::{self, render};
@@ -48,14 +48,14 @@ struct Args {
 struct Request {
     rules: Rules,
     controllers: Option<String>,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
 }
 
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         let selection = self.entries.select(self.resources)?;
         if !matches!(
             selection.resources.pattern_type,
@@ -72,14 +72,15 @@ impl Verb for Args {
         Ok(Request {
             rules,
             controllers: self.bootstrap_controller,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let access = ui.access(true, false);
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
         let controllers = request.controllers.as_deref();
-        let admin = servers.admin_over_controllers(ui, controllers, access).await?;
+        let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
-        acls::add(ui, &admin, request.rules).await
+        acls::add(ui, session, &admin, request.rules).await
     }
 }

@@ -4,7 +4,7 @@ use clap::ArgGroup;
 use kt_client::admin::Principal;
 
 use super::selection::{RARE, RESOURCE, ResourceArgs, parse_principal};
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::tools::acls::{self, ListAcls, render, rules};
 use crate::{CliResult, Ui};
@@ -49,15 +49,15 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         let has_pattern_type = self.resources.has_pattern_type();
         let resources = self.resources.into_resources();
 
         if has_pattern_type && resources.named.is_empty() {
-            ui.print_err("warning: --resource-pattern-type has no effect without the name of a resource")?;
+            ui.warn("warning: --resource-pattern-type has no effect without the name of a resource")?;
         }
         if self.principal.as_ref().is_some_and(Vec::is_empty) {
-            ui.print_err("warning: --principal has no effect without a value")?;
+            ui.warn("warning: --principal has no effect without a value")?;
         }
 
         // Kafka's script drops the cluster for other pattern types than literal, and may then list everything.
@@ -76,9 +76,9 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
         let controllers = request.controllers.as_deref();
-        let admin = servers.admin_over_controllers(ui, controllers, Access::Read).await?;
+        let admin = session.admin_over_controllers(ui, controllers, Access::Read).await?;
 
         acls::list(ui, &admin, request.list).await
     }

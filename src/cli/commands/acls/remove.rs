@@ -4,7 +4,7 @@ use clap::ArgGroup;
 use kt_client::admin::{AclOperation, Principal};
 
 use super::selection::{self, EntryArgs, PRINCIPALS, RARE, RESOURCE, ResourceArgs, parse_principal};
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
 use crate::tools::acls::principals::{self, RemoveOfPrincipals};
@@ -67,14 +67,14 @@ struct Request {
     removal: Removal,
     controllers: Option<String>,
     is_forced: bool,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
 }
 
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         let has_pattern_type = self.resources.has_pattern_type();
         let selection = self.entries.select(self.resources)?;
         check_principals(&selection)?;
@@ -96,21 +96,25 @@ impl Verb for Args {
             removal,
             controllers: self.bootstrap_controller,
             is_forced: self.force,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let access = ui.access(true, false);
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
         let controllers = request.controllers.as_deref();
-        let admin = servers.admin_over_controllers(ui, controllers, access).await?;
+        let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
         match request.removal {
             Removal::Rules(rules) => {
-                confirm(ui, &rules, request.is_forced)?;
-                acls::remove(ui, &admin, RemoveRules { rules, question: None }).await
+                confirm(ui, session, &rules, request.is_forced)?;
+                acls::remove(ui, session, &admin, RemoveRules { rules, question: None }).await
             }
             Removal::OfPrincipals(removal) => {
-                principals::remove(ui, &admin, &removal, |ui, rules| confirm(ui, rules, request.is_forced)).await
+                principals::remove(ui, session, &admin, &removal, |ui, rules| {
+                    confirm(ui, session, rules, request.is_forced)
+                })
+                .await
             }
         }
     }
@@ -139,8 +143,8 @@ fn check_principals(selection: &Selection) -> CliResult {
 }
 
 /// Asks once for all resources, so that a refusal leaves all of them as they are.
-fn confirm(ui: &mut Ui, rules: &Rules, is_forced: bool) -> CliResult {
-    if is_forced || ui.has_yes() || ui.is_rehearsing() {
+fn confirm(ui: &mut Ui, session: &Session, rules: &Rules, is_forced: bool) -> CliResult {
+    if is_forced || ui.has_yes() || session.is_dry_run() {
         return Ok(());
     }
     if !ui.can_ask() {

@@ -178,7 +178,7 @@ impl EntryArgs {
 }
 
 /// A role has no operations on some types of resources, such as `--producer` on a group.
-pub(super) fn warn_of_unused_resources(ui: &mut Ui, selection: &Selection, rules: &Rules) -> CliResult {
+pub(super) fn warn_of_unused_resources(ui: &Ui, selection: &Selection, rules: &Rules) -> CliResult {
     let mut resources = selection.resources.patterns();
     if selection.resources.has_cluster {
         resources.insert(rules::cluster());
@@ -190,7 +190,7 @@ pub(super) fn warn_of_unused_resources(ui: &mut Ui, selection: &Selection, rules
         "--consumer"
     };
     for unused in resources.iter().filter(|resource| !rules.contains_key(resource)) {
-        ui.print_err(&format!(
+        ui.warn(&format!(
             "warning: {role} has no effect on {}",
             resource_in_words(unused)
         ))?;

@@ -12,7 +12,7 @@ use serde_json::json;
 use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
 use crate::args::{names, values};
-use crate::cluster::{Access, Choice, ServerArgs, connect_deadline};
+use crate::cluster::{Access, Choice, Session, connect_deadline};
 use crate::records::formats::FormatArgs;
 use crate::records::reading::{self, Clients, RangeArgs, Scope};
 use crate::ui::edits;
@@ -143,7 +143,7 @@ static UNUSED: Shape = Shape {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         let formats = self.formats.read()?;
 
         if let Some(topic) = self.name.or(self.topic) {
@@ -165,13 +165,13 @@ impl Verb for Args {
             return Err(CliError::usage(format!("{option} needs a topic")));
         }
         if formats != Formats::default() {
-            ui.print_err("warning: the options for schemas have no effect without a topic")?;
+            ui.warn("warning: the options for schemas have no effect without a topic")?;
         }
         Ok(Request::Unused { idle: self.idle })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let choice = Choice::new(ui, servers.given())?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let choice = session.choose(ui)?;
 
         match request {
             Request::Topic(request) => analyze_topic(ui, choice, &request).await,

@@ -151,7 +151,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     };
     proposal.notes.iter().try_for_each(|note| ui.print_err(note))?;
     if !ui.wants_data() || args.only_looks() || proposal.planned.is_empty() {
-        ui.announce(|ui| edits::print(ui, &proposal.planned))?;
+        ui.announce(|ui| ui.session().print_edits(ui, &proposal.planned))?;
     }
     edits::print_losses(ui, &proposal.losses)?;
     if !args.plan.is_empty() {
@@ -168,7 +168,7 @@ fn conclude(ui: &mut Ui, args: &Args, proposal: &Proposal) -> CliResult {
     let Proposal { planned, remains, .. } = proposal;
     let changes = count(planned.len(), "change");
     edits::print_destroyed(ui, planned)?;
-    ui.changes.note_rehearsed(planned);
+    ui.session().note_dry_run(planned);
     remains.iter().try_for_each(|sentence| ui.print_err(sentence))?;
     for path in &args.plan {
         ui.print_err(&format!("saved a plan of {changes} in {}", path.display()))?;

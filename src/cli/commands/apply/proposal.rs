@@ -50,7 +50,13 @@ impl Proposal {
             return Ok(Self::default());
         };
         Ok(Self {
-            admin: Some(choice.clone().open_for_admin(ui, access)?.admin(ui).await?),
+            admin: Some(
+                choice
+                    .clone()
+                    .open_for_admin(ui, &ui.session(), access)?
+                    .admin(ui)
+                    .await?,
+            ),
             servers: choice.bootstrap_servers().to_owned(),
             ..Self::default()
         })
@@ -161,7 +167,7 @@ impl Proposal {
         })
         .await?;
         if ui.wants_data() {
-            ui.announce(|ui| edits::print(ui, &done))?;
+            ui.announce(|ui| ui.session().print_edits(ui, &done))?;
         }
         let made = done.iter().filter(|outcome| outcome.error.is_none()).count();
         let way_on = if args.from_plan.is_some() {

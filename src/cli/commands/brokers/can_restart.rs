@@ -12,7 +12,7 @@ use kt_ops::restart::{self, Assessment, Obstacle, Outage};
 use serde_json::{Value, json};
 
 use super::ids::{BrokerArgs, IDS};
-use crate::cluster::{Access, ServerArgs, connect_deadline};
+use crate::cluster::{Access, Session, connect_deadline};
 use crate::commands::apply::scope::names;
 use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
@@ -98,7 +98,7 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         let limit = connect_deadline::given(&ui.common)?.unwrap_or_default();
 
         // A single check answers only whether there would be an outage. Who waits is in a rolling restart.
@@ -112,8 +112,8 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        check(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        check(ui, session, request).await
     }
 }
 
@@ -135,7 +135,7 @@ static OBSTACLES: Shape = Shape {
 /// Each check reads the metadata of the whole cluster.
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
-async fn check(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+async fn check(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
     let Request {
         stopping,
         ignored,
@@ -143,7 +143,7 @@ async fn check(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult
     } = request;
 
     let started = Instant::now();
-    let admin = servers.admin(ui, Access::Read).await?;
+    let admin = session.admin(ui, Access::Read).await?;
     admin.cluster().await?;
     let admin = admin.with_timeout(nouns::DETAILS_TIMEOUT);
 

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use super::ids::{BrokerArgs, IDS};
 use super::rows::{self, HOST, ID, LEADERS, PORT, RACK, REPLICAS};
-use crate::cluster::{Access, Choice, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::shared::{load_columns, nouns};
 use crate::ui::edits;
@@ -49,12 +49,12 @@ impl Verb for Args {
     /// Empty means all.
     type Request = BTreeSet<i32>;
 
-    fn request(self, _: &mut Ui) -> CliResult<BTreeSet<i32>> {
+    fn request(self, _: &Ui) -> CliResult<BTreeSet<i32>> {
         Ok(self.brokers.into_ids())
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, ids: BTreeSet<i32>) -> CliResult {
-        let target = Choice::new(ui, servers.given())?.open_for_admin(ui, Access::Read)?;
+    async fn run(ui: &mut Ui, session: &Session, ids: BTreeSet<i32>) -> CliResult {
+        let target = session.choose(ui)?.open_for_admin(ui, session, Access::Read)?;
         let admin = target.admin(ui).await?;
 
         let mut brokers = rows::read(ui, &admin, &ids).await?;

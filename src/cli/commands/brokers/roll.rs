@@ -17,7 +17,7 @@ use super::can_restart::{self, IgnoredArgs};
 use super::ids::{BrokerArgs, IDS};
 use crate::args::argv::quote_without_secrets;
 use crate::args::time::short_duration;
-use crate::cluster::{Access, ServerArgs, connect_deadline};
+use crate::cluster::{Access, Session, connect_deadline};
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::process::{shutdown, system};
 use crate::shared::nouns;
@@ -77,7 +77,7 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         let limit = connect_deadline::given(&ui.common)?;
 
         let mut options = self.ignored.words();
@@ -97,8 +97,8 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let admin = servers.admin(ui, Access::change_if(!request.is_dry_run)).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let admin = session.admin(ui, Access::change_if(!request.is_dry_run)).await?;
         admin.cluster().await?;
 
         // The elections only put back what the restart has changed, so there is nothing to undo.

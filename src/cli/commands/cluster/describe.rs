@@ -5,7 +5,7 @@ use kt_formats::wire::ErrorCode;
 use kt_ops::lag;
 use serde_json::json;
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
 use crate::ui::table::{self, Shape, Sheet};
@@ -38,12 +38,12 @@ struct Args {}
 impl Verb for Args {
     type Request = ();
 
-    fn request(self, _: &mut Ui) -> CliResult {
+    fn request(self, _: &Ui) -> CliResult {
         Ok(())
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, (): ()) -> CliResult {
-        let admin = servers.admin(ui, Access::Read).await?;
+    async fn run(ui: &mut Ui, session: &Session, (): ()) -> CliResult {
+        let admin = session.admin(ui, Access::Read).await?;
 
         describe(ui, &admin).await
     }

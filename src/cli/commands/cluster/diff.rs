@@ -10,7 +10,7 @@ use kt_ops::words::count;
 use serde_json::{Value, json};
 
 use crate::args::{names, opts};
-use crate::cluster::{Access, Choice, ConnectionOptions, ServerArgs};
+use crate::cluster::{Access, Choice, ConnectionOptions, Session};
 use crate::commands::apply::scope;
 use crate::commands::definition::{Command, Verb};
 use crate::ui::edits;
@@ -90,7 +90,7 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, _: &mut Ui) -> CliResult<Request> {
+    fn request(self, _: &Ui) -> CliResult<Request> {
         let Ok(names) = [self.cluster, self.clusters].concat().try_into() else {
             return Err(CliError::usage(
                 "name two clusters, each as a context or as HOST:PORT: kt cluster diff staging prod",
@@ -112,9 +112,9 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        refuse_ambiguous(ui, servers)?;
-        let clusters = open_both(ui, servers, &request).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        refuse_ambiguous(ui, session)?;
+        let clusters = open_both(ui, session, &request).await?;
 
         let [a, b] = &request.names;
         let (first, second) = tokio::try_join!(clusters[0].admin.cluster(), clusters[1].admin.cluster())?;
@@ -146,8 +146,8 @@ static DIFFERENCES: Shape = Shape {
     ],
 };
 
-fn refuse_ambiguous(ui: &Ui, servers: &ServerArgs) -> CliResult {
-    let given = match servers.given().servers {
+fn refuse_ambiguous(ui: &Ui, session: &Session) -> CliResult {
+    let given = match session.options().given().servers {
         Some(_) => Some(opts::BOOTSTRAP_SERVER),
         None => AMBIGUOUS.into_iter().find(|option| ui.common.has(option)),
     };
@@ -160,8 +160,8 @@ fn refuse_ambiguous(ui: &Ui, servers: &ServerArgs) -> CliResult {
     }
 }
 
-async fn open_both(ui: &mut Ui, servers: &ServerArgs, request: &Request) -> CliResult<[Cluster; 2]> {
-    let shared_file = servers.given().config_file;
+async fn open_both(ui: &mut Ui, session: &Session, request: &Request) -> CliResult<[Cluster; 2]> {
+    let shared_file = session.options().given().config_file;
     if shared_file.is_some() && request.config_files.iter().all(Option::is_some) {
         ui.print_err("warning: --command-config has no effect with both --config-a and --config-b")?;
     }
@@ -186,7 +186,7 @@ async fn open(ui: &mut Ui, name: &str, config_file: Option<&str>) -> CliResult<C
         ..ConnectionOptions::default()
     };
 
-    let target = Choice::with_context(Rules::KT, context, given)?.open_for_admin(ui, Access::Read)?;
+    let target = Choice::with_context(Rules::KT, context, given)?.open_for_admin(ui, &ui.session(), Access::Read)?;
     Ok(Cluster {
         name: name.to_owned(),
         admin: target.admin(ui).await?,

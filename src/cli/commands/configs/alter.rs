@@ -5,7 +5,7 @@ use kt_client::props::Properties;
 
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES, require_names};
 use crate::args::{names, units};
-use crate::cluster::{ServerArgs, properties_file};
+use crate::cluster::{Session, properties_file};
 use crate::commands::definition::{Command, Verb};
 use crate::tools::configs::alter::{self, AlterEntities};
 use crate::tools::configs::altered;
@@ -59,14 +59,14 @@ struct Args {
 struct Request {
     alter: AlterEntities,
     controllers: Option<String>,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
 }
 
 impl Verb for Args {
     type Request = Request;
 
-    fn request(mut self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(mut self, ui: &Ui) -> CliResult<Request> {
         // No topic has an equals sign in its name.
         let (pairs, topics): (Vec<_>, Vec<_>) = self.words.into_iter().partition(|word| word.contains('='));
 
@@ -75,7 +75,7 @@ impl Verb for Args {
 
         // Scripts pass a list that may be empty.
         if self.delete_config.iter().any(|list| list.trim().is_empty()) {
-            ui.print_err("warning: --delete-config is empty, and has no effect")?;
+            ui.warn("warning: --delete-config is empty, and has no effect")?;
             self.delete_config.retain(|list| !list.trim().is_empty());
         }
 
@@ -108,15 +108,16 @@ impl Verb for Args {
         Ok(Request {
             alter,
             controllers: self.bootstrap_controller,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let access = ui.access(true, false);
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
         let controllers = request.controllers.as_deref();
-        let admin = servers.admin_over_controllers(ui, controllers, access).await?;
+        let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
-        alter::run(ui, &admin, request.alter).await
+        alter::run(ui, session, &admin, request.alter).await
     }
 }
 
@@ -139,7 +140,7 @@ fn pairs_of_word(word: &str) -> Vec<(String, String)> {
     split_pairs(word).unwrap_or(as_one_pair)
 }
 
-fn with_units_expanded(ui: &mut Ui, pairs: Vec<(String, String)>) -> CliResult<Properties> {
+fn with_units_expanded(ui: &Ui, pairs: Vec<(String, String)>) -> CliResult<Properties> {
     let mut properties = Properties::new();
 
     for (key, value) in pairs {
@@ -149,7 +150,7 @@ fn with_units_expanded(ui: &mut Ui, pairs: Vec<(String, String)>) -> CliResult<P
 
         let value = units::expand(&key, &value);
         if properties.get(&key).is_some_and(|earlier| earlier != value) {
-            ui.print_err(&format!("warning: {key} was given twice, and the last value applies"))?;
+            ui.warn(&format!("warning: {key} was given twice, and the last value applies"))?;
         }
         properties.set(key, value);
     }

@@ -2,7 +2,7 @@
 
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES};
 use crate::args::names;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::tools::configs::describe::{self, DescribeEntities};
 use crate::{CliResult, Ui};
@@ -50,10 +50,10 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         let entities = self.entities.entities(self.topics)?;
         if self.all && entities[0].primary_type().has_quotas() {
-            ui.print_err("warning: --all has no effect on users, clients and IP addresses")?;
+            ui.warn("warning: --all has no effect on users, clients and IP addresses")?;
         }
 
         Ok(Request {
@@ -66,9 +66,9 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
         let controllers = request.controllers.as_deref();
-        let admin = servers.admin_over_controllers(ui, controllers, Access::Read).await?;
+        let admin = session.admin_over_controllers(ui, controllers, Access::Read).await?;
 
         describe::run(ui, &admin, request.describe).await
     }

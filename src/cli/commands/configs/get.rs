@@ -2,7 +2,7 @@
 
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES};
 use crate::args::names;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::tools::configs::describe::{self, DescribeEntities};
 use crate::tools::configs::get::{self, GetConfigs};
@@ -50,7 +50,7 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(mut self, _: &mut Ui) -> CliResult<Request> {
+    fn request(mut self, _: &Ui) -> CliResult<Request> {
         let describe = DescribeEntities {
             entities: self.entities.entities_before_keys(&mut self.words)?,
             includes_defaults: self.all,
@@ -66,9 +66,9 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
         let controllers = request.controllers.as_deref();
-        let admin = servers.admin_over_controllers(ui, controllers, Access::Read).await?;
+        let admin = session.admin_over_controllers(ui, controllers, Access::Read).await?;
 
         get::run(ui, &admin, request.get).await
     }

@@ -4,7 +4,7 @@ use kt_client::props::Properties;
 
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES};
 use crate::args::names;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::configs::alter::{self, AlterEntities};
 use crate::tools::configs::changes::{Changes, split_names};
@@ -41,14 +41,14 @@ struct Args {
 struct Request {
     alter: AlterEntities,
     controllers: Option<String>,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
 }
 
 impl Verb for Args {
     type Request = Request;
 
-    fn request(mut self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(mut self, ui: &Ui) -> CliResult<Request> {
         let entities = self.entities.entities_before_keys(&mut self.words)?;
         if self.words.is_empty() {
             return Err(ui.incomplete("KEY is missing", "KEY"));
@@ -68,15 +68,16 @@ impl Verb for Args {
         Ok(Request {
             alter,
             controllers: self.bootstrap_controller,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let access = ui.access(true, false);
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
         let controllers = request.controllers.as_deref();
-        let admin = servers.admin_over_controllers(ui, controllers, access).await?;
+        let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
         get::check_keys(&admin, &request.alter.entities, &request.alter.changes.deleted).await?;
-        alter::run(ui, &admin, request.alter).await
+        alter::run(ui, session, &admin, request.alter).await
     }
 }

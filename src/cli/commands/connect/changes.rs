@@ -39,7 +39,10 @@ impl Running {
     /// # Errors
     /// It was asked for, and a connector does not get to run.
     pub fn wait(&self, ui: &mut Ui, workers: &Workers, names: &[String]) -> CliResult {
-        let Some(limit) = self.wait_running.filter(|_| !ui.is_rehearsing() && !names.is_empty()) else {
+        let Some(limit) = self
+            .wait_running
+            .filter(|_| !ui.session().is_dry_run() && !names.is_empty())
+        else {
             return Ok(());
         };
         shutdown::report_progress(|| "the change was made, but the connector may not be RUNNING yet".to_owned());
@@ -86,11 +89,11 @@ fn make(ui: &mut Ui, connect: &Connect, steps: &[Step], idle: &str) -> CliResult
         }
     }
     drop(spinner);
-    ui.announce(|ui| edits::print(ui, &done))?;
+    ui.announce(|ui| ui.session().print_edits(ui, &done))?;
     if !failures.is_empty() {
         return Err(CliError::failed(failures.join("\n")));
     }
-    if done.is_empty() && !ui.is_rehearsing() {
+    if done.is_empty() && !ui.session().is_dry_run() {
         ui.print_err(idle)?;
     }
     Ok(steps.iter().map(|step| step.name.clone()).collect())

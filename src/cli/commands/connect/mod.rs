@@ -216,7 +216,7 @@ impl Args {
             overrides: self.route.properties()?,
             ..ConnectionOptions::default()
         };
-        let choice = Choice::in_context(ui, self.context.as_deref(), given)?;
+        let choice = Choice::in_context(ui, &ui.session(), self.context.as_deref(), given)?;
         let is_given = self.context.is_some() || self.command_config.is_some();
         Connect::choose(ui, &choice, self.connect_url.as_deref(), is_given)
     }
@@ -233,7 +233,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         Command::Offsets { set, reset, .. } => set.is_some() || *reset,
         _ => true,
     };
-    ui.access(is_change, args.dry_run);
+    ui.session().begin_script(ui, is_change, args.dry_run);
     shutdown::report_progress(|| "nothing was changed".to_owned());
     shutdown::catch_if_interruptible()?;
     if is_change {

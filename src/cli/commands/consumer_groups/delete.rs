@@ -1,6 +1,6 @@
 //! `kt consumer-groups delete`
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::{DeleteArgs, Timeout};
 use crate::tools::groups::{DeleteGroups, delete_groups};
@@ -29,12 +29,13 @@ struct Args {
 impl Verb for Args {
     type Request = (DeleteGroups, Timeout);
 
-    fn request(self, ui: &mut Ui) -> CliResult<Self::Request> {
-        Ok((self.delete.into_request(ui), self.timeout))
+    fn request(self, _: &Ui) -> CliResult<Self::Request> {
+        Ok((self.delete.into_request(), self.timeout))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, (request, timeout): Self::Request) -> CliResult {
-        let service = super::connect(ui, servers, Access::Change, timeout).await?;
+    async fn run(ui: &mut Ui, session: &Session, (request, timeout): Self::Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
+        let service = super::connect(ui, session, access, timeout).await?;
 
         service.delete(ui, &request).await
     }

@@ -1,6 +1,6 @@
 //! `kt consumer-groups describe`
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::{DescribeArgs, GroupNames, IGNORED_BY_LISTS, Timeout};
 use crate::tools::groups::DescribeGroups;
@@ -29,12 +29,12 @@ struct Args {
 impl Verb for Args {
     type Request = (DescribeGroups, Timeout);
 
-    fn request(self, _: &mut Ui) -> CliResult<Self::Request> {
+    fn request(self, _: &Ui) -> CliResult<Self::Request> {
         Ok((self.describe.into_request(), self.timeout))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, (request, timeout): Self::Request) -> CliResult {
-        let service = super::connect(ui, servers, Access::Read, timeout).await?;
+    async fn run(ui: &mut Ui, session: &Session, (request, timeout): Self::Request) -> CliResult {
+        let service = super::connect(ui, session, Access::Read, timeout).await?;
 
         service.describe(ui, &request).await
     }

@@ -2,7 +2,7 @@
 
 use kt_client::admin::{GroupState, GroupType};
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::{IGNORED_BY_LISTS, List, Timeout, parse_consumer_types, parse_states, parse_topic};
 use crate::tools::groups::{ListGroups, consumer};
@@ -38,7 +38,7 @@ struct Args {
 impl Verb for Args {
     type Request = (ListGroups, Timeout);
 
-    fn request(self, _: &mut Ui) -> CliResult<Self::Request> {
+    fn request(self, _: &Ui) -> CliResult<Self::Request> {
         let request = ListGroups {
             states: self.state.map(|states| states.0),
             types: self.r#type.map(|types| types.0),
@@ -48,8 +48,8 @@ impl Verb for Args {
         Ok((request, self.timeout))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, (request, timeout): Self::Request) -> CliResult {
-        let service = super::connect(ui, servers, Access::Read, timeout).await?;
+    async fn run(ui: &mut Ui, session: &Session, (request, timeout): Self::Request) -> CliResult {
+        let service = super::connect(ui, session, Access::Read, timeout).await?;
 
         service.list(ui, &request).await
     }

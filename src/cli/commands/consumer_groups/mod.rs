@@ -10,7 +10,7 @@ mod validate_regex;
 use super::definition::Noun;
 use super::group_args::Timeout;
 use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::tools::groups::{Kind, Service};
 use crate::{CliResult, Ui};
 
@@ -29,8 +29,8 @@ pub(crate) static NOUN: Noun = Noun {
     ],
 };
 
-async fn connect(ui: &mut Ui, servers: &ServerArgs, access: Access, timeout: Timeout) -> CliResult<Service> {
-    let admin = servers.admin(ui, access).await?;
+async fn connect(ui: &mut Ui, session: &Session, access: Access, timeout: Timeout) -> CliResult<Service> {
+    let admin = session.admin(ui, access).await?;
 
-    Ok(Service::new(&admin, Kind::Consumer, timeout.timeout))
+    Ok(Service::new(session, &admin, Kind::Consumer, timeout.timeout))
 }

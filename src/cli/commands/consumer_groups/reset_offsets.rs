@@ -1,6 +1,6 @@
 //! `kt consumer-groups reset-offsets`
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::{NOT_COMMITTED, ResetArgs, Timeout, TopicsAre};
 use crate::tools::groups::ResetOffsets;
@@ -37,7 +37,7 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         Ok(Request {
             is_dry_run: self.reset.dry_run,
             reset: self.reset.into_request(ui, TopicsAre::Required)?,
@@ -45,9 +45,9 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
         let executes = request.reset.executes;
-        let service = super::connect(ui, servers, Access::change_if(executes), request.timeout).await?;
+        let service = super::connect(ui, session, Access::change_if(executes), request.timeout).await?;
 
         service.reset(ui, request.reset).await?;
         if !executes && !request.is_dry_run {

@@ -1,6 +1,6 @@
 //! `kt consumer-groups validate-regex`
 
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::groups::consumer::regex;
 use crate::{CliResult, Ui};
@@ -35,11 +35,11 @@ impl Verb for Args {
 
     const CONNECTS: bool = false;
 
-    fn request(self, _: &mut Ui) -> CliResult<String> {
+    fn request(self, _: &Ui) -> CliResult<String> {
         Ok(self.regex)
     }
 
-    async fn run(ui: &mut Ui, _: &ServerArgs, regex: String) -> CliResult {
+    async fn run(ui: &mut Ui, _: &Session, regex: String) -> CliResult {
         regex::validate(ui, &regex)
     }
 }

@@ -136,8 +136,8 @@ impl<'a> Run<'a> {
             for (row, offsets) in self.rows.values_mut().zip(offsets) {
                 (row.records, row.bytes) = (offsets, None);
             }
-            let rehearsal = planned.job.dry_run(planned.carrier.as_deref(), &progress::tell);
-            let gaps = ui.waiting("reading the records", rehearsal).await?;
+            let dry_run = planned.job.dry_run(planned.carrier.as_deref(), &progress::tell);
+            let gaps = ui.waiting("reading the records", dry_run).await?;
             self.print(ui)?;
             edits::fail_with(self.problems(&gaps), "dry run: the copy would be incomplete")?;
             return ui.print_err("dry run: nothing was changed");

@@ -82,7 +82,7 @@ impl Side {
             ..ConnectionOptions::default()
         };
         let choice = if name.is_some() {
-            Choice::in_context(ui, context, given)?
+            Choice::in_context(ui, &ui.session(), context, given)?
         } else {
             current.clone()
         };

@@ -19,7 +19,7 @@ pub(crate) use self::inputs::read_sample;
 use self::inputs::{Inputs, Models};
 use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
-use crate::cluster::{Access, Choice, ServerArgs, connect_deadline};
+use crate::cluster::{Access, Choice, Session, connect_deadline};
 use crate::process::shutdown;
 use crate::records::reading::Clients;
 use crate::ui::progress::Work;
@@ -91,12 +91,12 @@ impl Verb for Args {
 
     const JQ_FORMAT: Format = Format::Jsonl;
 
-    fn request(self, _ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, __: &Ui) -> CliResult<Request> {
         self.into_request()
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let choice = Choice::new(ui, servers.given())?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let choice = session.choose(ui)?;
         let inputs = Inputs::find(&request, choice.props())?;
         let models = inputs.models(false)?;
 

@@ -3,7 +3,7 @@
 use kt_pipeline::dead_letters::Group;
 
 use super::survey::{self, Query, SurveyArgs};
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliResult, Ui};
@@ -53,12 +53,12 @@ struct Args {
 impl Verb for Args {
     type Request = Query;
 
-    fn request(self, _ui: &mut Ui) -> CliResult<Query> {
+    fn request(self, __: &Ui) -> CliResult<Query> {
         self.letters.query(false)
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, query: Query) -> CliResult {
-        let survey = query.run(ui, servers, Access::Read).await?;
+    async fn run(ui: &mut Ui, session: &Session, query: Query) -> CliResult {
+        let survey = query.run(ui, session, Access::Read).await?;
 
         if let Some(e) = &survey.ledger_error {
             ui.print_err(&format!("cannot determine which dead letters have been replayed: {e}"))?;

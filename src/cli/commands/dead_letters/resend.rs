@@ -7,7 +7,7 @@ use kt_pipeline::dead_letters::{Sent, Survey};
 use serde_json::json;
 
 use super::survey::{self, Query, SurveyArgs};
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::process::shutdown;
 use crate::ui::count;
@@ -59,17 +59,17 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, _ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, __: &Ui) -> CliResult<Request> {
         Ok(Request {
             query: self.letters.query(true)?,
             is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
         let mut survey = request
             .query
-            .run(ui, servers, Access::change_if(!request.is_dry_run))
+            .run(ui, session, Access::change_if(!request.is_dry_run))
             .await?;
 
         // Without the ledger, a dead letter could be replayed twice.

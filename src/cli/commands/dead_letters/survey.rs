@@ -7,7 +7,7 @@ use kt_pipeline::dead_letters::{self, Custom, DEFAULT_MAX_ATTEMPTS, Group, Surve
 
 use crate::args::time::describe_time;
 use crate::args::{names, values};
-use crate::cluster::{Access, Choice, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::records::formats::FormatArgs;
 use crate::records::reading::{self, Clients, FilterArgs, RangeArgs, Scope};
 use crate::ui::progress::Work;
@@ -101,8 +101,8 @@ impl SurveyArgs {
 
 impl Query {
     /// Reads the dead letters, and prints the notes about them.
-    pub async fn run(mut self, ui: &mut Ui, servers: &ServerArgs, access: Access) -> CliResult<Survey> {
-        let choice = Choice::new(ui, servers.given())?;
+    pub async fn run(mut self, ui: &mut Ui, session: &Session, access: Access) -> CliResult<Survey> {
+        let choice = session.choose(ui)?;
         self.letters.selection.decoders = reading::selection(ui, &self.formats, choice.props())?.decoders;
 
         let clients = Clients::open(ui, choice, access).await?;

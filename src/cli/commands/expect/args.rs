@@ -86,11 +86,11 @@ impl Args {
     }
 
     /// `is_trial` tells that `kt batch` only checks the line.
-    pub fn into_request(self, is_trial: bool) -> CliResult<Request> {
+    pub fn into_request(self) -> CliResult<Request> {
         let topics = self.topics();
         let scope = self.range.scope()?;
         let filters = self.filters.parse()?;
-        let expectation = self.expectation(topics.len(), !filters.is_empty(), is_trial)?;
+        let expectation = self.expectation(topics.len(), !filters.is_empty())?;
 
         let task = Task {
             place: Where {
@@ -111,15 +111,14 @@ impl Args {
             expectation,
             formats: self.formats.read()?,
             filters,
+            compared_file: self.like.clone().filter(|_| !self.update),
             updated_file: self.like.filter(|_| self.update),
             junit_file: self.junit,
         })
     }
 
-    fn expectation(&self, topic_count: usize, has_filters: bool, is_trial: bool) -> CliResult<Expectation> {
-        // An earlier line of a batch may write the file.
-        let compared_file = self.like.as_deref().filter(|_| !self.update && !is_trial);
-        let like = compared_file.map(read_expected).transpose()?;
+    fn expectation(&self, topic_count: usize, has_filters: bool) -> CliResult<Expectation> {
+        let compares_with_file = self.like.is_some() && !self.update;
 
         // With only `--caught-up`, no record has to arrive.
         let is_about_records =
@@ -128,10 +127,10 @@ impl Args {
             _ if self.none => Some(Amount::Exactly(0)),
             (Some(count), _) => Some(Amount::Exactly(count)),
             (_, Some(least)) => Some(Amount::AtLeast(least)),
-            _ => (is_about_records && like.is_none()).then_some(Amount::AtLeast(1)),
+            _ => (is_about_records && !compares_with_file).then_some(Amount::AtLeast(1)),
         };
 
-        if topic_count == 0 && (amount.is_some() || like.is_some()) {
+        if topic_count == 0 && (amount.is_some() || compares_with_file) {
             return Err(CliError::usage("name a topic"));
         }
 
@@ -145,7 +144,7 @@ impl Args {
         let ignored = self.ignore.iter().map(|field| field.parse()).collect::<Result<_, _>>();
         Ok(Expectation {
             amount,
-            like,
+            like: None,
             is_any_order: self.any_order,
             is_strict: self.strict,
             ignored: ignored.map_err(|why| CliError::usage(format!("--ignore: {why}")))?,
@@ -157,7 +156,7 @@ impl Args {
     }
 }
 
-fn read_expected(file: &str) -> CliResult<Expected> {
+pub(super) fn read_expected(file: &str) -> CliResult<Expected> {
     if !Path::new(file).exists() {
         return Err(CliError::failed(format!("there is no file {file}; --update writes it")));
     }

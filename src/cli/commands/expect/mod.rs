@@ -15,7 +15,7 @@ use self::args::Args;
 use self::report::Report;
 use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
-use crate::cluster::{Access, Choice, ServerArgs, connect_deadline};
+use crate::cluster::{Access, Choice, Session, connect_deadline};
 use crate::process::system;
 use crate::records::reading::{self, Clients};
 use crate::ui::count;
@@ -48,6 +48,8 @@ struct Request {
     expectation: Expectation,
     formats: Formats,
     filters: Vec<Filter>,
+    /// The file with the expected records.
+    compared_file: Option<String>,
     /// The file that gets the records if the expectation holds.
     updated_file: Option<String>,
     junit_file: Option<String>,
@@ -66,23 +68,25 @@ struct Task {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        // However this command ends, even at a mistake in its files, CI must not find the report of an earlier run.
-        let is_trial = ui.changes.stops_before_running;
-        if !is_trial {
-            save_junit(self.junit.as_deref(), &Report::unfinished(self.topics()))?;
-        }
+    /// However this command ends, even at a mistake in its files, CI must not find the report of an earlier run.
+    fn discard_old_results(&self) -> CliResult {
+        save_junit(self.junit.as_deref(), &Report::unfinished(self.topics()))
+    }
 
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         // clap drops a `--` that nothing follows. With an unset variable there, old records would meet the expectation.
         if self.command.is_empty() && ui.command_line.last().is_some_and(|word| word == "--") {
             return Err(CliError::usage("no command given after --"));
         }
 
-        self.into_request(is_trial)
+        self.into_request()
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let choice = Choice::new(ui, servers.given())?;
+    async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
+        // The file is read only now, because an earlier line of a batch may write it.
+        request.expectation.like = request.compared_file.as_deref().map(args::read_expected).transpose()?;
+
+        let choice = session.choose(ui)?;
 
         let mut selection = reading::selection(ui, &request.formats, choice.props())?;
         selection.filters = request.filters;

@@ -1,6 +1,6 @@
 //! `kt groups delete`
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::DeleteArgs;
 use crate::tools::groups::{DeleteGroups, any_kind, delete_groups};
@@ -26,13 +26,14 @@ struct Args {
 impl Verb for Args {
     type Request = DeleteGroups;
 
-    fn request(self, ui: &mut Ui) -> CliResult<DeleteGroups> {
-        Ok(self.delete.into_request(ui))
+    fn request(self, _: &Ui) -> CliResult<DeleteGroups> {
+        Ok(self.delete.into_request())
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: DeleteGroups) -> CliResult {
-        let admin = servers.admin(ui, Access::Change).await?;
-        let service = any_kind::service_for(ui, &admin, &request.groups).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: DeleteGroups) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
+        let admin = session.admin(ui, access).await?;
+        let service = any_kind::service_for(ui, session, &admin, &request.groups).await?;
 
         service.delete(ui, &request).await
     }

@@ -1,6 +1,6 @@
 //! `kt groups delete-offsets`
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::DeleteOffsetsArgs;
 use crate::tools::groups::{DeleteOffsets, Groups, any_kind, delete_offsets};
@@ -26,13 +26,14 @@ struct Args {
 impl Verb for Args {
     type Request = DeleteOffsets;
 
-    fn request(self, ui: &mut Ui) -> CliResult<DeleteOffsets> {
-        Ok(self.delete.into_request(ui))
+    fn request(self, _: &Ui) -> CliResult<DeleteOffsets> {
+        Ok(self.delete.into_request())
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: DeleteOffsets) -> CliResult {
-        let admin = servers.admin(ui, Access::Change).await?;
-        let service = any_kind::service_for(ui, &admin, &Groups::Named(vec![request.group.clone()])).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: DeleteOffsets) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
+        let admin = session.admin(ui, access).await?;
+        let service = any_kind::service_for(ui, session, &admin, &Groups::Named(vec![request.group.clone()])).await?;
 
         service.delete_offsets(ui, &request).await
     }

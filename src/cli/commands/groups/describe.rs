@@ -1,6 +1,6 @@
 //! `kt groups describe`
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::DescribeArgs;
 use crate::tools::groups::consumer::describe::{MEMBERS, OFFSETS, STATES};
@@ -24,13 +24,13 @@ struct Args {
 impl Verb for Args {
     type Request = DescribeGroups;
 
-    fn request(self, _: &mut Ui) -> CliResult<DescribeGroups> {
+    fn request(self, _: &Ui) -> CliResult<DescribeGroups> {
         Ok(self.describe.into_request())
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: DescribeGroups) -> CliResult {
-        let admin = servers.admin(ui, Access::Read).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: DescribeGroups) -> CliResult {
+        let admin = session.admin(ui, Access::Read).await?;
 
-        any_kind::describe(ui, &admin, &request).await
+        any_kind::describe(ui, session, &admin, &request).await
     }
 }

@@ -7,8 +7,8 @@ use kt_ops::findings::{Id, Ignored};
 
 use crate::args::names;
 use crate::args::values;
+use crate::cluster::Session;
 use crate::cluster::connect_deadline::MAX_LIMIT;
-use crate::cluster::{Choice, ServerArgs};
 use crate::commands::apply::scope;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::groups::explain::{self, CAUSES, ExplainGroup};
@@ -56,7 +56,7 @@ fn parse_observation(text: &str) -> Result<Duration, values::InvalidValue> {
 impl Verb for Args {
     type Request = ExplainGroup;
 
-    fn request(self, _: &mut Ui) -> CliResult<ExplainGroup> {
+    fn request(self, _: &Ui) -> CliResult<ExplainGroup> {
         Ok(ExplainGroup {
             group: self.name.or(self.group).unwrap_or_default(),
             observation: self.observation,
@@ -68,8 +68,8 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: ExplainGroup) -> CliResult {
-        let choice = Choice::new(ui, servers.given())?;
+    async fn run(ui: &mut Ui, session: &Session, request: ExplainGroup) -> CliResult {
+        let choice = session.choose(ui)?;
 
         explain::run(ui, choice, &request).await
     }

@@ -2,7 +2,7 @@
 
 use kt_client::admin::{GroupState, GroupType};
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::{
     ADVANCED, IGNORED_BY_LISTS, List, Timeout, ValueError, parse_list, parse_states, parse_topic,
@@ -81,7 +81,7 @@ fn parse_type(text: &str) -> Result<GroupType, ValueError> {
 impl Verb for Args {
     type Request = ListAllGroups;
 
-    fn request(self, _: &mut Ui) -> CliResult<ListAllGroups> {
+    fn request(self, _: &Ui) -> CliResult<ListAllGroups> {
         let group_type = if self.share {
             Some(GroupType::Share)
         } else if self.streams {
@@ -103,8 +103,8 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: ListAllGroups) -> CliResult {
-        let admin = servers.admin(ui, Access::Read).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: ListAllGroups) -> CliResult {
+        let admin = session.admin(ui, Access::Read).await?;
         let groups = list_all::fetch(ui, &admin, &request).await?;
 
         of_topics::print_readers(ui, &admin, &request.columns.topics, groups, |ui, groups| {

@@ -1,7 +1,7 @@
 //! `kt groups remove-members`
 
 use crate::args::names;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::groups::members::{self, RemoveMembers};
 use crate::{CliResult, Ui};
@@ -32,18 +32,18 @@ struct Args {
 impl Verb for Args {
     type Request = RemoveMembers;
 
-    fn request(self, ui: &mut Ui) -> CliResult<RemoveMembers> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, _: &Ui) -> CliResult<RemoveMembers> {
         Ok(RemoveMembers {
             group: self.group,
             members: self.members,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: RemoveMembers) -> CliResult {
-        let admin = servers.admin(ui, Access::Change).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: RemoveMembers) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
+        let admin = session.admin(ui, access).await?;
 
-        members::remove(ui, &admin, &request).await
+        members::remove(ui, session, &admin, &request).await
     }
 }

@@ -1,6 +1,6 @@
 //! `kt groups reset`
 
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::{NOT_COMMITTED, ResetArgs, TopicsAre};
 use crate::tools::groups::reset::RESET;
@@ -30,15 +30,15 @@ struct Args {
 impl Verb for Args {
     type Request = ResetOffsets;
 
-    fn request(self, ui: &mut Ui) -> CliResult<ResetOffsets> {
+    fn request(self, ui: &Ui) -> CliResult<ResetOffsets> {
         self.reset.into_request(ui, TopicsAre::AllByDefault)
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: ResetOffsets) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: ResetOffsets) -> CliResult {
         let executes = request.executes;
-        let admin = servers.admin(ui, Access::change_if(executes)).await?;
+        let admin = session.admin(ui, Access::change_if(executes)).await?;
 
-        let service = any_kind::service_for(ui, &admin, &request.groups).await?;
+        let service = any_kind::service_for(ui, session, &admin, &request.groups).await?;
         if service.kind == Kind::Share {
             check_for_share_group(&request)?;
         }

@@ -11,7 +11,7 @@ use super::{Defaults, values};
 use crate::args::names;
 use crate::args::time::parse_duration;
 use crate::args::tool::Purpose;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::tools::perf_test::consumer::{self, ConsumerTest, Topics};
 use crate::tools::perf_test::{summary, warn_of_debug_build};
@@ -66,7 +66,7 @@ struct Args {
 impl Verb for Args {
     type Request = Request<ConsumerTest>;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Self::Request> {
+    fn request(self, ui: &Ui) -> CliResult<Self::Request> {
         warn_of_debug_build(ui)?;
 
         let mut reading = self.reading.reading(ui, self.clients.unwrap_or(1).into())?;
@@ -98,14 +98,14 @@ impl Verb for Args {
         }))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Self::Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Self::Request) -> CliResult {
         request.test.reading.judging.prepare()?;
 
         if request.prints_header && request.test.reading.has_columns(ui) {
             consumer::print_header(ui, request.test.reading.test.is_detailed)?;
         }
 
-        let cluster = request.choose_cluster(ui, servers)?;
-        consumer::run(ui, cluster, request.test).await
+        let cluster = request.choose_cluster(ui, session)?;
+        consumer::run(ui, session, cluster, request.test).await
     }
 }

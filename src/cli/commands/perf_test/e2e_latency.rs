@@ -10,7 +10,7 @@ use super::{DEFAULT_RECORD_BYTES, Defaults, values, warn_of_no_effect};
 use crate::args::byte_size;
 use crate::args::names;
 use crate::args::tool::Purpose;
-use crate::cluster::{Choice, ConnectionOptions, ServerArgs};
+use crate::cluster::{ConnectionOptions, Session};
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::tools::perf_test::e2e_latency::{self, ACKS, LatencyTest};
 use crate::tools::perf_test::{summary, warn_of_debug_build};
@@ -88,14 +88,14 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(mut self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(mut self, ui: &Ui) -> CliResult<Request> {
         warn_of_debug_build(ui)?;
 
         let mut servers = None;
         if !self.deprecated_words.is_empty() {
             servers = self.name.take();
             self.read_deprecated_words()?;
-            ui.print_err("warning: positional arguments are deprecated; use --bootstrap-server, --topic, --num-records, --producer-acks, --record-size and --command-config instead")?;
+            ui.warn("warning: positional arguments are deprecated; use --bootstrap-server, --topic, --num-records, --producer-acks, --record-size and --command-config instead")?;
         }
 
         Ok(Request {
@@ -105,17 +105,17 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
         request.test.judging.prepare()?;
 
-        let given = servers.given();
+        let given = session.options().given();
         let given = ConnectionOptions {
             servers: given.servers.or(request.servers.as_deref()),
             config_file: given.config_file.or(request.config_file.as_deref()),
             ..given
         };
 
-        e2e_latency::run(ui, Choice::new(ui, given)?, request.test).await
+        e2e_latency::run(ui, session, session.choose_with(ui, given)?, request.test).await
     }
 }
 
@@ -138,7 +138,7 @@ impl Args {
         Ok(())
     }
 
-    fn into_test(self, ui: &mut Ui) -> CliResult<LatencyTest> {
+    fn into_test(self, ui: &Ui) -> CliResult<LatencyTest> {
         let headers = self.num_headers.unwrap_or(0);
         if headers == 0 && self.record_header_key_size.is_some() {
             warn_of_no_effect(ui, "record-header-key-size", "without --num-headers")?;

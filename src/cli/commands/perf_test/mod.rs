@@ -57,20 +57,20 @@ impl Defaults {
     }
 
     /// Prints them as the options that change them.
-    fn print(&self, ui: &mut Ui) -> CliResult {
+    fn print(&self, ui: &Ui) -> CliResult {
         if self.options.is_empty() {
             return Ok(());
         }
 
-        ui.print_err(&format!("using {}", self.options.join(" ")))
+        ui.warn(&format!("using {}", self.options.join(" ")))
     }
 }
 
-fn warn_of_deprecated(ui: &mut Ui, old: &str, new: &str) -> CliResult {
-    ui.print_err(&format!("warning: --{old} is deprecated; use --{new} instead"))
+fn warn_of_deprecated(ui: &Ui, old: &str, new: &str) -> CliResult {
+    ui.warn(&format!("warning: --{old} is deprecated; use --{new} instead"))
 }
 
 /// `circumstance` completes the sentence, such as "without --payload-file".
-fn warn_of_no_effect(ui: &mut Ui, option: &str, circumstance: &str) -> CliResult {
-    ui.print_err(&format!("warning: --{option} has no effect {circumstance}"))
+fn warn_of_no_effect(ui: &Ui, option: &str, circumstance: &str) -> CliResult {
+    ui.warn(&format!("warning: --{option} has no effect {circumstance}"))
 }

@@ -17,7 +17,7 @@ use super::verdict::VerdictArgs;
 use super::{DEFAULT_RECORD_BYTES, DEFAULT_RECORDS, Defaults, values, warn_of_deprecated};
 use crate::args::names;
 use crate::args::tool::Purpose;
-use crate::cluster::{Choice, ConnectionOptions, ServerArgs};
+use crate::cluster::{ConnectionOptions, Session};
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::tools::perf_test::producer::{self, Conduct, DEFAULT_REPORTING_INTERVAL_MS, Workload};
 use crate::tools::perf_test::{OnSignal, Tuning, summary, warn_of_debug_build};
@@ -103,12 +103,14 @@ struct Request {
     /// The values of the deprecated options.
     properties: Properties,
     config_file: Option<String>,
+    /// What Kafka's tool prints about the payload file.
+    notices: Vec<String>,
 }
 
 impl Verb for Args {
     type Request = Request;
 
-    fn request(mut self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(mut self, ui: &Ui) -> CliResult<Request> {
         warn_of_debug_build(ui)?;
         self.warn(ui)?;
 
@@ -117,7 +119,8 @@ impl Verb for Args {
         }
 
         let mut defaults = Defaults::default();
-        let workload = self.workload(ui, &mut defaults)?;
+        let mut notices = Vec::new();
+        let workload = self.workload(ui, &mut defaults, &mut notices)?;
         let library = defaults.fill("library", self.sending.library.map(Library::from), Library::Librdkafka);
 
         let conduct = Conduct {
@@ -144,13 +147,15 @@ impl Verb for Args {
             tuning: self.sending.tuning.into(),
             properties,
             config_file: self.producer_config,
+            notices,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        request.notices.iter().try_for_each(|notice| ui.print_notice(notice))?;
         request.conduct.judging.prepare()?;
 
-        let given = servers.given();
+        let given = session.options().given();
         let given = ConnectionOptions {
             servers: given.servers.or(request.properties.get("bootstrap.servers")),
             config_file: given.config_file.or(request.config_file.as_deref()),
@@ -158,10 +163,12 @@ impl Verb for Args {
             ..given
         };
         let library = request.conduct.options.library;
-        let cluster = Choice::new(ui, given)?.also_reading(|key| library.has_own_property(key));
+        let cluster = session
+            .choose_with(ui, given)?
+            .also_reading(|key| library.has_own_property(key));
         let typed = cluster.overrides().clone();
 
-        let mut plan = request.workload.into_plan(ui, cluster)?;
+        let mut plan = request.workload.into_plan(ui, session, cluster)?;
         request.tuning.apply(ui, &typed, &mut plan.props)?;
 
         producer::run(ui, plan, request.conduct).await
@@ -169,7 +176,7 @@ impl Verb for Args {
 }
 
 impl Args {
-    fn warn(&self, ui: &mut Ui) -> CliResult {
+    fn warn(&self, ui: &Ui) -> CliResult {
         if !self.producer_props.is_empty() {
             warn_of_deprecated(ui, "producer-props", "command-property")?;
         }
@@ -179,7 +186,7 @@ impl Args {
         Ok(())
     }
 
-    fn workload(&self, ui: &mut Ui, defaults: &mut Defaults) -> CliResult<Workload> {
+    fn workload(&self, ui: &Ui, defaults: &mut Defaults, notices: &mut Vec<String>) -> CliResult<Workload> {
         let records = match self.load.duration {
             Some(_) => self.sending.num_records.unwrap_or(UNLIMITED),
             None => defaults.fill("num-records", self.sending.num_records, DEFAULT_RECORDS),
@@ -195,7 +202,7 @@ impl Args {
             )));
         }
 
-        let payload = match self.sending.users_values(ui)? {
+        let payload = match self.sending.users_values(ui, notices)? {
             Some(payload) => payload,
             None if self.sending.record_size == Some(0) => {
                 return Err(CliError::usage("--record-size must be greater than zero"));

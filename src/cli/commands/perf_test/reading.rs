@@ -9,7 +9,7 @@ use kt_perf::threshold::Scope;
 use super::verdict::VerdictArgs;
 use super::{values, warn_of_deprecated, warn_of_no_effect};
 use crate::args::byte_size;
-use crate::cluster::{Choice, ConnectionOptions, ServerArgs};
+use crate::cluster::{Choice, ConnectionOptions, Session};
 use crate::tools::perf_test::kafka_text;
 use crate::tools::perf_test::reading::Reading;
 use crate::{CliError, CliResult, Ui};
@@ -76,16 +76,16 @@ pub(super) struct Request<T> {
 }
 
 impl<T> Request<T> {
-    pub fn choose_cluster(&self, ui: &Ui, servers: &ServerArgs) -> CliResult<Choice> {
-        let given = servers.given();
+    pub fn choose_cluster(&self, ui: &Ui, session: &Session) -> CliResult<Choice> {
+        let given = session.options().given();
         let config_file = given.config_file.or(self.config_file.as_deref());
 
-        Choice::new(ui, ConnectionOptions { config_file, ..given })
+        session.choose_with(ui, ConnectionOptions { config_file, ..given })
     }
 }
 
 impl ReadingArgs {
-    pub fn reading(&self, ui: &mut Ui, clients: usize) -> CliResult<Reading> {
+    pub fn reading(&self, ui: &Ui, clients: usize) -> CliResult<Reading> {
         self.warn(ui)?;
 
         let interval_ms = self.reporting_interval.unwrap_or(DEFAULT_INTERVAL_MS);
@@ -121,7 +121,7 @@ impl ReadingArgs {
         }
     }
 
-    fn warn(&self, ui: &mut Ui) -> CliResult {
+    fn warn(&self, ui: &Ui) -> CliResult {
         if self.messages.is_some() {
             warn_of_deprecated(ui, "messages", "num-records")?;
         }

@@ -56,14 +56,14 @@ pub(super) struct SendingArgs {
 
 impl SendingArgs {
     /// Returns `None` if the values are to be random.
-    pub fn users_values(&self, ui: &mut Ui) -> CliResult<Option<Payload>> {
+    pub fn users_values(&self, ui: &Ui, notices: &mut Vec<String>) -> CliResult<Option<Payload>> {
         if let Some(path) = &self.payload_file {
             let file = PayloadFile {
                 path,
                 delimiter: self.payload_delimiter.as_deref().unwrap_or(DEFAULT_DELIMITER),
                 reads_like_java: false,
             };
-            return file.read(ui).map(Some);
+            return file.load(ui, notices).map(Some);
         }
 
         if self.payload_delimiter.is_some() {

@@ -6,7 +6,7 @@ use super::reading::{ReadingArgs, Request};
 use super::{DEFAULT_RECORDS, Defaults, values, warn_of_no_effect};
 use crate::args::names;
 use crate::args::tool::Purpose;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::tools::perf_test::share_consumer::{self, DEFAULT_GROUP, ShareConsumerTest};
 use crate::tools::perf_test::{OnSignal, kafka_text, summary, warn_of_debug_build};
@@ -52,7 +52,7 @@ struct Args {
 impl Verb for Args {
     type Request = Request<ShareConsumerTest>;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Self::Request> {
+    fn request(self, ui: &Ui) -> CliResult<Self::Request> {
         warn_of_debug_build(ui)?;
         if self.show_consumer_stats && !kafka_text(ui) {
             warn_of_no_effect(ui, "show-consumer-stats", "with JSON or CSV")?;
@@ -73,14 +73,14 @@ impl Verb for Args {
         }))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Self::Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Self::Request) -> CliResult {
         request.test.reading.judging.prepare()?;
 
         if request.prints_header && (request.test.reading.has_columns(ui) || request.test.prints_each_consumer) {
             share_consumer::print_header(ui)?;
         }
 
-        let cluster = request.choose_cluster(ui, servers)?;
-        share_consumer::run(ui, cluster, request.test).await
+        let cluster = request.choose_cluster(ui, session)?;
+        share_consumer::run(ui, session, cluster, request.test).await
     }
 }

@@ -6,7 +6,7 @@ use kt_ops::plan::Plans;
 
 use super::entity::{ENTITY, EntityArgs};
 use crate::args::units;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
 use crate::{CliResult, Ui};
@@ -63,27 +63,36 @@ fn parse_quota(pair: &str) -> Result<Quota, InvalidQuota> {
     }
 }
 
+struct Request {
+    alteration: QuotaAlteration,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
+}
+
 impl Verb for Args {
-    type Request = QuotaAlteration;
+    type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<QuotaAlteration> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, _: &Ui) -> CliResult<Request> {
         let quotas = self.config.into_iter().chain(self.quotas);
-        Ok(QuotaAlteration {
+        let alteration = QuotaAlteration {
             entity: self.owner.into_entity()?,
             ops: quotas.map(|quota| (quota.name, Some(quota.value))).collect(),
+        };
+
+        Ok(Request {
+            alteration,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, alteration: QuotaAlteration) -> CliResult {
-        let access = ui.access(true, false);
-        let admin = servers.admin(ui, access).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
+        let admin = session.admin(ui, access).await?;
 
         let mut plans = Plans::default();
-        plans.push([alteration]);
+        plans.push([request.alteration]);
         plans.read(&admin).await;
 
-        nouns::apply(ui, &admin, &plans).await
+        nouns::apply(ui, session, &admin, &plans).await
     }
 }

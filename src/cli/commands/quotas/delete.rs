@@ -7,7 +7,7 @@ use kt_ops::plan::quotas::{all_quotas, sorted};
 
 use super::entity::{ENTITY, EntityArgs};
 use crate::args::names;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
 use crate::{CliError, CliResult, Ui};
@@ -39,24 +39,29 @@ struct Request {
     entity: QuotaEntity,
     /// Empty means all.
     names: Vec<String>,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
 }
 
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, _: &Ui) -> CliResult<Request> {
         Ok(Request {
             entity: self.owner.into_entity()?,
             names: [self.config, self.quotas].concat(),
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        let Request { entity, names } = request;
-        let access = ui.access(true, false);
-        let admin = servers.admin(ui, access).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let Request {
+            entity,
+            names,
+            is_dry_run,
+        } = request;
+        let access = session.begin_change(ui, is_dry_run);
+        let admin = session.admin(ui, access).await?;
 
         let Some(mut present) = all_quotas(&admin).await?.remove(&sorted(entity.clone())) else {
             return Err(not_found(ui, "that entity has no quotas"));
@@ -74,7 +79,7 @@ impl Verb for Args {
         plans.push([QuotaAlteration { entity, ops }]);
         plans.read(&admin).await;
 
-        nouns::apply(ui, &admin, &plans).await
+        nouns::apply(ui, session, &admin, &plans).await
     }
 }
 

@@ -6,7 +6,7 @@ use kt_ops::plan::quotas::all_quotas;
 use serde_json::{Value, json};
 
 use super::entity::{DEFAULT, ENTITY, EntityArgs};
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliResult, Ui};
@@ -30,12 +30,12 @@ struct Args {
 impl Verb for Args {
     type Request = QuotaEntity;
 
-    fn request(self, _: &mut Ui) -> CliResult<QuotaEntity> {
+    fn request(self, _: &Ui) -> CliResult<QuotaEntity> {
         Ok(self.owner.into_parts())
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, wanted: QuotaEntity) -> CliResult {
-        let admin = servers.admin(ui, Access::Read).await?;
+    async fn run(ui: &mut Ui, session: &Session, wanted: QuotaEntity) -> CliResult {
+        let admin = session.admin(ui, Access::Read).await?;
 
         let mut rows = Vec::new();
         for (entity, quotas) in all_quotas(&admin).await? {

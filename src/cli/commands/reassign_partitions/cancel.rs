@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::shared::{ADVANCED, Controllers, read_plan};
 use crate::args::names;
 use crate::args::time::parse_duration;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::reassign_partitions::cancel::{self, CancelPlan, Selection};
 use crate::tools::reassign_partitions::connect;
@@ -53,14 +53,14 @@ struct Args {
 struct Request {
     cancel: CancelPlan,
     controllers: Controllers,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
 }
 
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, _: &Ui) -> CliResult<Request> {
         let moves = match &self.reassignment_json_file {
             Some(path) => Selection::Plan(read_plan(path)?),
             None if self.all => Selection::All,
@@ -76,11 +76,13 @@ impl Verb for Args {
         Ok(Request {
             cancel,
             controllers: self.controllers,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, mut request: Request) -> CliResult {
-        let mut target = request.controllers.open(ui, servers, Access::Change)?;
+    async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
+        let mut target = request.controllers.open(ui, session, access)?;
         let admin = connect(ui, &mut target).await?;
 
         if admin.uses_controllers() {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::shared::{ADVANCED, PlanFile, Waiting, connect};
 use crate::args::time::parse_duration;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{ServerArgs, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::shared::moving::parse_rate;
 use crate::tools::reassign_partitions::execute::{self, ExecutePlan};
@@ -62,14 +62,14 @@ struct Request {
     waiting: Waiting,
     /// The options that were given, but have no effect on moves in phases.
     unused_in_phases: Vec<&'static str>,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
 }
 
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, _: &Ui) -> CliResult<Request> {
         let unused_in_phases = [
             self.additional.then_some("--additional"),
             self.replica_alter_log_dirs_throttle
@@ -90,20 +90,22 @@ impl Verb for Args {
             execute,
             waiting: self.waiting,
             unused_in_phases: unused_in_phases.into_iter().flatten().collect(),
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        request.waiting.warn_if_misread(ui, servers)?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
+        request.waiting.warn_if_misread(ui, session)?;
 
-        let admin = connect(ui, servers, Access::Change).await?;
-        if !request.waiting.is_requested(servers) {
+        let admin = connect(ui, session, access).await?;
+        if !request.waiting.is_requested(session) {
             return execute::run(ui, &admin, &request.execute).await;
         }
 
         for option in request.unused_in_phases {
             ui.print_err(&format!("warning: {option} has no effect with --wait"))?;
         }
-        execute::run_in_phases(ui, &admin, &request.execute, request.waiting.wait_timeout).await
+        execute::run_in_phases(ui, session, &admin, &request.execute, request.waiting.wait_timeout).await
     }
 }

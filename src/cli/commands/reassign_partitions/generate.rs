@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::shared::{connect, parse_broker_ids, read_json};
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::shared::json_layouts::TopicsToMove;
 use crate::tools::reassign_partitions::generate::{self, GeneratePlan};
@@ -39,7 +39,7 @@ struct Args {
 impl Verb for Args {
     type Request = GeneratePlan;
 
-    fn request(self, _: &mut Ui) -> CliResult<GeneratePlan> {
+    fn request(self, _: &Ui) -> CliResult<GeneratePlan> {
         let text = read_json::<TopicsToMove>(&self.topics_to_move_json_file)?;
 
         Ok(GeneratePlan {
@@ -50,8 +50,8 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: GeneratePlan) -> CliResult {
-        let admin = connect(ui, servers, Access::Read).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: GeneratePlan) -> CliResult {
+        let admin = connect(ui, session, Access::Read).await?;
 
         generate::run(ui, &admin, &request).await
     }

@@ -1,7 +1,7 @@
 //! `kt reassign-partitions list`
 
 use super::shared::Controllers;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::tools::reassign_partitions::{connect, list};
 use crate::{CliResult, Ui};
@@ -27,12 +27,12 @@ struct Args {
 impl Verb for Args {
     type Request = Controllers;
 
-    fn request(self, _: &mut Ui) -> CliResult<Controllers> {
+    fn request(self, _: &Ui) -> CliResult<Controllers> {
         Ok(self.controllers)
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, controllers: Controllers) -> CliResult {
-        let mut target = controllers.open(ui, servers, Access::Read)?;
+    async fn run(ui: &mut Ui, session: &Session, controllers: Controllers) -> CliResult {
+        let mut target = controllers.open(ui, session, Access::Read)?;
         let admin = connect(ui, &mut target).await?;
 
         list::run(ui, &admin).await

@@ -5,7 +5,7 @@ use kt_formats::TopicPartition;
 use super::execute::DEFAULT_TIMEOUT;
 use super::shared::{Waiting, connect};
 use crate::args::names;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{ServerArgs, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::shared::moving::parse_rate;
 use crate::tools::reassign_partitions::execute::{self, ExecutePlan};
@@ -53,14 +53,14 @@ struct Args {
 struct Request {
     execute: ExecutePlan,
     waiting: Waiting,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
 }
 
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, _: &Ui) -> CliResult<Request> {
         let partition = TopicPartition::new(self.topic.or(self.of_topic).unwrap_or_default(), self.partition);
         let execute = ExecutePlan {
             plan: Plan {
@@ -78,13 +78,15 @@ impl Verb for Args {
         Ok(Request {
             execute,
             waiting: self.waiting,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        request.waiting.warn_if_misread(ui, servers)?;
-        let admin = connect(ui, servers, Access::Change).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
+        request.waiting.warn_if_misread(ui, session)?;
+        let admin = connect(ui, session, access).await?;
 
-        execute::run_in_phases(ui, &admin, &request.execute, request.waiting.wait_timeout).await
+        execute::run_in_phases(ui, session, &admin, &request.execute, request.waiting.wait_timeout).await
     }
 }

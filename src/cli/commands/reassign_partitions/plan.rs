@@ -9,7 +9,7 @@ use kt_ops::reassign::planner::Goal;
 use kt_ops::reassign::planner::direct::Replacement;
 
 use super::shared::{ADVANCED, Waiting, parse_broker_ids};
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, ServerArgs, Session};
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::shared::moving::parse_rate;
 use crate::shared::topic_filter::TopicFilter;
@@ -138,7 +138,7 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         let goals = [
             self.drain.map(Goal::Drain),
             self.add.map(Goal::Add),
@@ -152,7 +152,7 @@ impl Verb for Args {
 
         let has_pace = self.throttle.is_some() || self.phase_size.is_some();
         if goal.is_none() && (has_pace || self.topics.is_some() || self.disable_rack_aware) {
-            ui.print_err("warning: the options for a plan have no effect on a snapshot, which has the whole cluster")?;
+            ui.warn("warning: the options for a plan have no effect on a snapshot, which has the whole cluster")?;
         }
 
         let topics = self.topics.as_deref().map(TopicFilter::include).transpose();
@@ -179,21 +179,21 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
         if request.executes {
-            request.waiting.warn_if_misread(ui, servers)?;
+            request.waiting.warn_if_misread(ui, session)?;
         }
-        let execution = request.execution(request.waiting.is_requested(servers))?;
+        let execution = request.execution(request.waiting.is_requested(session))?;
 
         if let Some(path) = &request.snapshot {
             let snapshot = plan_moves::read_snapshot(path)?;
             return plan_moves::propose(ui, snapshot, &request.plan, &BTreeSet::new()).map(drop);
         }
 
-        let admin = servers
+        let admin = session
             .admin(ui, Access::change_if(execution != Execution::None))
             .await?;
-        plan_moves::run(ui, &admin, &request.plan, execution).await
+        plan_moves::run(ui, session, &admin, &request.plan, execution).await
     }
 }
 

@@ -8,7 +8,7 @@ use kt_formats::text::{self, json};
 use serde::de::DeserializeOwned;
 
 use crate::args::time::parse_duration;
-use crate::cluster::{Access, Choice, ConnectionOptions, ServerArgs, Target};
+use crate::cluster::{Access, ConnectionOptions, Session, Target};
 use crate::shared::json_layouts::{Partitions, Reassignment};
 use crate::shared::plan_file;
 use crate::tools::reassign_partitions::{self as tool, plan::Plan};
@@ -46,13 +46,13 @@ pub(super) struct Waiting {
 }
 
 impl Waiting {
-    pub fn is_requested(&self, servers: &ServerArgs) -> bool {
-        self.wait_timeout.is_some() || servers.has_bare_wait()
+    pub fn is_requested(&self, session: &Session) -> bool {
+        self.wait_timeout.is_some() || session.options().has_bare_wait()
     }
 
-    pub fn warn_if_misread(&self, ui: &mut Ui, servers: &ServerArgs) -> CliResult {
-        match servers.wait_limits().next() {
-            Some(limit) if !self.is_requested(servers) => ui.print_err(&format!(
+    pub fn warn_if_misread(&self, ui: &mut Ui, session: &Session) -> CliResult {
+        match session.options().wait_limits().next() {
+            Some(limit) if !self.is_requested(session) => ui.print_err(&format!(
                 "warning: --wait {limit} only limits the time for connecting; to wait that long for the moves, use --wait-timeout {limit}"
             )),
             _ => Ok(()),
@@ -73,18 +73,18 @@ pub(super) struct Controllers {
 }
 
 impl Controllers {
-    pub fn open(&self, ui: &Ui, servers: &ServerArgs, access: Access) -> CliResult<Target> {
+    pub fn open(&self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
         let given = ConnectionOptions {
             controllers: self.bootstrap_controller.as_deref(),
-            ..servers.given()
+            ..session.options().given()
         };
 
-        Choice::new(ui, given)?.open_for_admin(ui, access)
+        session.choose_with(ui, given)?.open_for_admin(ui, session, access)
     }
 }
 
-pub(super) async fn connect(ui: &mut Ui, servers: &ServerArgs, access: Access) -> CliResult<Admin> {
-    let mut target = Controllers::default().open(ui, servers, access)?;
+pub(super) async fn connect(ui: &mut Ui, session: &Session, access: Access) -> CliResult<Admin> {
+    let mut target = Controllers::default().open(ui, session, access)?;
 
     tool::connect(ui, &mut target).await
 }

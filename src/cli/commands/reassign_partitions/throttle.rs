@@ -1,7 +1,7 @@
 //! `kt reassign-partitions throttle`
 
 use super::shared::connect;
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::shared::moving::parse_rate;
 use crate::tools::reassign_partitions::throttle;
@@ -27,18 +27,26 @@ struct Args {
     dry_run: bool,
 }
 
+struct Request {
+    rate: i64,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
+}
+
 impl Verb for Args {
-    type Request = i64;
+    type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<i64> {
-        ui.rehearse_if(self.dry_run);
-
-        Ok(self.rate)
+    fn request(self, _: &Ui) -> CliResult<Request> {
+        Ok(Request {
+            rate: self.rate,
+            is_dry_run: self.dry_run,
+        })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, rate: i64) -> CliResult {
-        let admin = connect(ui, servers, Access::Change).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let access = session.begin_change(ui, request.is_dry_run);
+        let admin = connect(ui, session, access).await?;
 
-        throttle::change(ui, &admin, rate).await
+        throttle::change(ui, session, &admin, request.rate).await
     }
 }

@@ -1,7 +1,7 @@
 //! `kt reassign-partitions verify`
 
 use super::shared::{PlanFile, connect};
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::tools::reassign_partitions::verify::{self, VerifyPlan};
 use crate::{CliResult, Ui};
@@ -29,22 +29,36 @@ struct Args {
     dry_run: bool,
 }
 
+struct Request {
+    verify: VerifyPlan,
+    /// Whether `--dry-run` was given.
+    is_dry_run: bool,
+}
+
 impl Verb for Args {
-    type Request = VerifyPlan;
+    type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<VerifyPlan> {
-        // Removing the throttles is the only change that it makes.
-        ui.rehearse_if(self.dry_run && !self.preserve_throttles);
-
-        Ok(VerifyPlan {
+    fn request(self, _: &Ui) -> CliResult<Request> {
+        let verify = VerifyPlan {
             plan: self.plan.read()?,
             preserves_throttles: self.preserve_throttles,
+        };
+
+        Ok(Request {
+            verify,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: VerifyPlan) -> CliResult {
-        let admin = connect(ui, servers, Access::change_if(!request.preserves_throttles)).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        // Removing the throttles is the only change that this verb makes.
+        let access = if request.verify.preserves_throttles {
+            Access::Read
+        } else {
+            session.begin_change(ui, request.is_dry_run)
+        };
+        let admin = connect(ui, session, access).await?;
 
-        verify::run(ui, &admin, &request).await
+        verify::run(ui, session, &admin, &request.verify).await
     }
 }

@@ -14,23 +14,19 @@ fn pass<T: Default>(
     edit: Option<Edit>,
     make: impl FnOnce() -> Result<T, ClientError>,
 ) -> CliResult<T> {
-    Ok(
-        match ui.changes.gate(Origin {
-            servers: registry.url().to_owned(),
-            ..Origin::default()
-        }) {
-            Some(gate) => gate
-                .around_unsure(edit.into_iter().collect(), make, ClientError::may_be_applied)?
-                .unwrap_or_default(),
-            None => make()?,
-        },
-    )
+    let gate = ui.session().gate(Origin {
+        servers: registry.url().to_owned(),
+        ..Origin::default()
+    });
+    let made = gate.around_unsure(edit.into_iter().collect(), make, ClientError::may_be_applied)?;
+
+    Ok(made.unwrap_or_default())
 }
 
 /// The state before. A change can do without it, unless the registry is away, but a dry run cannot.
 fn known<T>(ui: &Ui, read: Result<T, ClientError>) -> CliResult<Option<T>> {
     match read {
-        Err(e) if ui.is_rehearsing() || matches!(e, ClientError::Unreachable { .. }) => Err(e.into()),
+        Err(e) if ui.session().is_dry_run() || matches!(e, ClientError::Unreachable { .. }) => Err(e.into()),
         read => Ok(read.ok()),
     }
 }
@@ -44,7 +40,7 @@ pub fn register(ui: &Ui, registry: &Client, subject: &str, schema: &SchemaText, 
         ))
     };
     let edit = known(ui, registration(registry, subject, schema, normalize))?.unwrap_or_else(unread);
-    if let Some(edit) = edit.as_ref().filter(|_| ui.is_rehearsing()) {
+    if let Some(edit) = edit.as_ref().filter(|_| ui.session().is_dry_run()) {
         registry.parse(subject, schema)?;
         if edit.before != State::Absent
             && let Some(why) = registry.incompatibilities(subject, None, schema)?

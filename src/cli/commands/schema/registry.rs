@@ -49,7 +49,9 @@ impl RegistryArgs {
             overrides: self.route.properties()?,
             ..ConnectionOptions::default()
         };
-        let mut props = Choice::in_context(ui, self.context.as_deref(), given)?.props().clone();
+        let mut props = Choice::in_context(ui, &ui.session(), self.context.as_deref(), given)?
+            .props()
+            .clone();
         if let Some(url) = &self.schema_registry {
             props.set(URL, url);
         }
@@ -64,7 +66,7 @@ impl RegistryArgs {
     /// See above.
     pub fn client_for_change(&self, ui: &Ui) -> CliResult<Client> {
         let (client, props) = self.connect(ui)?;
-        if !self.yes && !ui.has_yes() && !ui.is_rehearsing() {
+        if !self.yes && !ui.has_yes() && !ui.session().is_dry_run() {
             check_protection(&props)?;
         }
         Ok(client)

@@ -5,7 +5,7 @@ use kt_ops::reassign::mover::Pace;
 use super::configs;
 use super::names::TopicNames;
 use crate::args::names;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::shared::moving::parse_rate;
 use crate::tools::topics::Request;
@@ -68,9 +68,7 @@ struct Args {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(mut self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(mut self, ui: &Ui) -> CliResult<Request> {
         let words = self.topics.take_configs()?;
         self.config.extend(words);
 
@@ -79,27 +77,29 @@ impl Verb for Args {
             excludes_internal: false,
             allows_missing: self.if_exists,
         };
+        let is_dry_run = self.dry_run;
         let change = self.change(ui)?;
 
         Ok(Request::Alter(AlterTopics {
             prints_edits: true,
             selection,
             change,
+            is_dry_run,
         }))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        super::run(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        super::run(ui, session, request).await
     }
 }
 
 impl Args {
-    fn change(mut self, ui: &mut Ui) -> CliResult<Change> {
+    fn change(mut self, ui: &Ui) -> CliResult<Change> {
         // Kafka's script accepts this combination and ignores the option. A runbook must not begin to delete configs.
         let changes_layout = self.partitions.is_some() || self.replication_factor.is_some();
         if changes_layout && self.config.is_empty() && !self.delete_config.is_empty() {
             self.delete_config.clear();
-            ui.print_err(
+            ui.warn(
                 "warning: --delete-config has no effect here; to remove a config, run \
                  'kt topics alter TOPIC --delete-config NAME' on its own",
             )?;

@@ -6,7 +6,7 @@ use crate::args::units;
 use crate::{CliError, CliResult, Ui};
 
 /// Parses `KEY=VALUE` pairs, and expands the units of their values.
-pub(super) fn parse(ui: &mut Ui, pairs: &[String]) -> CliResult<Vec<(String, String)>> {
+pub(super) fn parse(ui: &Ui, pairs: &[String]) -> CliResult<Vec<(String, String)>> {
     let mut configs = IndexMap::new();
 
     for pair in pairs {
@@ -21,7 +21,7 @@ pub(super) fn parse(ui: &mut Ui, pairs: &[String]) -> CliResult<Vec<(String, Str
 
         // In Kafka, too, the last value applies.
         if configs.insert(key.to_owned(), units::expand(key, value)).is_some() {
-            ui.print_err(&format!("warning: {key} was given twice, and is set to {value}"))?;
+            ui.warn(&format!("warning: {key} was given twice, and is set to {value}"))?;
         }
     }
     Ok(configs.into_iter().collect())

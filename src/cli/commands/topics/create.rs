@@ -4,7 +4,7 @@ use indexmap::IndexSet;
 
 use super::configs;
 use super::names::TopicNames;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::topics::Request;
 use crate::tools::topics::assignment::{self, Assignment};
@@ -59,9 +59,7 @@ struct Args {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(mut self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(mut self, ui: &Ui) -> CliResult<Request> {
         let pairs = [self.config, self.topics.take_configs()?].concat();
         let names = IndexSet::<String>::from_iter(self.topics.arguments());
 
@@ -73,10 +71,11 @@ impl Verb for Args {
             configs: configs::parse(ui, &pairs)?,
             allows_existing: self.if_not_exists,
             template: self.like,
+            is_dry_run: self.dry_run,
         }))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        super::run(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        super::run(ui, session, request).await
     }
 }

@@ -1,7 +1,7 @@
 //! `kt topics delete`
 
 use super::names::TopicNames;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::topics::Request;
 use crate::tools::topics::delete::{DELETED, DeleteTopics};
@@ -39,9 +39,7 @@ struct Args {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, _: &Ui) -> CliResult<Request> {
         if self.if_exists {
             self.topics.refuse_configs()?;
         }
@@ -52,10 +50,13 @@ impl Verb for Args {
             allows_missing: self.if_exists,
         };
 
-        Ok(Request::Delete(DeleteTopics { selection }))
+        Ok(Request::Delete(DeleteTopics {
+            selection,
+            is_dry_run: self.dry_run,
+        }))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        super::run(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        super::run(ui, session, request).await
     }
 }

@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::names::TopicNames;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::topics::Request;
 use crate::tools::topics::describe::{DescribeTopics, OVERRIDES, PARTITIONS, PARTITIONS_PER_RESPONSE, View};
@@ -65,9 +65,9 @@ struct Args {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         if self.topic_id.is_some_and(|id| !id.is_nil()) && !self.topics.arguments().is_empty() {
-            ui.print_err("warning: with --topic-id, the names of topics have no effect")?;
+            ui.warn("warning: with --topic-id, the names of topics have no effect")?;
         }
 
         Ok(Request::Describe(DescribeTopics {
@@ -89,8 +89,8 @@ impl Verb for Args {
         }))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        super::run(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        super::run(ui, session, request).await
     }
 }
 

@@ -1,7 +1,7 @@
 //! `kt topics list`
 
 use super::names::TopicNames;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::topics::Request;
 use crate::tools::topics::list::{ListTopics, TOPICS};
@@ -37,7 +37,7 @@ struct Args {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, _: &mut Ui) -> CliResult<Request> {
+    fn request(self, _: &Ui) -> CliResult<Request> {
         let selection = Selection {
             topics: self.topics.to_read()?,
             excludes_internal: self.exclude_internal,
@@ -47,7 +47,7 @@ impl Verb for Args {
         Ok(Request::List(ListTopics { selection }))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        super::run(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        super::run(ui, session, request).await
     }
 }

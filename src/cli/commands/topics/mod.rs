@@ -11,7 +11,7 @@ mod purge;
 
 use super::definition::Noun;
 use crate::args::tool::Purpose;
-use crate::cluster::{Choice, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::tools::topics::{self, Request};
 use crate::{CliResult, Ui};
 
@@ -30,10 +30,15 @@ pub(crate) static NOUN: Noun = Noun {
     ],
 };
 
-async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-    let access = ui.access(request.is_change(), false);
-    let target = Choice::new(ui, servers.given())?.open_for_admin(ui, access)?;
+async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+    let access = if request.is_change() {
+        session.begin_change(ui, request.is_dry_run())
+    } else {
+        Access::Read
+    };
+
+    let target = session.choose(ui)?.open_for_admin(ui, session, access)?;
     let admin = topics::connect(ui, &target, request.lists_all_topics()).await?;
 
-    topics::run(ui, &target, &admin, request).await
+    topics::run(ui, session, &target, &admin, request).await
 }

@@ -1,7 +1,7 @@
 //! `kt topics purge`
 
 use super::names::TopicNames;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::tools::topics::Request;
 use crate::tools::topics::purge::PurgeTopics;
@@ -38,9 +38,7 @@ struct Args {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, ui: &mut Ui) -> CliResult<Request> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, _: &Ui) -> CliResult<Request> {
         if self.if_exists {
             self.topics.refuse_configs()?;
         }
@@ -51,10 +49,13 @@ impl Verb for Args {
             allows_missing: self.if_exists,
         };
 
-        Ok(Request::Purge(PurgeTopics { selection }))
+        Ok(Request::Purge(PurgeTopics {
+            selection,
+            is_dry_run: self.dry_run,
+        }))
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: Request) -> CliResult {
-        super::run(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        super::run(ui, session, request).await
     }
 }

@@ -5,7 +5,7 @@ use kt_client::admin::ScramMechanism;
 
 use super::credentials::{self, Action, ChangeUsers, parse_mechanism};
 use super::names::{NAMES, UserArgs};
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::commands::definition::{Command, Verb};
 use crate::{CliResult, Ui};
 
@@ -39,18 +39,17 @@ struct Args {
 impl Verb for Args {
     type Request = ChangeUsers;
 
-    fn request(self, ui: &mut Ui) -> CliResult<ChangeUsers> {
-        ui.rehearse_if(self.dry_run);
-
+    fn request(self, _: &Ui) -> CliResult<ChangeUsers> {
         Ok(ChangeUsers {
             action: Action::Create,
             users: self.users.into_names(),
             mechanism: self.mechanism,
             skips_inapplicable: self.if_not_exists,
+            is_dry_run: self.dry_run,
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: ChangeUsers) -> CliResult {
-        credentials::change(ui, servers, request).await
+    async fn run(ui: &mut Ui, session: &Session, request: ChangeUsers) -> CliResult {
+        credentials::change(ui, session, request).await
     }
 }

@@ -7,7 +7,7 @@ use kt_ops::plan::Plans;
 use kt_ops::plan::scram::{AlterCredentials, all_credentials};
 use kt_ops::words::shell_word;
 
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::shared::nouns;
 use crate::{CliError, CliResult, Ui};
 
@@ -31,6 +31,8 @@ pub(super) struct ChangeUsers {
     pub mechanism: Option<ScramMechanism>,
     /// Whether it is no error that a user to create exists, or that another does not.
     pub skips_inapplicable: bool,
+    /// Whether `--dry-run` was given.
+    pub is_dry_run: bool,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -41,9 +43,9 @@ pub(super) fn parse_mechanism(name: &str) -> Result<ScramMechanism, UnknownMecha
     ScramMechanism::by_name(&name.to_uppercase()).ok_or(UnknownMechanism)
 }
 
-pub(super) async fn change(ui: &mut Ui, servers: &ServerArgs, request: ChangeUsers) -> CliResult {
-    let access = ui.access(true, false);
-    let admin = servers.admin(ui, access).await?;
+pub(super) async fn change(ui: &mut Ui, session: &Session, request: ChangeUsers) -> CliResult {
+    let access = session.begin_change(ui, request.is_dry_run);
+    let admin = session.admin(ui, access).await?;
 
     let existing = all_credentials(&admin)
         .await
@@ -62,7 +64,7 @@ pub(super) async fn change(ui: &mut Ui, servers: &ServerArgs, request: ChangeUse
     }
 
     let alterations = match request.action {
-        Action::Create | Action::Alter => upsertions(ui, chosen)?,
+        Action::Create | Action::Alter => upsertions(session, chosen)?,
         Action::Delete => deletions(ui, chosen)?,
     };
     let has_deletions = request.action == Action::Delete && !alterations.is_empty();
@@ -77,7 +79,7 @@ pub(super) async fn change(ui: &mut Ui, servers: &ServerArgs, request: ChangeUse
     }
 
     plans.read(&admin).await;
-    nouns::apply(ui, &admin, &plans).await?;
+    nouns::apply(ui, session, &admin, &plans).await?;
 
     if has_deletions {
         let describe = ui.suggestion("users describe");
@@ -124,7 +126,7 @@ impl ChangeUsers {
     }
 }
 
-fn upsertions(ui: &mut Ui, chosen: Vec<(&str, Vec<Credential>)>) -> CliResult<Vec<ScramAlteration>> {
+fn upsertions(session: &Session, chosen: Vec<(&str, Vec<Credential>)>) -> CliResult<Vec<ScramAlteration>> {
     let mut alterations = Vec::new();
     let mut skipped_users = 0;
 
@@ -134,7 +136,7 @@ fn upsertions(ui: &mut Ui, chosen: Vec<(&str, Vec<Credential>)>) -> CliResult<Ve
             continue;
         }
 
-        let password = read_password(ui, user, std::mem::take(&mut skipped_users))?;
+        let password = read_password(session, user, std::mem::take(&mut skipped_users))?;
         for (mechanism, iterations) in credentials {
             alterations.push(ScramAlteration::Upsert {
                 user: user.to_owned(),
@@ -175,9 +177,9 @@ fn deletions(ui: &mut Ui, chosen: Vec<(&str, Vec<Credential>)>) -> CliResult<Vec
 }
 
 /// Standard input has a line for each user. Those of the `skipped_users` before this one must not become its password.
-fn read_password(ui: &mut Ui, user: &str, skipped_users: usize) -> CliResult<String> {
+fn read_password(session: &Session, user: &str, skipped_users: usize) -> CliResult<String> {
     // A dry run sends nothing.
-    if ui.is_rehearsing() {
+    if session.is_dry_run() {
         return Ok("unused".to_owned());
     }
 

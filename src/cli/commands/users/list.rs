@@ -4,7 +4,7 @@ use clap::ArgGroup;
 
 use super::directory::{self, ShowUsers};
 use super::names::{NAMES, UserArgs};
-use crate::cluster::{Access, ServerArgs};
+use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
 use crate::{CliResult, Ui};
 
@@ -27,7 +27,7 @@ struct Args {
 impl Verb for Args {
     type Request = ShowUsers;
 
-    fn request(self, _: &mut Ui) -> CliResult<ShowUsers> {
+    fn request(self, _: &Ui) -> CliResult<ShowUsers> {
         Ok(ShowUsers {
             names: self.users.into_names(),
             has_details: false,
@@ -35,8 +35,8 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: ShowUsers) -> CliResult {
-        let admin = servers.admin(ui, Access::Read).await?;
+    async fn run(ui: &mut Ui, session: &Session, request: ShowUsers) -> CliResult {
+        let admin = session.admin(ui, Access::Read).await?;
 
         directory::print(ui, &admin, request).await
     }

@@ -61,13 +61,13 @@ async fn attempt(ui: &mut Ui, options: &Parsed, action: Action) -> CliResult {
 /// Kafka reads the ACLs only after it has created its client, which decides the order of errors.
 async fn execute(ui: &mut Ui, admin: &Admin, options: &Parsed, action: Action) -> CliResult {
     match action {
-        Action::Add => acls::add(ui, admin, selection::to_add(options)?).await?,
+        Action::Add => acls::add(ui, &ui.session(), admin, selection::to_add(options)?).await?,
         Action::Remove => {
             let request = RemoveRules {
                 rules: selection::to_remove(options)?,
                 question: (!options.has(opt::FORCE)).then_some(confirm::ask as Question),
             };
-            acls::remove(ui, admin, request).await?;
+            acls::remove(ui, &ui.session(), admin, request).await?;
         }
         Action::List => {}
     }

@@ -78,5 +78,5 @@ async fn execute(ui: &mut Ui, admin: &Admin, options: &Parsed, entity: Entity) -
         changes: options::changes(options)?,
         passes_unknown_quotas: false,
     };
-    alter::run(ui, admin, request).await
+    alter::run(ui, &ui.session(), admin, request).await
 }

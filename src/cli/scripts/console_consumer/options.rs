@@ -84,7 +84,7 @@ pub(super) fn open_client(ui: &mut Ui, options: &Parsed) -> CliResult<Client> {
         may_commit: true,
     };
 
-    Client::open(ui, choice, &settings)
+    Client::open(ui, &ui.session(), choice, &settings)
 }
 
 /// Returns the cluster with the properties that options and files set, and the group id if they set one. Warns about

@@ -77,7 +77,9 @@ pub(crate) fn open(ui: &mut Ui, options: &Parsed) -> CliResult<Target> {
 
     let deletes = options.has(opt::DELETE) || options.has(opt::DELETE_OFFSETS);
     let resets = options.has(opt::RESET_OFFSETS) && options.has(opt::EXECUTE);
-    let access = ui.access(deletes || resets, options.has(opt::DRY_RUN));
+    let access = ui
+        .session()
+        .begin_script(ui, deletes || resets, options.has(opt::DRY_RUN));
 
     Target::open(ui, options, access).map_err(|e| match e {
         CliError::Request(e) => e.in_runtime_exception().into(),
@@ -97,7 +99,7 @@ pub(crate) async fn service(ui: &mut Ui, target: &Target, options: &Parsed, kind
         None => DEFAULT_TIMEOUT,
     };
 
-    Ok(Service::new(&admin, kind, timeout))
+    Ok(Service::new(&ui.session(), &admin, kind, timeout))
 }
 
 fn is_argument_error(e: &ApiError) -> bool {

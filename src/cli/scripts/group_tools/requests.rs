@@ -48,6 +48,7 @@ pub(super) fn delete(ui: &Ui, options: &Parsed) -> CliResult<DeleteGroups> {
         deletes_internal_topics: options.has(options::DELETE_ALL_INTERNAL_TOPICS),
         wait_inactive: wait_inactive(options)?,
         checks_first: ui.rules().checks_first,
+        is_dry_run: ui.session().is_dry_run(),
     })
 }
 
@@ -64,6 +65,7 @@ pub(super) fn delete_offsets(ui: &Ui, options: &Parsed) -> CliResult<DeleteOffse
         topics,
         wait_inactive: wait_inactive(options)?,
         checks_first: ui.rules().checks_first,
+        is_dry_run: ui.session().is_dry_run(),
     })
 }
 

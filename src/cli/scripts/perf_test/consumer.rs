@@ -84,5 +84,5 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         reading,
     };
 
-    consumer::run(ui, cluster, request).await
+    consumer::run(ui, &ui.session(), cluster, request).await
 }

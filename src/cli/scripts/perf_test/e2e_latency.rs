@@ -89,7 +89,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let request = request(&line.options)?;
     let cluster = Choice::new(ui, ConnectionOptions::of(&line.options)?)?;
 
-    e2e_latency::run(ui, cluster, request).await
+    e2e_latency::run(ui, &ui.session(), cluster, request).await
 }
 
 fn request(opts: &Parsed) -> CliResult<LatencyTest> {

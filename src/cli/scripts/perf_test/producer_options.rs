@@ -120,7 +120,7 @@ pub fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
         transaction_ms: ns.number(opt::TRANSACTION_DURATION_MS),
         prints_metrics: ns.has(opt::PRINT_METRICS),
     };
-    workload.into_plan(ui, choose_cluster(ui, ns)?)
+    workload.into_plan(ui, &ui.session(), choose_cluster(ui, ns)?)
 }
 
 fn check(ns: &Namespace) -> CliResult {

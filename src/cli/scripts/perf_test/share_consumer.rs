@@ -76,5 +76,5 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         reading: Reading { clients, ..reading },
     };
 
-    share_consumer::run(ui, cluster, request).await
+    share_consumer::run(ui, &ui.session(), cluster, request).await
 }

@@ -77,7 +77,7 @@ async fn act(ui: &mut Ui, admin: &Admin, opts: &Parsed, action: Action) -> CliRe
     match action {
         Action::Generate => tool::generate::run(ui, admin, &requests::generate(opts)?).await,
         Action::Execute => tool::execute::run(ui, admin, &requests::execute(opts)?).await,
-        Action::Verify => tool::verify::run(ui, admin, &requests::verify(opts)?).await,
+        Action::Verify => tool::verify::run(ui, &ui.session(), admin, &requests::verify(opts)?).await,
         Action::Cancel => tool::cancel::run(ui, admin, &requests::cancel(opts)?).await,
         Action::List => tool::list::run(ui, admin).await,
     }

@@ -39,7 +39,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         if let topics::Request::Create(create) = &request {
             log_config::check(&admin, create).await?;
         }
-        topics::run(ui, &target, &admin, request).await
+        topics::run(ui, &ui.session(), &target, &admin, request).await
     }
     .await;
 

@@ -26,6 +26,7 @@ pub fn read(ui: &Ui, action: Action, options: &Parsed) -> CliResult<Request> {
         Action::Alter => Request::Alter(alter(ui, options)?),
         Action::Delete => Request::Delete(DeleteTopics {
             selection: selection(options)?,
+            is_dry_run: false,
         }),
     })
 }
@@ -76,6 +77,7 @@ fn create(options: &Parsed) -> CliResult<CreateTopics> {
         configs: parse_configs(options.values(opt::CONFIG))?,
         allows_existing: options.has(opt::IF_NOT_EXISTS),
         template: None,
+        is_dry_run: false,
     })
 }
 
@@ -99,6 +101,7 @@ fn alter(ui: &Ui, options: &Parsed) -> CliResult<AlterTopics> {
         selection,
         change,
         prints_edits: false,
+        is_dry_run: false,
     })
 }
 

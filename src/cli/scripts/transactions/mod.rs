@@ -47,7 +47,8 @@ pub static TOOL: Tool = Tool {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let invoked = PROGRAM.read(ui, &line)?;
-    let access = ui.access(
+    let access = ui.session().begin_script(
+        ui,
         matches!(invoked.command, "abort" | "forceTerminateTransaction"),
         invoked.options.has(crate::args::opts::DRY_RUN),
     );

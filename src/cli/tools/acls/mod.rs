@@ -16,6 +16,7 @@ use kt_java::output::Older;
 use kt_ops::plan;
 use kt_ops::plan::acls::{AddAcls, RemoveAcls};
 
+use crate::cluster::Session;
 use crate::shared::nouns::DETAILS_TIMEOUT;
 use crate::ui::Format;
 use crate::{CliResult, Ui};
@@ -77,7 +78,7 @@ pub(crate) async fn list(ui: &mut Ui, admin: &Admin, request: ListAcls) -> CliRe
     render::print_list(ui, &found, &names)
 }
 
-pub(crate) async fn add(ui: &mut Ui, admin: &Admin, rules: Rules) -> CliResult {
+pub(crate) async fn add(ui: &mut Ui, session: &Session, admin: &Admin, rules: Rules) -> CliResult {
     let mut changes = Vec::new();
 
     for (pattern, entries) in rules {
@@ -109,7 +110,7 @@ pub(crate) async fn add(ui: &mut Ui, admin: &Admin, rules: Rules) -> CliResult {
             )?;
         }
         let added = plan::apply(admin, new.clone()).await?;
-        changes.extend(checked(ui, &new, added)?);
+        changes.extend(checked(ui, session, &new, added)?);
     }
 
     render::print_changes(ui, &changes)?;
@@ -119,7 +120,7 @@ pub(crate) async fn add(ui: &mut Ui, admin: &Admin, rules: Rules) -> CliResult {
     Ok(())
 }
 
-pub(crate) async fn remove(ui: &mut Ui, admin: &Admin, request: RemoveRules) -> CliResult {
+pub(crate) async fn remove(ui: &mut Ui, session: &Session, admin: &Admin, request: RemoveRules) -> CliResult {
     if ui.rules().checks_first {
         principals::refuse_user_as_resource(ui, admin, &request.rules).await?;
     }
@@ -137,7 +138,7 @@ pub(crate) async fn remove(ui: &mut Ui, admin: &Admin, request: RemoveRules) -> 
             filters.push(filter(pattern, None));
         }
 
-        let removed = apply_removal(ui, admin, RemoveAcls(filters)).await?;
+        let removed = apply_removal(ui, session, admin, RemoveAcls(filters)).await?;
         if ui.takes_notes() {
             note_what_remains(ui, admin, pattern, entries, removed.is_empty()).await?;
         }
@@ -147,13 +148,13 @@ pub(crate) async fn remove(ui: &mut Ui, admin: &Admin, request: RemoveRules) -> 
     render::print_changes(ui, &changes)
 }
 
-async fn apply_removal(ui: &Ui, admin: &Admin, change: RemoveAcls) -> CliResult<Vec<Changed>> {
+async fn apply_removal(ui: &Ui, session: &Session, admin: &Admin, change: RemoveAcls) -> CliResult<Vec<Changed>> {
     let mut removed = Vec::new();
 
     for matches in plan::apply(admin, change.clone()).await? {
         removed.extend(matches?);
     }
-    checked(ui, &change, removed)
+    checked(ui, session, &change, removed)
 }
 
 /// Kafka removes only exact matches, and `All` is an operation like any other. So a command that was meant to revoke
@@ -203,8 +204,13 @@ fn filter(pattern: &ResourcePattern, entry: Option<&AccessControlEntry>) -> AclB
 }
 
 /// Fails on the first error, as Kafka's tool does. Tables contain all errors instead.
-fn checked(ui: &Ui, change: &impl plan::Change, items: Items<AclBinding, ()>) -> CliResult<Vec<Changed>> {
-    let receipt = ui.changes.receipt_of(change);
+fn checked(
+    ui: &Ui,
+    session: &Session,
+    change: &impl plan::Change,
+    items: Items<AclBinding, ()>,
+) -> CliResult<Vec<Changed>> {
+    let receipt = session.changes().receipt_of(change);
     let mut changes = Vec::new();
 
     for (acl, outcome) in items {

@@ -8,6 +8,7 @@ use kt_ops::words::shell_word;
 
 use super::rules::Rules;
 use super::{apply_removal, describe, render};
+use crate::cluster::Session;
 use crate::ui::{Format, count};
 use crate::{CliError, CliResult, Ui};
 
@@ -22,6 +23,7 @@ pub(crate) struct RemoveOfPrincipals {
 /// `confirm` gets the ACLs first, and only those are removed.
 pub(crate) async fn remove(
     ui: &mut Ui,
+    session: &Session,
     admin: &Admin,
     request: &RemoveOfPrincipals,
     confirm: impl FnOnce(&mut Ui, &Rules) -> CliResult,
@@ -50,7 +52,7 @@ pub(crate) async fn remove(
 
     let mut removed = Vec::new();
     for change in RemoveAcls::exactly(theirs) {
-        removed.extend(apply_removal(ui, admin, change).await?);
+        removed.extend(apply_removal(ui, session, admin, change).await?);
     }
     if ui.format() == Format::Kafka {
         ui.note(&format!("removed {}", count(removed.len(), "ACL")))?;

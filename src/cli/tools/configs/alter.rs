@@ -16,6 +16,7 @@ use super::changes::Changes;
 use super::entity::{Entity, EntityType};
 use super::names::names_for;
 use super::{describe, for_each, quotas, resource, scram, with_timeout};
+use crate::cluster::Session;
 use crate::ui::edits;
 use crate::ui::table::Receipt;
 use crate::{CliError, CliResult, Ui};
@@ -54,7 +55,7 @@ struct Prepared {
     old: Old,
 }
 
-pub(crate) async fn run(ui: &mut Ui, admin: &Admin, mut request: AlterEntities) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut request: AlterEntities) -> CliResult {
     // ZooKeeper had a user's quotas and credentials in one node. The brokers have a request for each.
     if ui.has_removed_option("zookeeper")
         && let Some(credentials) = request.split_off_credentials()
@@ -74,7 +75,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, mut request: AlterEntities) 
     }
 
     // A dry run does this anyway, and a single change cannot fail halfway.
-    if all.len() > 1 && !ui.is_rehearsing() {
+    if all.len() > 1 && !session.is_dry_run() {
         validate(admin, &all).await?;
     }
 
@@ -83,7 +84,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, mut request: AlterEntities) 
             warn_of_ignored_keys(ui, entity, &request.changes, &old)?;
 
             let end = alteration.clone().apply(admin).await;
-            altered::print(ui, entity, &request.changes, &old, end, alteration.receipt(ui))
+            altered::print(ui, entity, &request.changes, &old, end, alteration.receipt(session))
         }
         Err(e) => altered::print(ui, entity, &request.changes, &Old::new(), Err(e), Receipt::default()),
     })
@@ -351,11 +352,11 @@ impl AlterEntities {
 }
 
 impl Alteration {
-    fn receipt(&self, ui: &Ui) -> Receipt {
+    fn receipt(&self, session: &Session) -> Receipt {
         match self {
-            Self::Configs(change) => ui.changes.receipt_of(change),
-            Self::Quotas(change) => ui.changes.receipt_of(change),
-            Self::Credentials(change) => ui.changes.receipt_of(change),
+            Self::Configs(change) => session.changes().receipt_of(change),
+            Self::Quotas(change) => session.changes().receipt_of(change),
+            Self::Credentials(change) => session.changes().receipt_of(change),
         }
     }
 

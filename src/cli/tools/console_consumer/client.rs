@@ -3,7 +3,7 @@
 use kt_client::props::Properties;
 use kt_java::hash::hash_map_order;
 
-use crate::cluster::{Access, Choice, properties_file};
+use crate::cluster::{Access, Choice, Session, properties_file};
 use crate::{CliError, CliResult, Ui};
 
 pub(crate) const DEFAULT_ISOLATION_LEVEL: &str = "read_uncommitted";
@@ -34,7 +34,7 @@ pub(crate) struct Client {
 impl Client {
     /// # Errors
     /// The options and properties contradict each other, or the consumer would commit to a protected cluster.
-    pub fn open(ui: &Ui, choice: Choice, settings: &ClientSettings) -> CliResult<Self> {
+    pub fn open(ui: &Ui, session: &Session, choice: Choice, settings: &ClientSettings) -> CliResult<Self> {
         let group = group_id(&choice, settings.group.as_deref(), "consumer.config")?;
         if group.is_some() && settings.has_partition {
             return Err(CliError::usage_with_help(
@@ -68,7 +68,7 @@ impl Client {
         }
 
         let props = properties_file::effective(props);
-        choice.open(ui, Access::of_consumer(&props))?;
+        choice.open_in(ui, session, Access::of_consumer(&props))?;
 
         Ok(Self { props, is_new_group })
     }

@@ -6,6 +6,7 @@ use kt_client::admin::{Admin, GroupListing, GroupState, GroupType, ListGroupsOpt
 use kt_formats::wire::ErrorCode;
 
 use super::{DEFAULT_TIMEOUT, DescribeGroups, Groups, Kind, Service};
+use crate::cluster::Session;
 use crate::shared::nouns::report_failure;
 use crate::ui::Format;
 use crate::{CliError, CliResult, Ui};
@@ -19,7 +20,7 @@ struct Batch {
 }
 
 /// Describes the groups kind by kind. A group that cannot be described does not hide those of other batches.
-pub(crate) async fn describe(ui: &mut Ui, admin: &Admin, request: &DescribeGroups) -> CliResult {
+pub(crate) async fn describe(ui: &mut Ui, session: &Session, admin: &Admin, request: &DescribeGroups) -> CliResult {
     let batches = find_batches(admin, &request.groups).await?;
 
     // Each kind has its own columns.
@@ -27,7 +28,7 @@ pub(crate) async fn describe(ui: &mut Ui, admin: &Admin, request: &DescribeGroup
         only_kind(ui, &batches)?;
     }
     if let [batch] = &batches[..] {
-        return Service::new(admin, batch.kind, DEFAULT_TIMEOUT)
+        return Service::new(session, admin, batch.kind, DEFAULT_TIMEOUT)
             .describe(ui, request)
             .await;
     }
@@ -36,7 +37,10 @@ pub(crate) async fn describe(ui: &mut Ui, admin: &Admin, request: &DescribeGroup
     ui.hold_sheets();
     for Batch { kind, groups } in batches {
         let part = DescribeGroups { groups, ..*request };
-        let result = match Service::new(admin, kind, DEFAULT_TIMEOUT).describe(ui, &part).await {
+        let result = match Service::new(session, admin, kind, DEFAULT_TIMEOUT)
+            .describe(ui, &part)
+            .await
+        {
             Err(CliError::Exception(e)) => Err(CliError::Request(e)),
             result => result,
         };
@@ -53,10 +57,10 @@ pub(crate) async fn describe(ui: &mut Ui, admin: &Admin, request: &DescribeGroup
 }
 
 /// The service that can change these groups. They must be of one kind, because each kind has its own plan.
-pub(crate) async fn service_for(ui: &Ui, admin: &Admin, groups: &Groups) -> CliResult<Service> {
+pub(crate) async fn service_for(ui: &Ui, session: &Session, admin: &Admin, groups: &Groups) -> CliResult<Service> {
     let kind = only_kind(ui, &find_batches(admin, groups).await?)?;
 
-    Ok(Service::new(admin, kind, DEFAULT_TIMEOUT))
+    Ok(Service::new(session, admin, kind, DEFAULT_TIMEOUT))
 }
 
 fn only_kind(ui: &Ui, batches: &[Batch]) -> CliResult<Kind> {

@@ -11,6 +11,7 @@ use kt_ops::plan::groups::DeleteGroup;
 use serde_json::json;
 
 use super::{DeleteGroups, Kind, Service, print_error};
+use crate::cluster::Session;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
@@ -34,7 +35,7 @@ pub(super) async fn of_consumers(ui: &mut Ui, service: &Service, request: &Delet
     service.wait_until_inactive(ui, &groups, request.wait_inactive).await?;
 
     let items = hash_map_order(delete(service, groups).await, |(group, _)| group);
-    print(ui, Kind::Consumer, &items)
+    print(ui, &service.session, Kind::Consumer, &items)
 }
 
 /// Fails if one of several groups does not exist. A single name needs no check, because its deletion reports that.
@@ -146,8 +147,8 @@ pub fn check(kind: Kind, groups: Vec<String>, listed: &[GroupListing]) -> (Vec<S
 ///
 /// # Errors
 /// A group was not deleted.
-pub fn print(ui: &mut Ui, kind: Kind, items: &Deleted) -> CliResult {
-    let printed = print_outcomes(ui, kind, items);
+pub fn print(ui: &mut Ui, session: &Session, kind: Kind, items: &Deleted) -> CliResult {
+    let printed = print_outcomes(ui, session, kind, items);
 
     if items.is_empty() {
         note_no_groups(ui, kind)?;
@@ -165,7 +166,7 @@ pub(super) fn note_no_groups(ui: &mut Ui, kind: Kind) -> CliResult {
     ))
 }
 
-fn print_outcomes(ui: &mut Ui, kind: Kind, items: &Deleted) -> CliResult {
+fn print_outcomes(ui: &mut Ui, session: &Session, kind: Kind, items: &Deleted) -> CliResult {
     if ui.format() != Format::Kafka {
         let mut sheet = Sheet::new(&DELETED);
         for (group, result) in items {
@@ -174,7 +175,7 @@ fn print_outcomes(ui: &mut Ui, kind: Kind, items: &Deleted) -> CliResult {
                 kind,
                 group: group.clone(),
             };
-            sheet.push_change(row, ui.changes.receipt_of(&change));
+            sheet.push_change(row, session.changes().receipt_of(&change));
         }
         return sheet.print_changes(ui);
     }

@@ -173,7 +173,7 @@ pub(crate) async fn delete_offsets(ui: &mut Ui, service: &Service, group: &str, 
     }
     rows.sort_by_cached_key(|(tp, _)| format!("{}{}", tp.topic, tp.partition));
     if ui.format() != Format::Kafka {
-        return sheet(group, &rows, ui.changes.receipt_of(&change)).print_changes(ui);
+        return sheet(group, &rows, service.session.changes().receipt_of(&change)).print_changes(ui);
     }
 
     if top_level.is_none() && Older::WideDeletedOffsets.applies() {

@@ -9,6 +9,7 @@ use kt_ops::plan::Plans;
 use kt_ops::plan::actions::RemoveMember;
 use kt_ops::words::shell_word;
 
+use crate::cluster::Session;
 use crate::shared::nouns;
 use crate::{CliError, CliResult, Ui};
 
@@ -16,9 +17,11 @@ pub(crate) struct RemoveMembers {
     pub group: String,
     /// Instance ids or member ids.
     pub members: Vec<String>,
+    /// Whether `--dry-run` was given.
+    pub is_dry_run: bool,
 }
 
-pub(crate) async fn remove(ui: &mut Ui, admin: &Admin, request: &RemoveMembers) -> CliResult {
+pub(crate) async fn remove(ui: &mut Ui, session: &Session, admin: &Admin, request: &RemoveMembers) -> CliResult {
     let group = &request.group;
     let mut members = members_of(admin, group).await?;
 
@@ -40,9 +43,9 @@ pub(crate) async fn remove(ui: &mut Ui, admin: &Admin, request: &RemoveMembers) 
         group: group.clone(),
         member,
     }));
-    nouns::apply(ui, admin, &plans).await?;
+    nouns::apply(ui, session, admin, &plans).await?;
 
-    if !ui.is_rehearsing()
+    if !session.is_dry_run()
         && let Some(back) = members_of(admin, group)
             .await?
             .iter()

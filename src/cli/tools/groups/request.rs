@@ -78,6 +78,8 @@ pub(crate) struct DeleteGroups {
     pub wait_inactive: Option<Duration>,
     /// Deletes nothing if one of the names is wrong. Kafka's scripts delete the other groups.
     pub checks_first: bool,
+    /// Whether `--dry-run` was given.
+    pub is_dry_run: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -87,6 +89,8 @@ pub(crate) struct DeleteOffsets {
     pub wait_inactive: Option<Duration>,
     /// Deletes nothing if one of the topics or partitions is wrong. Kafka's scripts delete the other offsets.
     pub checks_first: bool,
+    /// Whether `--dry-run` was given.
+    pub is_dry_run: bool,
 }
 
 #[derive(Clone, Debug)]

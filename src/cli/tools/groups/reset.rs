@@ -124,7 +124,7 @@ impl Resetter {
         ui.note(&format!("{kind} group '{}' does not exist; {consequence}", new.group))?;
 
         // In the dry run of a batch, an earlier line may be about to create the group.
-        Ok(self.request.checks_first && !ui.is_rehearsing() && new.offsets.is_empty())
+        Ok(self.request.checks_first && !self.service.session.is_dry_run() && new.offsets.is_empty())
     }
 
     /// Returns whether to go on with a group that has members, and tells the user if so.
@@ -160,7 +160,7 @@ impl Resetter {
             }
         }
 
-        if let Some(undo) = undo.filter(|_| self.request.executes && !ui.is_rehearsing()) {
+        if let Some(undo) = undo.filter(|_| self.request.executes && !self.service.session.is_dry_run()) {
             all.iter().try_for_each(|new| undo.save(ui, new))?;
         }
         Ok(self.request.executes)
@@ -269,7 +269,7 @@ impl Resetter {
     /// Prints the new offsets as rows, as Kafka's CSV, or as Kafka's table. Fails if a row has an error.
     pub fn print(&self, ui: &mut Ui, all: &[NewOffsets], kafkas_table: KafkasTable) -> CliResult {
         if prints_rows(ui, self.request.exports) {
-            return sheet(ui, self, all).print_changes(ui);
+            return sheet(self, all).print_changes(ui);
         }
         if !self.request.exports {
             return Ok(kafkas_table(ui.out(), all)?);
@@ -330,10 +330,10 @@ fn check_commit(items: &[(TopicPartition, Result<(), ApiError>)]) -> Result<(), 
     Ok(())
 }
 
-fn sheet(ui: &Ui, resetter: &Resetter, all: &[NewOffsets]) -> Sheet {
+fn sheet(resetter: &Resetter, all: &[NewOffsets]) -> Sheet {
     let mut sheet = Sheet::new(&RESET);
     for new in all {
-        let receipt = ui.changes.receipt_of(&resetter.change_for(new));
+        let receipt = resetter.service.session.changes().receipt_of(&resetter.change_for(new));
         let committed = resetter.request.executes && new.error.is_none();
         if new.offsets.is_empty() && new.error.is_some() {
             let null = json!(null);

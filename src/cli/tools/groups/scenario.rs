@@ -185,8 +185,13 @@ pub(crate) fn no_plan(group: &str) -> String {
 /// The offsets of another group, which may be running.
 async fn from_group(ui: &mut Ui, resetter: &Resetter, source: &str, scope: &Scope<'_>) -> CliResult<Offsets> {
     let Resetter { service, request, .. } = resetter;
-    let source_service =
-        super::any_kind::service_for(ui, &service.admin, &Groups::Named(vec![source.to_owned()])).await?;
+    let source_service = super::any_kind::service_for(
+        ui,
+        &service.session,
+        &service.admin,
+        &Groups::Named(vec![source.to_owned()]),
+    )
+    .await?;
 
     let mut offsets = match kt_ops::groups::committed(&service.admin, source_service.kind, source).await {
         Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => HashMap::new(),

@@ -11,6 +11,7 @@ use kt_ops::groups;
 use super::reset::Resetter;
 use super::{DeleteGroups, DeleteOffsets, DescribeGroups, Groups, Kind, ListGroups, ResetOffsets};
 use super::{consumer, delete_groups, delete_offsets, list, listing_failed, of_topics, share, streams};
+use crate::cluster::Session;
 use crate::{CliResult, Ui};
 
 /// The timeout of each request in Kafka's tools.
@@ -19,13 +20,15 @@ pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 /// A client for one kind of groups (Kafka: `ConsumerGroupService`, `ShareGroupService`, `StreamsGroupService`).
 #[derive(Clone, Debug)]
 pub(crate) struct Service {
+    pub session: Session,
     pub admin: Admin,
     pub kind: Kind,
 }
 
 impl Service {
-    pub fn new(admin: &Admin, kind: Kind, timeout: Duration) -> Self {
+    pub fn new(session: &Session, admin: &Admin, kind: Kind, timeout: Duration) -> Self {
         Self {
+            session: session.clone(),
             admin: admin.with_timeout(timeout),
             kind,
         }

@@ -23,7 +23,7 @@ use parking_lot::Mutex;
 use super::host::Live;
 use super::reading::Reading;
 use super::{OnSignal, extra_output, kafka_text, prints_kafkas_lines};
-use crate::cluster::{Access, Choice, Target};
+use crate::cluster::{Access, Choice, Session, Target};
 use crate::{CliError, CliResult, Ui};
 
 /// The names of the columns after the first two.
@@ -62,10 +62,10 @@ pub(crate) fn print_header(ui: &mut Ui, is_detailed: bool) -> CliResult {
     Ok(())
 }
 
-pub(crate) async fn run(ui: &mut Ui, cluster: Choice, request: ConsumerTest) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: ConsumerTest) -> CliResult {
     let access = Access::of_consumer(cluster.props());
     let cluster = cluster.also_reading(|key| request.library.has_own_property(key));
-    let target = cluster.open(ui, access)?;
+    let target = cluster.open_in(ui, session, access)?;
 
     let run_once = async |ui: &mut Ui| read(ui, &target, &request).await;
     request.reading.judging.run(ui, run_once).await

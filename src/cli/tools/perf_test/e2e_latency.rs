@@ -25,7 +25,7 @@ use kt_perf::summary::Latency;
 use super::host::Live;
 use super::verdict::Judging;
 use super::{Tuning, client_properties, construction_error, prints_kafkas_lines};
-use crate::cluster::{Access, Choice, Target};
+use crate::cluster::{Access, Choice, Session, Target};
 use crate::process::shutdown;
 use crate::{CliError, CliResult, Ui};
 
@@ -43,9 +43,9 @@ pub(crate) struct LatencyTest {
     pub judging: Judging,
 }
 
-pub(crate) async fn run(ui: &mut Ui, cluster: Choice, request: LatencyTest) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: LatencyTest) -> CliResult {
     let typed = cluster.overrides().clone();
-    let target = cluster.open(ui, Access::Change)?;
+    let target = cluster.open_in(ui, session, Access::Change)?;
 
     let mut props = client_properties(&target);
     let tuning = Tuning {

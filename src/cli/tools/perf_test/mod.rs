@@ -35,9 +35,9 @@ pub(crate) enum OnSignal {
 }
 
 /// Both fronts call this before they print anything else.
-pub(crate) fn warn_of_debug_build(ui: &mut Ui) -> CliResult {
+pub(crate) fn warn_of_debug_build(ui: &Ui) -> CliResult {
     if cfg!(debug_assertions) {
-        ui.print_err(DEBUG_BUILD)?;
+        ui.warn(DEBUG_BUILD)?;
     }
     Ok(())
 }

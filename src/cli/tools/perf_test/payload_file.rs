@@ -22,16 +22,26 @@ pub(crate) struct PayloadFile<'a> {
 }
 
 impl PayloadFile<'_> {
+    /// Reads the file, and prints what Kafka's tool says about it.
     pub fn read(self, ui: &mut Ui) -> CliResult<Payload> {
+        let mut notices = Vec::new();
+        let payload = self.load(ui, &mut notices);
+
+        notices.iter().try_for_each(|notice| ui.print_notice(notice))?;
+        payload
+    }
+
+    /// Like [`Self::read`], but leaves it to the caller to print the `notices`.
+    pub fn load(self, ui: &Ui, notices: &mut Vec<String>) -> CliResult<Payload> {
         let mut path = std::env::current_dir()?;
         if !self.path.is_empty() {
             path.push(self.path);
         }
-        ui.print_notice(&format!("Reading payloads from: {}", path.display()))?;
+        notices.push(format!("Reading payloads from: {}", path.display()));
 
         if self.reads_like_java && path.is_dir() {
             // Java's `Scanner` finds no payloads in a directory.
-            ui.print_notice("Number of records read: 0")?;
+            notices.push("Number of records read: 0".to_owned());
             return Err(CliError::failed(
                 "java.lang.IllegalArgumentException: No payload file, record size or payload-monotonic option provided.",
             ));
@@ -46,7 +56,7 @@ impl PayloadFile<'_> {
         }
 
         let payloads = self.split(&path, &bytes)?;
-        ui.print_notice(&format!("Number of records read: {}", payloads.len()))?;
+        notices.push(format!("Number of records read: {}", payloads.len()));
         if payloads.is_empty() {
             return Err(CliError::failed(format!(
                 "{}: no payloads between the delimiters",

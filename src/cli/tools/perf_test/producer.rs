@@ -12,7 +12,7 @@ use kt_perf::workload::describe_rates;
 use super::host::Live;
 use super::verdict::Judging;
 use super::{OnSignal, client_properties, extra_output, kafka_text, prints_kafkas_lines};
-use crate::cluster::{Access, Choice};
+use crate::cluster::{Access, Choice, Session};
 use crate::{CliResult, Ui};
 
 pub(crate) const DEFAULT_REPORTING_INTERVAL_MS: i64 = 5000;
@@ -35,8 +35,8 @@ pub(crate) struct Workload {
 
 impl Workload {
     /// Opens the cluster, and adds the producer's properties.
-    pub fn into_plan(self, ui: &Ui, cluster: Choice) -> CliResult<Plan> {
-        let mut props = client_properties(&cluster.open(ui, Access::Change)?);
+    pub fn into_plan(self, ui: &Ui, session: &Session, cluster: Choice) -> CliResult<Plan> {
+        let mut props = client_properties(&cluster.open_in(ui, session, Access::Change)?);
         props.set_default("client.id", kt_perf::library::PRODUCER_ID);
 
         // An id, also one among the properties, or a duration is enough to turn transactions on.

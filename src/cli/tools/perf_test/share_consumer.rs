@@ -17,7 +17,7 @@ use kt_perf::stats::java_fixed;
 use super::host::Live;
 use super::reading::Reading;
 use super::{OnSignal, extra_output, kafka_text, prints_kafkas_lines};
-use crate::cluster::{Access, Choice, log_invalid_topic};
+use crate::cluster::{Access, Choice, Session, log_invalid_topic};
 use crate::{CliError, CliResult, Ui};
 
 pub(crate) const DEFAULT_GROUP: &str = "perf-share-consumer";
@@ -44,8 +44,8 @@ pub(crate) fn print_header(ui: &mut Ui) -> CliResult {
     Ok(())
 }
 
-pub(crate) async fn run(ui: &mut Ui, cluster: Choice, request: ShareConsumerTest) -> CliResult {
-    let target = cluster.open(ui, Access::Change)?;
+pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: ShareConsumerTest) -> CliResult {
+    let target = cluster.open_in(ui, session, Access::Change)?;
     let mut props = request.reading.properties(&target, Library::Native, "fetch.max.bytes");
     props.set("group.id", &request.group);
     props.set_default("client.id", kt_perf::library::SHARE_CONSUMER_ID);

@@ -14,7 +14,7 @@ use kt_perf::workload::{ClientProperties, MAX_DURATION, Pace, Values, Workload, 
 use super::host::Live;
 use super::verdict::{self, Judging};
 use super::{OnSignal, Tuning, client_properties};
-use crate::cluster::{Access, Choice};
+use crate::cluster::{Access, Choice, Session};
 use crate::process::system;
 use crate::{CliError, CliResult, Ui};
 
@@ -32,11 +32,11 @@ pub(crate) struct WorkloadRequest {
     pub omb_result: Option<String>,
 }
 
-pub(crate) async fn run(ui: &mut Ui, cluster: Choice, mut request: WorkloadRequest) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut request: WorkloadRequest) -> CliResult {
     let library = request.workload.library;
     let cluster = cluster.also_reading(|key| library.has_own_property(key));
     let typed = cluster.overrides().clone();
-    let target = cluster.open(ui, Access::Change)?;
+    let target = cluster.open_in(ui, session, Access::Change)?;
 
     let mut props = properties(client_properties(&target), &request.driver)?;
     request.tuning.apply(ui, &typed, &mut props.producer)?;

@@ -8,6 +8,7 @@ use serde_json::json;
 use super::generate::assignment;
 use super::plan::{self, Plan, joined};
 use super::{command_failed, log_dirs, terse};
+use crate::cluster::Session;
 use crate::shared::moving;
 use crate::ui::edits;
 use crate::ui::table::{self, Shape, Sheet};
@@ -125,6 +126,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &ExecutePlan) -> Cl
 /// Makes the moves in phases, waits for their end, and restores the throttles.
 pub(crate) async fn run_in_phases(
     ui: &mut Ui,
+    session: &Session,
     admin: &Admin,
     request: &ExecutePlan,
     time_limit: Option<Duration>,
@@ -160,7 +162,7 @@ pub(crate) async fn run_in_phases(
     }
 
     let planned = edits::planned(moves.iter().map(Move::edit));
-    ui.announce(|ui| edits::print(ui, &planned))?;
+    ui.announce(|ui| session.print_edits(ui, &planned))?;
     if moves.is_empty() && plan.log_dirs.is_empty() && survey::moving(admin).await?.is_empty() {
         ui.note(NOTHING_MOVES)?;
     }
@@ -171,12 +173,12 @@ pub(crate) async fn run_in_phases(
     });
     options.expected = plan.partitions.iter().cloned().collect();
     options.time_limit = time_limit;
-    moving::reach(ui, admin, moves, &options).await?;
+    moving::reach(ui, session, admin, moves, &options).await?;
 
     if plan.log_dirs.is_empty() {
         return Ok(());
     }
-    log_dirs::reach(ui, admin, plan, request.timeout, deadline).await
+    log_dirs::reach(ui, session, admin, plan, request.timeout, deadline).await
 }
 
 pub(super) async fn live_brokers(admin: &Admin) -> CliResult<BTreeSet<i32>> {

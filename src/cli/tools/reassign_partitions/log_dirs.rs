@@ -12,6 +12,7 @@ use super::execute::{live_brokers, plural};
 use super::plan::{self, Plan, ReplicaKey, joined};
 use super::verify::{DirState, dir_line, dir_states};
 use super::{command_failed, terse};
+use crate::cluster::Session;
 use crate::process::shutdown::ShutdownSignal;
 use crate::{CliError, CliResult, Ui};
 
@@ -57,6 +58,7 @@ pub(super) async fn running(admin: &Admin) -> CliResult<BTreeMap<ReplicaKey, Str
 /// Brings the replicas into the directories of the plan, once they are on their brokers.
 pub(super) async fn reach(
     ui: &mut Ui,
+    session: &Session,
     admin: &Admin,
     plan: &Plan,
     start_limit: Duration,
@@ -65,7 +67,7 @@ pub(super) async fn reach(
     let misplaced = unfinished(admin, plan).await?.into_keys();
     let moves = misplaced.map(|key| (plan::replica(key.0, &key.1), plan.log_dirs[&key].clone()));
     start(ui, admin, moves.collect(), start_limit).await?;
-    if ui.is_rehearsing() {
+    if session.is_dry_run() {
         return Ok(());
     }
 

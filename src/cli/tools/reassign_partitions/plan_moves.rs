@@ -16,6 +16,7 @@ use kt_ops::reassign::survey;
 use serde_json::json;
 
 use super::plan::joined;
+use crate::cluster::Session;
 use crate::process::files::write_atomically;
 use crate::shared::moving::{self, size};
 use crate::shared::topic_filter::TopicFilter;
@@ -71,7 +72,13 @@ pub(crate) enum Execution {
 }
 
 /// Plans for a live cluster.
-pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &PlanMoves, execution: Execution) -> CliResult {
+pub(crate) async fn run(
+    ui: &mut Ui,
+    session: &Session,
+    admin: &Admin,
+    request: &PlanMoves,
+    execution: Execution,
+) -> CliResult {
     let covers = |topic: &str| {
         request
             .topics
@@ -111,7 +118,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &PlanMoves, executi
     }
 
     match execution {
-        Execution::InPhases => moving::reach(ui, admin, moves, &options).await?,
+        Execution::InPhases => moving::reach(ui, session, admin, moves, &options).await?,
         Execution::AtOnce => start(ui, admin, &moves).await?,
         Execution::None => return preview(ui, admin, &moves).await,
     }

@@ -4,6 +4,7 @@ use indexmap::IndexSet;
 
 use super::execute::plural;
 use super::plan::{Plan, joined};
+use crate::cluster::Session;
 use crate::shared::moving::size;
 use crate::ui::count;
 use crate::{CliError, CliResult, Ui};
@@ -13,9 +14,9 @@ use kt_java::hash::hash_map_order;
 use kt_ops::plan::{Gate, throttles};
 use kt_ops::reassign::control;
 
-pub(crate) async fn change(ui: &mut Ui, admin: &Admin, rate: i64) -> CliResult {
+pub(crate) async fn change(ui: &mut Ui, session: &Session, admin: &Admin, rate: i64) -> CliResult {
     // The throttle ends with its move. An undo from the journal would bring the previous one back for good.
-    let admin = if ui.is_rehearsing() {
+    let admin = if session.is_dry_run() {
         admin.clone()
     } else {
         Gate::bypass(admin)

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::plan::{Plan, ReplicaKey, joined};
 use super::throttle;
+use crate::cluster::Session;
 use crate::shared::moving;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
@@ -73,7 +74,7 @@ pub enum DirState {
 
 /// Reports the state of each partition, then of each replica whose directory the plan sets. Removes throttles if no
 /// reassignment or directory move is in progress.
-pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &VerifyPlan) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: &VerifyPlan) -> CliResult {
     let plan = &request.plan;
     let current = admin.list_partition_reassignments(None).await?;
     let ongoing = !current.is_empty();
@@ -101,7 +102,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &VerifyPlan) -> Cli
     }
 
     // Those releases did not list the throttles.
-    if as_text && Older::FirstReassignmentWording.applies() && !ui.is_rehearsing() {
+    if as_text && Older::FirstReassignmentWording.applies() && !session.is_dry_run() {
         ui.mute();
         let cleared = throttle::clear(ui, admin, plan, throttle::Brokers::All, &[]).await;
         ui.unmute();

@@ -3,12 +3,13 @@
 use kt_client::admin::{Admin, ConfigResource, ResourceType};
 use kt_ops::plan::configs::AlterConfigs;
 use kt_ops::plan::{Edit, Plan, Plans, Resource};
-use kt_ops::reassign::mover::Pace;
+use kt_ops::reassign::mover::{Options, Pace};
 use kt_ops::reassign::planner::Move;
 
 use super::growth::{Growth, add_partitions, check_growth};
 use super::selection::Selection;
 use super::{all_ok, internal};
+use crate::cluster::Session;
 use crate::shared::{moving, nouns};
 use crate::ui::edits;
 use crate::{CliResult, Ui};
@@ -23,6 +24,8 @@ pub(crate) struct AlterTopics {
     pub change: Change,
     /// Whether each changed config gets a line with its old value. Kafka's script has one line for each topic.
     pub prints_edits: bool,
+    /// Whether `--dry-run` was given.
+    pub is_dry_run: bool,
 }
 
 pub(crate) enum Change {
@@ -37,7 +40,7 @@ pub(crate) struct ConfigChanges {
     pub delete: Vec<String>,
 }
 
-pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: AlterTopics) -> CliResult {
+pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: AlterTopics) -> CliResult {
     let selection = &request.selection;
     let mut names = selection.existing(ui, admin).await?;
     if let Change::Partitions(_) | Change::ConfigsAndPartitions(..) = request.change {
@@ -45,21 +48,23 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: AlterTopics) -> Cli
     }
 
     match request.change {
-        Change::Partitions(growth) => add_partitions(ui, admin, selection, names, &growth).await,
+        Change::Partitions(growth) => add_partitions(ui, session, admin, selection, names, &growth).await,
         Change::Configs(configs) if !request.prints_edits => alter_configs_as_kafka(ui, admin, &names, &configs).await,
         Change::ConfigsAndPartitions(configs, growth) if !request.prints_edits => {
             // As in Kafka, the configs stay if the partitions are refused. Jobs that repeat such a line rely on that.
             alter_configs_as_kafka(ui, admin, &names, &configs).await?;
-            add_partitions(ui, admin, selection, names, &growth).await
+            add_partitions(ui, session, admin, selection, names, &growth).await
         }
         Change::Configs(configs) => {
             let plans = plan_configs(ui, admin, &names, &configs).await?;
-            nouns::apply(ui, admin, &plans).await
+            nouns::apply(ui, session, admin, &plans).await
         }
         Change::ConfigsAndPartitions(configs, growth) => {
-            alter_both(ui, admin, selection, names, &configs, &growth).await
+            alter_both(ui, session, admin, selection, names, &configs, &growth).await
         }
-        Change::ReplicationFactor { factor, pace } => set_replication_factor(ui, admin, names, factor, pace).await,
+        Change::ReplicationFactor { factor, pace } => {
+            set_replication_factor(ui, session, admin, names, factor, pace).await
+        }
     }
 }
 
@@ -110,6 +115,7 @@ fn changes_config(edit: &Edit, name: &str) -> bool {
 /// The configs go first, because added partitions cannot be removed.
 async fn alter_both(
     ui: &mut Ui,
+    session: &Session,
     admin: &Admin,
     selection: &Selection,
     names: Vec<String>,
@@ -125,12 +131,13 @@ async fn alter_both(
     for outcome in &outcomes {
         ui.note(&edits::line(&outcome.edit))?;
     }
-    add_partitions(ui, admin, selection, names, growth).await
+    add_partitions(ui, session, admin, selection, names, growth).await
 }
 
 /// Prints the moves, as a dry run does, and waits for them.
 async fn set_replication_factor(
     ui: &mut Ui,
+    session: &Session,
     admin: &Admin,
     names: Vec<String>,
     factor: usize,
@@ -140,7 +147,7 @@ async fn set_replication_factor(
     let moves = kt_ops::apply::drift::moves(admin, &factors).await?;
 
     let planned = edits::planned(moves.iter().map(Move::edit));
-    ui.announce(|ui| edits::print(ui, &planned))?;
+    ui.announce(|ui| session.print_edits(ui, &planned))?;
 
-    moving::run(ui, admin, moves, pace).await
+    moving::reach(ui, session, admin, moves, &Options::at(pace)).await
 }

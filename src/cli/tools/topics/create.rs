@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use super::assignment::Assignment;
 use super::{all_ok, error_cell};
+use crate::cluster::Session;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
@@ -39,6 +40,8 @@ pub(crate) struct CreateTopics {
     pub allows_existing: bool,
     /// `--like`: the topic that supplies what the other fields leave open.
     pub template: Option<String>,
+    /// Whether `--dry-run` was given.
+    pub is_dry_run: bool,
 }
 
 impl CreateTopics {
@@ -90,7 +93,7 @@ impl CreateTopics {
     }
 }
 
-pub(super) async fn run(ui: &mut Ui, admin: &Admin, mut request: CreateTopics) -> CliResult {
+pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut request: CreateTopics) -> CliResult {
     if let Some(template) = request.template.take() {
         request.fill_in_from(admin, template).await?;
     }
@@ -103,7 +106,7 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, mut request: CreateTopics) -
     }
 
     let topics = request.new_topics()?;
-    if topics.len() > 1 && !ui.is_rehearsing() {
+    if topics.len() > 1 && !session.is_dry_run() {
         check_all(admin, &topics, request.allows_existing).await?;
     }
 
@@ -111,7 +114,7 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, mut request: CreateTopics) -
     if request.allows_existing {
         let existing = created.extract_if(.., |(_, result)| exists_already(result));
         let existing: Vec<_> = existing.map(|(topic, _)| topic).collect();
-        report_existing(ui, admin, &existing).await?;
+        report_existing(ui, session, admin, &existing).await?;
     }
 
     if ui.format() == Format::Kafka {
@@ -125,7 +128,7 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, mut request: CreateTopics) -
 
     let mut sheet = Sheet::new(&CREATED);
     for (topic, result) in &created {
-        sheet.push_change(row(&topic.name, result), ui.changes.receipt_of(topic));
+        sheet.push_change(row(&topic.name, result), session.changes().receipt_of(topic));
     }
     sheet.print_and_end(ui, conclude(created, &request))
 }
@@ -144,8 +147,8 @@ fn conclude(created: Items<NewTopic, CreatedTopic>, request: &CreateTopics) -> C
     }
 }
 
-async fn report_existing(ui: &mut Ui, admin: &Admin, topics: &[NewTopic]) -> CliResult {
-    if topics.is_empty() || !(ui.takes_notes() || ui.is_rehearsing()) {
+async fn report_existing(ui: &mut Ui, session: &Session, admin: &Admin, topics: &[NewTopic]) -> CliResult {
+    if topics.is_empty() || !(ui.takes_notes() || session.is_dry_run()) {
         return Ok(());
     }
 

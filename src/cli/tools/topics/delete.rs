@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::selection::{Selection, Topics};
 use super::{all_ok, error_cell, internal, note_partial_failure};
+use crate::cluster::Session;
 use crate::tools::groups::of_topics;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::ui::{Format, edits};
@@ -31,15 +32,17 @@ const CONSUMERS_LIMIT: Duration = Duration::from_secs(1);
 
 pub(crate) struct DeleteTopics {
     pub selection: Selection,
+    /// Whether `--dry-run` was given.
+    pub is_dry_run: bool,
 }
 
-pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: &DeleteTopics) -> CliResult {
+pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: &DeleteTopics) -> CliResult {
     let selection = &request.selection;
     let mut names = selection.existing(ui, admin).await?;
     internal::skip_unnamed(ui, selection, &mut names)?;
     let refused = internal::stop_as_with_zookeeper(ui, &mut names);
 
-    delete(ui, admin, selection, names).await?;
+    delete(ui, session, admin, selection, names).await?;
 
     match refused {
         Some(topic) => Err(CliError::exception(
@@ -50,14 +53,14 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: &DeleteTopics) -> C
     }
 }
 
-async fn delete(ui: &mut Ui, admin: &Admin, selection: &Selection, names: Vec<String>) -> CliResult {
+async fn delete(ui: &mut Ui, session: &Session, admin: &Admin, selection: &Selection, names: Vec<String>) -> CliResult {
     let mut plan = Plan::of(names.iter().cloned().map(DeleteTopic));
 
     // A regular expression may match more topics than the user expects. Kafka's script does not care.
     let may_surprise = !matches!(selection.topics, Topics::KafkaPattern(_)) && !selection.is_exactly(&names);
     if names.is_empty() {
         ui.note("nothing was deleted")?;
-    } else if may_surprise && !ui.is_rehearsing() {
+    } else if may_surprise && !session.is_dry_run() {
         if ui.can_ask() && !ui.has_yes() {
             // The ids are read before the question, so that its answer counts only for these very topics.
             let identity = Identity::read(admin, names.iter().cloned().collect()).await?;
@@ -96,7 +99,10 @@ async fn delete(ui: &mut Ui, admin: &Admin, selection: &Selection, names: Vec<St
 
     let mut sheet = Sheet::new(&DELETED);
     for (topic, result) in &deleted {
-        sheet.push_change(vec![json!(topic.0), error_cell(result)], ui.changes.receipt_of(topic));
+        sheet.push_change(
+            vec![json!(topic.0), error_cell(result)],
+            session.changes().receipt_of(topic),
+        );
     }
     sheet.print_and_end(ui, all_ok(deleted))
 }

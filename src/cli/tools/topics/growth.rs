@@ -11,6 +11,7 @@ use serde_json::json;
 use super::assignment::Assignment;
 use super::selection::Selection;
 use super::{all_ok, error_cell, internal, note_partial_failure};
+use crate::cluster::Session;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
@@ -49,6 +50,7 @@ impl Growth {
 
 pub(super) async fn add_partitions(
     ui: &mut Ui,
+    session: &Session,
     admin: &Admin,
     selection: &Selection,
     mut names: Vec<String>,
@@ -64,7 +66,7 @@ pub(super) async fn add_partitions(
     if growth.allows_same_count {
         accept_same_count(ui, admin, growth, &mut altered).await?;
     }
-    print(ui, growth, altered)?;
+    print(ui, session, growth, altered)?;
 
     match refused {
         Some(topic) => Err(CliError::illegal_argument(format!(
@@ -130,7 +132,7 @@ async fn accept_same_count(
     Ok(())
 }
 
-fn print(ui: &mut Ui, growth: &Growth, altered: Items<AddPartitions, ()>) -> CliResult {
+fn print(ui: &mut Ui, session: &Session, growth: &Growth, altered: Items<AddPartitions, ()>) -> CliResult {
     if ui.format() == Format::Kafka {
         let results = altered.iter().map(|(change, result)| (change.topic.as_str(), result));
         note_partial_failure(ui, "changed", results)?;
@@ -146,7 +148,7 @@ fn print(ui: &mut Ui, growth: &Growth, altered: Items<AddPartitions, ()>) -> Cli
     let mut sheet = Sheet::new(&ALTERED);
     for (change, result) in &altered {
         let row = vec![json!(change.topic), json!(growth.total_count), error_cell(result)];
-        sheet.push_change(row, ui.changes.receipt_of(change));
+        sheet.push_change(row, session.changes().receipt_of(change));
     }
     sheet.print_and_end(ui, all_ok(altered))
 }

@@ -23,7 +23,7 @@ use self::delete::DeleteTopics;
 use self::describe::DescribeTopics;
 use self::list::ListTopics;
 use self::purge::PurgeTopics;
-use crate::cluster::{Target, log_client_error};
+use crate::cluster::{Session, Target, log_client_error};
 use crate::{CliError, CliResult, Ui};
 
 pub(crate) enum Request {
@@ -38,6 +38,16 @@ pub(crate) enum Request {
 impl Request {
     pub fn is_change(&self) -> bool {
         !matches!(self, Self::List(_) | Self::Describe(_))
+    }
+
+    pub fn is_dry_run(&self) -> bool {
+        match self {
+            Self::List(_) | Self::Describe(_) => false,
+            Self::Create(request) => request.is_dry_run,
+            Self::Alter(request) => request.is_dry_run,
+            Self::Purge(request) => request.is_dry_run,
+            Self::Delete(request) => request.is_dry_run,
+        }
     }
 
     pub fn lists_all_topics(&self) -> bool {
@@ -59,14 +69,14 @@ pub(crate) async fn connect(ui: &mut Ui, target: &Target, lists_all_topics: bool
     target.admin(ui).await
 }
 
-pub(crate) async fn run(ui: &mut Ui, target: &Target, admin: &Admin, request: Request) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, target: &Target, admin: &Admin, request: Request) -> CliResult {
     let end = match request {
         Request::List(request) => list::run(ui, admin, &request).await,
         Request::Describe(request) => describe::run(ui, admin, request).await,
-        Request::Create(request) => create::run(ui, admin, request).await,
-        Request::Alter(request) => alter::run(ui, admin, request).await,
-        Request::Purge(request) => purge::run(ui, admin, &request).await,
-        Request::Delete(request) => delete::run(ui, admin, &request).await,
+        Request::Create(request) => create::run(ui, session, admin, request).await,
+        Request::Alter(request) => alter::run(ui, session, admin, request).await,
+        Request::Purge(request) => purge::run(ui, session, admin, &request).await,
+        Request::Delete(request) => delete::run(ui, session, admin, &request).await,
     };
 
     if let Err(CliError::Exception(e) | CliError::Request(e)) = &end {

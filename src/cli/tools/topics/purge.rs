@@ -8,16 +8,19 @@ use kt_ops::plan::{Plans, losses};
 use kt_ops::storage;
 
 use super::selection::Selection;
+use crate::cluster::Session;
 use crate::shared::nouns;
 use crate::ui::edits;
 use crate::{CliError, CliResult, Ui};
 
 pub(crate) struct PurgeTopics {
     pub selection: Selection,
+    /// Whether `--dry-run` was given.
+    pub is_dry_run: bool,
 }
 
 /// Deletes the records that the topics have now. Those that arrive during the question stay.
-pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: &PurgeTopics) -> CliResult {
+pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: &PurgeTopics) -> CliResult {
     let names = request.selection.existing(ui, admin).await?;
     if let Some(internal) = names
         .iter()
@@ -53,11 +56,11 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: &PurgeTopics) -> Cl
     }));
     plans.read(admin).await;
 
-    if !ui.is_rehearsing() && !plans.edits().is_empty() {
+    if !session.is_dry_run() && !plans.edits().is_empty() {
         edits::print_losses(ui, &losses::of(admin, &plans.edits()).await)?;
         nouns::confirm(ui, edits::LOSS_QUESTION)?;
     }
-    nouns::apply(ui, admin, &plans).await
+    nouns::apply(ui, session, admin, &plans).await
 }
 
 /// The broker would refuse them only after the other topics have been purged.

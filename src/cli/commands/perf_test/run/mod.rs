@@ -9,7 +9,7 @@ use kt_perf::workload::files::{Driver, Parsed, WorkloadFile};
 use self::args::Args;
 use crate::args::opts;
 use crate::args::tool::Purpose;
-use crate::cluster::{Choice, ServerArgs, Source};
+use crate::cluster::{Choice, Session, Source};
 use crate::commands::definition::{Command, Effect, Verb};
 use crate::tools::perf_test::workload::WorkloadRequest;
 use crate::tools::perf_test::{self, summary, verdict, warn_of_debug_build};
@@ -41,10 +41,16 @@ pub(super) static COMMAND: Command = Command {
     ..Command::of::<Args>()
 };
 
-impl Verb for Args {
-    type Request = WorkloadRequest;
+struct Request {
+    test: WorkloadRequest,
+    /// What Kafka's tool prints about the payload file.
+    notices: Vec<String>,
+}
 
-    fn request(self, ui: &mut Ui) -> CliResult<WorkloadRequest> {
+impl Verb for Args {
+    type Request = Request;
+
+    fn request(self, ui: &Ui) -> CliResult<Request> {
         warn_of_debug_build(ui)?;
 
         let file = self
@@ -59,7 +65,8 @@ impl Verb for Args {
             .transpose()?;
         let driver = driver.unwrap_or_default();
 
-        let values = workload::values(ui, &self, file.as_ref())?;
+        let mut notices = Vec::new();
+        let values = workload::values(ui, &self, file.as_ref(), &mut notices)?;
         let workload = workload::build(&self, file.as_ref(), &driver, &values)?;
         let scope = if workload.layout.groups > 0 {
             Scope::Both
@@ -67,47 +74,51 @@ impl Verb for Args {
             Scope::Producers
         };
 
-        Ok(WorkloadRequest {
+        let test = WorkloadRequest {
             workload,
             values,
             driver,
             judging: self.verdict.judging(scope)?,
             tuning: self.sending.tuning.into(),
             omb_result: self.omb_result,
-        })
+        };
+        Ok(Request { test, notices })
     }
 
-    async fn run(ui: &mut Ui, servers: &ServerArgs, request: WorkloadRequest) -> CliResult {
-        request.judging.prepare()?;
-        request.omb_result.as_deref().map(verdict::check_writable).transpose()?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        request.notices.iter().try_for_each(|notice| ui.print_notice(notice))?;
 
-        let cluster = choose_cluster(ui, servers, &request.driver)?;
-        perf_test::workload::run(ui, cluster, request).await
+        let test = request.test;
+        test.judging.prepare()?;
+        test.omb_result.as_deref().map(verdict::check_writable).transpose()?;
+
+        let cluster = choose_cluster(ui, session, &test.driver)?;
+        perf_test::workload::run(ui, session, cluster, test).await
     }
 }
 
 fn read<T, E: std::fmt::Display>(
-    ui: &mut Ui,
+    ui: &Ui,
     path: &str,
     read: fn(&std::path::Path) -> Result<Parsed<T>, E>,
 ) -> CliResult<T> {
     let parsed = read(path.as_ref()).map_err(|e| CliError::failed(e.to_string()))?;
 
     for key in &parsed.unknown_keys {
-        ui.print_err(&format!("warning: {path}: the key {key} has no effect"))?;
+        ui.warn(&format!("warning: {path}: the key {key} has no effect"))?;
     }
     Ok(parsed.content)
 }
 
 /// The driver's common properties choose the cluster as `-X` does, unless an option says where the cluster is.
-fn choose_cluster(ui: &Ui, servers: &ServerArgs, driver: &Driver) -> CliResult<Choice> {
-    let mut given = servers.given();
+fn choose_cluster(ui: &Ui, session: &Session, driver: &Driver) -> CliResult<Choice> {
+    let mut given = session.options().given();
     let is_chosen = given.servers.is_some() || given.config_file.is_some() || ui.common.has(opts::CONTEXT);
     if !is_chosen {
         given.overrides = driver.common.clone();
     }
 
-    let cluster = Choice::new(ui, given)?;
+    let cluster = session.choose_with(ui, given)?;
     if matches!(cluster.source(), Source::Default) && driver.common.contains_key("bootstrap.servers") {
         return Err(CliError::usage(
             "beside --command-config, the servers of --driver do not apply; name them there, or with --bootstrap-server",

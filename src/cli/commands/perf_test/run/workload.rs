@@ -28,8 +28,13 @@ const MAX_PARTITIONS: usize = 1_000_000;
 /// Brokers take no larger request by default.
 const MAX_RECORD_BYTES: usize = 100 << 20;
 
-pub(super) fn values(ui: &mut Ui, args: &Args, file: Option<&WorkloadFile>) -> CliResult<Values> {
-    if let Some(payload) = args.sending.users_values(ui)? {
+pub(super) fn values(
+    ui: &Ui,
+    args: &Args,
+    file: Option<&WorkloadFile>,
+    notices: &mut Vec<String>,
+) -> CliResult<Values> {
+    if let Some(payload) = args.sending.users_values(ui, notices)? {
         return Ok(Values {
             payload,
             are_kept: true,

@@ -50,7 +50,7 @@ pub(crate) async fn delete_groups(ui: &mut Ui, service: &Service, request: &Dele
     let done = delete_groups::delete(service, passed).await.into_iter();
     let (deleted, failed): (Deleted, Deleted) = refused.into_iter().chain(done).partition(|(_, r)| r.is_ok());
     let items = [hash_map_order(deleted, |(g, _)| g), hash_map_order(failed, |(g, _)| g)];
-    delete_groups::print(ui, Kind::Share, &items.concat())
+    delete_groups::print(ui, &service.session, Kind::Share, &items.concat())
 }
 
 /// Shows or sets new start offsets of a group without members. Creates the group if it does not exist.
