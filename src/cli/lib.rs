@@ -11,12 +11,11 @@ use kt_test_env as _;
 pub mod args;
 pub mod cluster;
 pub mod commands;
-
+mod dialect;
 pub mod dispatch;
 pub mod process;
 pub mod records;
 mod released;
-mod rules;
 pub mod scripts;
 mod server;
 pub mod shared;
@@ -27,8 +26,9 @@ pub use args::opts::{Opt, Parsed};
 pub use args::tool::Tool;
 #[doc(hidden)]
 pub use cluster as connect;
+use dialect::Dialect;
 pub use dispatch::multicall::main;
-pub use rules::Rules;
+pub use released::rules::Rules;
 pub use ui::error::{CliError, CliResult};
 pub use ui::{Invocation, Ui};
 

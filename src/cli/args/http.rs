@@ -3,7 +3,7 @@
 use kt_monitor::Protection;
 
 use crate::cluster::properties_file;
-use crate::{CliError, CliResult, Rules};
+use crate::{CliError, CliResult, Dialect};
 
 #[derive(Debug, clap::Args)]
 pub struct HttpArgs {
@@ -18,7 +18,7 @@ impl HttpArgs {
         let Some(file) = &self.http_config else {
             return Ok(Protection::default());
         };
-        let props = properties_file::load(Rules::KT, file)?;
+        let props = properties_file::read(Dialect::Kt, file)?;
         let settings = Vec::from_iter(props.iter());
         // A misspelled setting must not leave the server open.
         let read = match settings.iter().find(|(key, _)| !Protection::has_setting(key)) {

@@ -7,7 +7,7 @@
 
 use std::fmt;
 
-use crate::{CliError, CliResult, Invocation, Rules};
+use crate::{CliError, CliResult, Dialect, Invocation};
 
 /// Defines the options of a tool in a module `opt`: a constant for each, and `TABLE`, which lists them.
 ///
@@ -281,9 +281,9 @@ pub struct Parsed {
 /// # Errors
 /// An unknown option or a missing value. For scripts also a missing required option, without `--help` or `--version`.
 pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> Result<Parsed, OptError> {
-    let rules = invocation.rules();
+    let dialect = invocation.dialect();
     let mut parsed = Parsed {
-        finds_cluster: rules.finds_cluster,
+        finds_cluster: dialect.has_extensions(),
         ..Parsed::default()
     };
     let mut words = argv.iter().peekable();
@@ -300,12 +300,12 @@ pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> R
             Some((name, value)) => (name, Some(value)),
             None => (word.strip_prefix("--").or(word.strip_prefix('-')).unwrap_or(word), None),
         };
-        let (opt, inline) = match lookup(opts, rules, word, name) {
+        let (opt, inline) = match lookup(opts, dialect, word, name) {
             // `-K=`
-            Ok(opt) if inline == Some("") && rules.has_extensions && word.len() == 3 => (opt, Some("=")),
+            Ok(opt) if inline == Some("") && dialect.has_extensions() && word.len() == 3 => (opt, Some("=")),
             Ok(opt) => (opt, inline),
             Err(e) => {
-                let cluster = Cluster::of(opts, rules, word).ok_or(e)?;
+                let cluster = Cluster::of(opts, dialect, word).ok_or(e)?;
                 parsed.given.extend(cluster.flags.into_iter().map(|flag| (flag, None)));
                 (cluster.last, cluster.value)
             }
@@ -325,7 +325,7 @@ pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> R
             .filter(|o| o.required && !parsed.has(o))
             .map(|o| o.name)
             .collect();
-        if !missing.is_empty() && !rules.has_defaults {
+        if !missing.is_empty() && !dialect.has_extensions() {
             return Err(OptError::MissingRequired(missing));
         }
     }
@@ -341,8 +341,8 @@ struct Cluster<'a> {
 }
 
 impl<'a> Cluster<'a> {
-    fn of(opts: &'static [Opt], rules: &Rules, word: &'a str) -> Option<Self> {
-        let mut letters = word.strip_prefix('-').filter(|_| rules.has_extensions)?.chars();
+    fn of(opts: &'static [Opt], dialect: Dialect, word: &'a str) -> Option<Self> {
+        let mut letters = word.strip_prefix('-').filter(|_| dialect.has_extensions())?.chars();
         let mut flags = Vec::new();
         loop {
             let letter = letters.next()?;
@@ -360,12 +360,12 @@ fn looks_like_option(word: &str) -> bool {
     word.len() > 1 && word.starts_with('-')
 }
 
-fn lookup(opts: &'static [Opt], rules: &Rules, word: &str, name: &str) -> Result<&'static Opt, OptError> {
+fn lookup(opts: &'static [Opt], dialect: Dialect, word: &str, name: &str) -> Result<&'static Opt, OptError> {
     let visible = || {
-        let common = if rules.has_extensions { COMMON } else { &[] };
+        let common = if dialect.has_extensions() { COMMON } else { &[] };
         opts.iter()
             .chain(common)
-            .filter(move |o| !o.extension || rules.has_extensions)
+            .filter(move |o| !o.extension || dialect.has_extensions())
     };
     if let Some(o) = visible().find(|o| o.name == name) {
         return Ok(o);
@@ -373,13 +373,13 @@ fn lookup(opts: &'static [Opt], rules: &Rules, word: &str, name: &str) -> Result
     let long = word.starts_with("--");
     let mut letters = name.chars();
     if !long
-        && rules.has_extensions
+        && dialect.has_extensions()
         && let (Some(c), None) = (letters.next(), letters.next())
         && let Some(o) = visible().find(|o| o.short == Some(c))
     {
         return Ok(o);
     }
-    if rules.has_extensions && name.len() > 1 {
+    if dialect.has_extensions() && name.len() > 1 {
         let mut candidates: Vec<_> = visible()
             .filter(|o| o.name.starts_with(name) && !ROUTE.contains(o))
             .collect();
@@ -401,7 +401,7 @@ fn lookup(opts: &'static [Opt], rules: &Rules, word: &str, name: &str) -> Result
         }
     }
     // After a single dash, jopt-simple parses a cluster of letters and reports the first unknown one.
-    let unknown = if long || rules.has_extensions {
+    let unknown = if long || dialect.has_extensions() {
         name.to_string()
     } else {
         name.chars().take(1).collect()

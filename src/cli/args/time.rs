@@ -3,15 +3,15 @@
 
 use chrono::{DateTime, FixedOffset, NaiveDate, SecondsFormat, TimeZone, Utc};
 
-use crate::{CliError, CliResult, Invocation, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Invocation, Ui};
 
 pub use kt_java::duration::java_duration_ms;
 pub use kt_ops::time::{parse_duration, parse_time, record_timestamp, short_duration};
 
 /// Reads the time in an option that Kafka's script has too. Returns `None` for a script, because each reads it in its
 /// own way.
-pub(crate) fn time_as_meant(rules: &Rules, text: &str, now: DateTime<Utc>) -> CliResult<Option<i64>> {
-    match rules.reads_like_java {
+pub(crate) fn time_as_meant(dialect: Dialect, text: &str, now: DateTime<Utc>) -> CliResult<Option<i64>> {
+    match dialect.keeps_quirks() {
         true => Ok(None),
         false => parse_time(text, now).map(Some).map_err(CliError::usage),
     }
@@ -19,7 +19,7 @@ pub(crate) fn time_as_meant(rules: &Rules, text: &str, now: DateTime<Utc>) -> Cl
 
 /// Reads `--to-datetime` like [`time_as_meant`], and says which time that is.
 pub(crate) fn time_of_reset(ui: &mut Ui, text: &str) -> CliResult<Option<i64>> {
-    if ui.rules().reads_like_java {
+    if ui.dialect().keeps_quirks() {
         return Ok(None);
     }
 
@@ -40,7 +40,7 @@ pub(crate) fn resolve_date_time(ui: &mut Ui, text: &str) -> CliResult<i64> {
 
 /// Reads `--by-duration` as a time. `kt TOOL` says which that is.
 pub(crate) fn time_ago(ui: &mut Ui, text: &str) -> CliResult<i64> {
-    if ui.rules().reads_like_java {
+    if ui.dialect().keeps_quirks() {
         return Ok(Utc::now()
             .timestamp_millis()
             .saturating_sub(age_ms(ui.invocation, text)?));
@@ -64,7 +64,7 @@ pub(crate) fn resolve_age(ui: &mut Ui, age: std::time::Duration) -> CliResult<i6
 /// # Errors
 /// It is not a duration.
 pub fn age_ms(invocation: Invocation, text: &str) -> CliResult<i64> {
-    if invocation.rules().reads_like_java {
+    if invocation.dialect().keeps_quirks() {
         return java_duration_ms(text).map_err(|e| CliError::exception("java.time.format.DateTimeParseException", e));
     }
     let age = parse_duration(text).map_err(CliError::usage)?;

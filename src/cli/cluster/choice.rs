@@ -11,7 +11,7 @@ use crate::cluster::contexts_file::Contexts;
 use crate::cluster::{connect_deadline, kcat, properties_file, protection, route};
 use crate::process::shutdown;
 use crate::ui::edits;
-use crate::{CliError, CliResult, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Ui};
 use kt_client::net::route::Route;
 use kt_client::probe::Servers;
 use kt_client::props::Properties;
@@ -48,6 +48,36 @@ impl fmt::Display for Source {
             Self::Variable(name) => f.write_str(name),
             Self::Default => f.write_str("the default"),
         }
+    }
+}
+
+/// Where a cluster and its properties are looked for. `kt` derives this from its dialect, but the released
+/// [`Choice::with_context`] takes any combination.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Lookup {
+    /// How properties files are read.
+    pub files: Dialect,
+    /// Whether properties may have librdkafka's names.
+    pub takes_kcat_names: bool,
+    /// Whether contexts and `KT_CLIENT_CONFIG` apply.
+    pub knows_contexts: bool,
+}
+
+impl Lookup {
+    fn of(dialect: Dialect) -> Self {
+        Self {
+            files: dialect,
+            takes_kcat_names: dialect.has_extensions(),
+            knows_contexts: dialect.has_extensions(),
+        }
+    }
+
+    fn read_file(self, path: &str) -> Result<Properties, ApiError> {
+        let mut props = properties_file::read(self.files, path)?;
+        if self.takes_kcat_names {
+            kcat::rename_in_file(&mut props);
+        }
+        Ok(props)
     }
 }
 
@@ -100,7 +130,7 @@ impl Choice {
         if let Some(pool) = &pool {
             pool.options.fill_in(&mut name, &mut given)?;
         }
-        let mut choice = Self::with_context(ui.rules(), name, given)?;
+        let mut choice = Self::find(ui.dialect(), name, given)?;
 
         if session.trial().is_none() {
             super::zookeeper::look_up(ui, &mut choice.connect)?;
@@ -108,16 +138,17 @@ impl Choice {
         Ok(choice)
     }
 
-    /// Like [`Choice::new`], with the value of `--context`.
-    ///
-    /// # Errors
-    /// See [`Choice::new`].
-    pub fn with_context(rules: &Rules, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        let load = |file: &str| properties_file::load_for_client(rules, file);
+    /// Like [`Choice::new`], with the value of `--context`. It knows neither batches nor ZooKeeper.
+    pub(crate) fn find(dialect: Dialect, context: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
+        Self::look_up(Lookup::of(dialect), context, given)
+    }
+
+    pub(crate) fn look_up(lookup: Lookup, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
+        let load = |file: &str| lookup.read_file(file);
         let file_props = given.config_file.map(load).transpose()?;
         let mut own = file_props.clone().unwrap_or_default();
         let mut typed = given.overrides;
-        if rules.has_extensions {
+        if lookup.takes_kcat_names {
             kcat::rename_typed(&mut typed);
         }
         own.override_with(&typed);
@@ -128,7 +159,7 @@ impl Choice {
         };
         let mut warnings = Vec::new();
         if let (Some(servers), Some(unused)) = (given.servers, typed.get(SERVERS))
-            && rules.has_extensions
+            && lookup.takes_kcat_names
             && servers != unused
         {
             warnings.push(format!(
@@ -141,9 +172,9 @@ impl Choice {
         let by_variable = by_variable.map(|list| (Bootstrap::Servers(list), Source::Variable(BOOTSTRAP_VARIABLE)));
 
         let has_file = given.config_file.is_some();
-        let default_file = variable(CONFIG_VARIABLE).filter(|_| rules.finds_cluster && !has_file && name.is_none());
+        let default_file = variable(CONFIG_VARIABLE).filter(|_| lookup.knows_contexts && !has_file && name.is_none());
         let is_chosen = found.is_some() || by_variable.is_some() || has_file || default_file.is_some();
-        let context = match rules.finds_cluster && (name.is_some() || !is_chosen) {
+        let context = match lookup.knows_contexts && (name.is_some() || !is_chosen) {
             true => Contexts::load()?.pick(name)?,
             false => None,
         };
@@ -186,7 +217,7 @@ impl Choice {
         }
         props.override_with(&own);
         let mut unused_keys = Vec::new();
-        if rules.has_extensions {
+        if lookup.takes_kcat_names {
             kcat::combine(&mut props, &typed)?;
             unused_keys = kcat::unused(&props, &typed);
         }
@@ -255,18 +286,18 @@ impl Choice {
 
     /// See [`Choice::open`].
     pub(crate) fn open_in(mut self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
-        let rules = ui.rules();
+        let dialect = ui.dialect();
         if let Some(trial) = session.trial() {
             return Ok(Target {
                 trial: Some(trial),
                 pool: session.pool(),
-                ..self.into_target(rules, Access::Read)
+                ..self.into_target(dialect, Access::Read)
             });
         }
 
         self.print_warnings(ui)?;
 
-        if rules.limits_waits {
+        if dialect.has_safeguards() {
             let limit = connect_deadline::limit(&ui.common, self.props())?;
             let limit = (!self.waits_by_itself).then_some(limit);
             session.watch(&mut self.connect, limit, self.after_giving_up.clone());
@@ -278,14 +309,14 @@ impl Choice {
         let access = if session.is_dry_run() { Access::Read } else { access };
         let gate = match access {
             Access::Read => session.dry_run_gate(),
-            Access::Change if rules.guards_changes => Some(self.guard(ui, session)?),
+            Access::Change if dialect.has_safeguards() => Some(self.guard(ui, session)?),
             Access::Change => Some(session.changes().gate_of_script(self.bootstrap_servers())),
         };
 
         Ok(Target {
             gate,
             pool: session.pool(),
-            ..self.into_target(rules, access)
+            ..self.into_target(dialect, access)
         })
     }
 
@@ -323,7 +354,7 @@ impl Choice {
 
     /// Like [`Self::open`], for an administrative tool. As `kt TOOL`, it is [observing](Self::observing) if it only reads.
     pub(crate) fn open_for_admin(self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
-        if ui.rules().has_defaults && (access == Access::Read || session.is_dry_run()) {
+        if ui.dialect().has_extensions() && (access == Access::Read || session.is_dry_run()) {
             return self.observing().open_in(ui, session, access);
         }
         self.open_in(ui, session, access)
@@ -341,12 +372,12 @@ impl Choice {
         }
     }
 
-    pub(super) fn into_target(self, rules: &'static Rules, access: Access) -> Target {
+    pub(super) fn into_target(self, dialect: Dialect, access: Access) -> Target {
         Target {
             connect: self.connect,
             source: self.source,
             unidentified_context: self.unidentified_context,
-            rules,
+            dialect,
             access,
             gate: None,
             pool: None,
@@ -412,9 +443,7 @@ fn variable(name: &str) -> Option<String> {
 
 /// The servers or controllers that a command line names in its properties file, or with `-X`.
 pub(super) fn servers_in_properties(given: &ConnectionOptions<'_>) -> CliResult<Option<String>> {
-    let file = given
-        .config_file
-        .map(|file| properties_file::load_for_client(Rules::KT, file));
+    let file = given.config_file.map(|file| Lookup::of(Dialect::Kt).read_file(file));
     let mut props = file.transpose()?.unwrap_or_default();
 
     let mut typed = given.overrides.clone();

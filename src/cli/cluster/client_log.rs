@@ -22,7 +22,7 @@ pub fn warn_unused(ui: &mut Ui, unused: &[String], class: &str) -> CliResult {
         .any(|p| key.starts_with(p))
     };
     let mut unused = unused.to_vec();
-    unused.retain(|key| !(ui.rules().finds_cluster && is_for_service(key)));
+    unused.retain(|key| !(ui.dialect().has_extensions() && is_for_service(key)));
     if unused.is_empty() {
         return Ok(());
     }

@@ -11,7 +11,7 @@ use toml_edit::{DocumentMut, Item, Table, Value};
 use super::kcat;
 use super::properties_file;
 use crate::process::files::write_atomically;
-use crate::{CliError, CliResult, Rules};
+use crate::{CliError, CliResult, Dialect};
 use anyhow::Context as _;
 use kt_client::config::{Address, parse_addresses};
 use kt_client::config_def;
@@ -114,7 +114,7 @@ impl Context {
         let mut props = Properties::new();
         if let Some(file) = &self.command_config {
             let base = Contexts::path().and_then(|p| p.parent().map(|d| d.join(file)));
-            props.override_with(&properties_file::load(Rules::KT, base.as_ref().unwrap_or(file))?);
+            props.override_with(&properties_file::read(Dialect::Kt, base.as_ref().unwrap_or(file))?);
         }
         for (key, value) in &self.properties {
             props.set(key, value);

@@ -7,12 +7,12 @@ use crate::cluster::protection;
 use crate::{CliResult, Ui};
 
 fn unprotected(ui: &Ui, choice: Choice, wait_in: Option<&Parsed>) -> CliResult<Target> {
-    if let Some(options) = wait_in.filter(|_| ui.rules().limits_waits) {
+    if let Some(options) = wait_in.filter(|_| ui.dialect().has_safeguards()) {
         let limit = connect_deadline::limit(options, choice.props())?;
         ui.session()
             .watch(&mut choice.connect_config().clone(), Some(limit), AfterGivingUp::Exit);
     }
-    Ok(choice.into_target(ui.rules(), Access::Change))
+    Ok(choice.into_target(ui.dialect(), Access::Change))
 }
 
 #[allow(deprecated, reason = "they call each other")]
@@ -46,19 +46,19 @@ impl Target {
 
     #[deprecated(note = "use `Choice::new` and `Choice::open`")]
     pub fn resolve(ui: &Ui, options: &Parsed, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        let choice = Choice::with_context(ui.rules(), options.value(opts::CONTEXT)?, given)?;
+        let choice = Choice::find(ui.dialect(), options.value(opts::CONTEXT)?, given)?;
         unprotected(ui, choice, Some(options))
     }
 
     #[deprecated(note = "use `Choice::with_context` and `Choice::open`")]
     pub fn resolve_named(ui: &Ui, context_name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
         let name = context_name.or(ui.common.value(opts::CONTEXT)?);
-        unprotected(ui, Choice::with_context(ui.rules(), name, given)?, Some(&ui.common))
+        unprotected(ui, Choice::find(ui.dialect(), name, given)?, Some(&ui.common))
     }
 
     #[deprecated(note = "use `Choice::with_context` and `Choice::waiting_by_itself`")]
     pub fn resolve_without_wait(ui: &Ui, context_name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        unprotected(ui, Choice::with_context(ui.rules(), context_name, given)?, None)
+        unprotected(ui, Choice::find(ui.dialect(), context_name, given)?, None)
     }
 
     #[deprecated(note = "open the target with `Access::Change`")]
@@ -68,7 +68,7 @@ impl Target {
 
     #[deprecated(note = "open the target with `Access::Change`")]
     pub fn check_protection_unless(&self, yes: bool) -> CliResult {
-        match self.rules.guards_changes && !yes {
+        match self.dialect.has_safeguards() && !yes {
             true => protection::check(&self.connect),
             false => Ok(()),
         }

@@ -5,7 +5,7 @@
 //! command has to know them. The `Session` keeps what was opened, with the journal and the dry run.
 
 pub mod changes;
-mod choice;
+pub(crate) mod choice;
 mod client_log;
 pub mod connect_deadline;
 pub mod contexts_file;
@@ -25,7 +25,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use super::ui::count;
-use super::{CliResult, Rules, Ui};
+use super::{CliResult, Dialect, Ui};
 use crate::args::opts::{self, Parsed};
 use crate::process::shutdown;
 use kt_client::admin::Admin;
@@ -76,7 +76,7 @@ pub struct Target {
     source: Source,
     /// The protected context that it comes from, if the id of its cluster is not known yet.
     unidentified_context: Option<String>,
-    rules: &'static Rules,
+    dialect: Dialect,
     access: Access,
     gate: Option<Arc<Gate>>,
     /// The clients that the commands of a batch share.
@@ -211,7 +211,7 @@ impl ServerArgs {
         }
 
         let mut shared = self.route.properties()?;
-        let of_batch = || Choice::with_context(Rules::KT, self.context.as_deref(), self.given());
+        let of_batch = || Choice::find(Dialect::Kt, self.context.as_deref(), self.given());
         match choice::servers_in_properties(given)? {
             Some(own) if self.is_given() && !protection::share_a_server(&own, of_batch()?.bootstrap_servers()) => {
                 return Ok(());
@@ -289,7 +289,7 @@ impl Target {
         let mut admin = self.admin_without_warnings().await?;
         let changes = admin.changes();
         shutdown::report_progress(move || describe(&changes));
-        if ui.rules().limits_waits {
+        if ui.dialect().has_safeguards() {
             admin = admin.with_unknown_topic_limit(UNKNOWN_TOPIC_LIMIT);
         }
         for warning in admin.warnings() {
@@ -324,7 +324,7 @@ impl Target {
             // If the file cannot be written, the context's addresses are still protected.
             let _ = contexts_file::set_cluster_id(context, id);
         }
-        Ok(match (self.rules.guards_changes, self.access) {
+        Ok(match (self.dialect.has_safeguards(), self.access) {
             (true, Access::Read) => admin.read_only(),
             _ => admin,
         })

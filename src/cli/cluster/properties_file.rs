@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
 
-use crate::Rules;
+use crate::Dialect;
+#[doc(hidden)]
+pub use crate::released::rules::load_properties as load;
 use kt_client::props::{Encoding, Properties};
 use kt_client::{ApiError, config_def};
 use kt_formats::text::CURLY_QUOTES;
@@ -31,17 +33,14 @@ fn read_once(path: &Path, encoding: Encoding) -> Result<Properties, ApiError> {
 }
 
 /// Reads the settings of a client, a formatter or a line reader.
-///
-/// # Errors
-/// See [`Properties::load_as`].
-pub fn load(rules: &Rules, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
-    let encoding = match rules.reads_like_java {
+pub(crate) fn read(dialect: Dialect, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
+    let encoding = match dialect.keeps_quirks() {
         true => Encoding::Latin1,
         false => Encoding::Detected,
     };
     // Java's texts have only the path, or only the reason.
     let explain = |e: ApiError| match e.exception() {
-        _ if rules.reads_like_java => e,
+        _ if dialect.keeps_quirks() => e,
         "NoSuchFileException" => ApiError::config(format!("{}: no such file", e.text())),
         "AccessDeniedException" => ApiError::config(format!("{}: permission denied", e.text())),
         _ if path.as_ref().is_dir() => ApiError::config(format!("{}: it is a directory", path.as_ref().display())),
@@ -49,19 +48,10 @@ pub fn load(rules: &Rules, path: impl AsRef<Path>) -> Result<Properties, ApiErro
     };
     let props = read_once(path.as_ref(), encoding).map_err(explain)?;
     let mistake = props.iter().find_map(|(key, value)| Some((key, mistake(key, value)?)));
-    match mistake.filter(|_| !rules.reads_like_java) {
+    match mistake.filter(|_| !dialect.keeps_quirks()) {
         Some((key, why)) => Err(ApiError::config(format!("{}: {key} {why}", path.as_ref().display()))),
         None => Ok(props),
     }
-}
-
-/// Like [`load`], for the settings of a client. `kt TOOL` also takes librdkafka's names.
-pub(crate) fn load_for_client(rules: &Rules, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
-    let mut props = load(rules, path)?;
-    if rules.has_extensions {
-        super::kcat::rename_in_file(&mut props);
-    }
-    Ok(props)
 }
 
 /// Finds a value that Java takes literally although nobody means it so.
@@ -100,8 +90,8 @@ mod tests {
             ("sasl.jaas.config=M required password=\"=“x”\";\nprint.key=True ", None),
         ] {
             std::fs::write(&file, text).unwrap();
-            assert!(load(Rules::SCRIPT, &file).is_ok());
-            match (load(Rules::KT, &file), why) {
+            assert!(read(Dialect::Kafka, &file).is_ok());
+            match (read(Dialect::Kt, &file), why) {
                 (Err(e), Some(why)) => assert!(e.text().contains(why), "{e}"),
                 (loaded, _) => assert!(loaded.is_ok() && why.is_none(), "{text}"),
             }

@@ -126,7 +126,7 @@ impl Session {
             return Access::Read;
         }
 
-        let is_dry_run = is_dry_run && ui.rules().guards_changes;
+        let is_dry_run = is_dry_run && ui.dialect().has_safeguards();
         self.begin_change(ui, is_dry_run)
     }
 

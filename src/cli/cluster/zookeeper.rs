@@ -44,7 +44,7 @@ pub(super) fn look_up(ui: &Ui, connect: &mut ConnectConfig) -> CliResult {
 
 /// How long to wait for a ZooKeeper that does not respond.
 pub(crate) fn patience(ui: &Ui, props: &Properties) -> CliResult<Duration> {
-    if ui.rules().limits_waits {
+    if ui.dialect().has_safeguards() {
         connect_deadline::limit(&ui.common, props)
     } else {
         Ok(SCRIPT_PATIENCE)

@@ -19,7 +19,7 @@ use crate::commands::definition::{Command, Effect, Standalone};
 use crate::process::runtime;
 use crate::process::system;
 use crate::server::{LogArgs, StopCondition};
-use crate::{CliError, CliResult, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "ui",
@@ -202,7 +202,7 @@ fn clusters(ui: &mut Ui, server: &ServerArgs) -> CliResult<Vec<Cluster>> {
     let is_wanted = *choice.source() != Source::Default || server.is_given() || contexts.contexts.is_empty();
     let mut all = Vec::from_iter(is_wanted.then_some(first));
     for name in contexts.contexts.keys().filter(|_| !server.is_given()) {
-        let choice = Choice::with_context(Rules::KT, Some(name), ConnectionOptions::default());
+        let choice = Choice::find(Dialect::Kt, Some(name), ConnectionOptions::default());
         match choice.and_then(|choice| cluster(&choice, &contexts, server.has_yes())) {
             Ok(other) if all.iter().any(|known| known.name == other.name) => {}
             Ok(other) => all.push(other),
@@ -241,7 +241,7 @@ fn team_clusters(config: &Config, has_yes: bool) -> CliResult<Vec<Cluster>> {
             ..ConnectionOptions::default()
         };
         let found =
-            Choice::with_context(Rules::KT, named.context.as_deref(), given).and_then(|choice| match choice.source() {
+            Choice::find(Dialect::Kt, named.context.as_deref(), given).and_then(|choice| match choice.source() {
                 Source::CommandLine | Source::Context(_) => cluster(&choice, &contexts, has_yes),
                 Source::Variable(_) | Source::Default => Err(CliError::failed("the cluster needs bootstrap_servers")),
             });

@@ -22,7 +22,7 @@ use crate::tools::console_consumer::printer::{Formatter, Printing};
 use crate::tools::console_consumer::{Behavior, Consume, Consumer, Extent, Reading, Start, Subscription};
 use crate::ui::Format;
 use crate::ui::table::Shape;
-use crate::{CliError, CliResult, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "console-consumer",
@@ -318,7 +318,7 @@ impl FormatterArgs {
 
     fn props(&self) -> CliResult<Properties> {
         let file = match &self.formatter_config {
-            Some(path) => properties_file::load(Rules::KT, path).map_err(|e| CliError::usage(e.text()))?,
+            Some(path) => properties_file::read(Dialect::Kt, path).map_err(|e| CliError::usage(e.text()))?,
             None => Properties::new(),
         };
         let deserializers = [self.key_deserializer.as_deref(), self.value_deserializer.as_deref()];

@@ -14,7 +14,7 @@ use crate::records::old_names::{OldClientOptions, warn_deprecated};
 use crate::records::producing::{self, InputArgs};
 use crate::tools::console_producer::tuning::{Profile, Tuning};
 use crate::tools::console_producer::{self, Behavior, Delivery, LINE_READER, Produce, Syntax};
-use crate::{CliError, CliResult, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "console-producer",
@@ -220,7 +220,7 @@ impl Args {
 
     fn reader_props(&self) -> CliResult<Properties> {
         let mut props = match &self.reader_config {
-            Some(path) => properties_file::load(Rules::KT, path).map_err(|e| CliError::failed(e.text()))?,
+            Some(path) => properties_file::read(Dialect::Kt, path).map_err(|e| CliError::failed(e.text()))?,
             None => Properties::new(),
         };
 

@@ -286,7 +286,7 @@ fn identify(ui: &mut Ui, name: &str) -> CliResult {
     if !context.protected || context.cluster_id.is_some() {
         return Ok(());
     }
-    let choice = Choice::with_context(ui.rules(), Some(name), ConnectionOptions::default())?;
+    let choice = Choice::find(ui.dialect(), Some(name), ConnectionOptions::default())?;
     // It may name only Connect workers.
     if !matches!(choice.source(), Source::Context(_)) {
         return Ok(());
@@ -318,7 +318,7 @@ fn list(ui: &mut Ui) -> CliResult {
         let file = Contexts::path().map_or("the contexts file".into(), |p| p.display().to_string());
         return ui.print_err(&format!("no contexts in {file}; add one with 'kt context add'"));
     }
-    let choose = |name| Choice::with_context(ui.rules(), name, ConnectionOptions::default()).ok();
+    let choose = |name| Choice::find(ui.dialect(), name, ConnectionOptions::default()).ok();
     let by_variable = choose(None).filter(|choice| matches!(choice.source(), Source::Variable(_)));
     let mut sheet = Sheet::new(&CONTEXTS);
     for (name, c) in &all.contexts {

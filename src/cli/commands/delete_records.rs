@@ -12,7 +12,7 @@ use crate::cluster::{Access, Session};
 use crate::shared::json_layouts::{self, Partitions};
 use crate::shared::plan_file;
 use crate::tools::delete_records::{self, Before, DELETED, Deletion, Offsets, offsets_file};
-use crate::{CliError, CliResult, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "delete-records",
@@ -110,7 +110,7 @@ impl Args {
 }
 
 fn read_offsets(path: &str) -> CliResult<Offsets> {
-    let text = plan_file::read_json::<Partitions<json_layouts::Deletion>>(Rules::KT, path, CliError::failed)?;
+    let text = plan_file::read_plan::<Partitions<json_layouts::Deletion>>(Dialect::Kt, path, CliError::failed)?;
 
     Ok(Offsets::Listed(offsets_file::parse(&text)?))
 }

@@ -16,7 +16,7 @@ use crate::cluster::{Choice, ConnectionOptions, Source};
 use crate::commands::definition::{self, Command, Effect, Standalone};
 use crate::process::runtime;
 use crate::server::{LogArgs, StopCondition};
-use crate::{CliError, CliResult, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "monitor",
@@ -135,7 +135,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
     let route = args.route.properties()?;
     let choose = |context, mut given: ConnectionOptions<'_>| {
         given.overrides.override_with(&route);
-        Choice::with_context(Rules::KT, context, given)
+        Choice::find(Dialect::Kt, context, given)
     };
     if let Some(path) = &args.config {
         let config = burrow_config::read(path).map_err(CliError::failed)?;

@@ -16,7 +16,7 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
     };
     let options = match tool.grammar {
         Grammar::Own => {
-            if ui.rules().has_extensions {
+            if ui.dialect().has_extensions() {
                 let taken = common::take(&mut words).map_err(|e| CliError::usage(plain_error(tool, &e)))?;
                 common::add(&mut ui.common, &taken);
             }
@@ -32,7 +32,7 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
                 plain: Some(plain_error(tool, &e)),
                 help: tool.help_after_error,
             })?;
-            if words.is_empty() && !ui.rules().has_defaults {
+            if words.is_empty() && !ui.dialect().has_extensions() {
                 let message = tool.about_without_args.unwrap_or(tool.about).to_owned();
                 return Err(CliError::usage_with_help(message));
             }
@@ -49,7 +49,7 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
                 }
                 return Ok(());
             }
-            if ui.rules().has_extensions {
+            if ui.dialect().has_extensions() {
                 apply_positional(tool, &mut p)?;
                 common::add(&mut ui.common, &p);
             } else {
@@ -59,7 +59,7 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
             if let Some(format) = p
                 .value(opts::OUTPUT)
                 .map_err(CliError::from)?
-                .filter(|_| ui.rules().has_extensions)
+                .filter(|_| ui.dialect().has_extensions())
             {
                 ui.set_format(format)?;
             }

@@ -74,7 +74,7 @@ impl ShutdownSignal {
     /// # Errors
     /// See [`ShutdownSignal::listen`].
     pub fn listen_for_result(ui: &Ui) -> CliResult<Option<Self>> {
-        ui.rules().stops_cleanly.then(Self::listen).transpose()
+        ui.dialect().has_safeguards().then(Self::listen).transpose()
     }
 
     /// Waits for a signal and returns the exit code for it. The future can be dropped while it waits.

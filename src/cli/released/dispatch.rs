@@ -60,7 +60,7 @@ pub mod old_options {
     /// # Errors
     /// An option or class has no direct replacement.
     pub fn update(ui: &mut Ui, tool: &Tool, words: Vec<String>) -> CliResult<Vec<String>> {
-        if !ui.rules().has_extensions || tool.names.is_empty() {
+        if !ui.dialect().has_extensions() || tool.names.is_empty() {
             return Ok(words);
         }
 

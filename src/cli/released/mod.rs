@@ -10,6 +10,7 @@ pub(crate) mod perf_test;
 pub mod plan_moves;
 pub(crate) mod reassign_partitions;
 pub mod record_format;
+pub(crate) mod rules;
 pub(crate) mod session;
 pub(crate) mod streams_groups;
 

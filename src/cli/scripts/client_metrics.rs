@@ -224,7 +224,7 @@ async fn alter(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
 async fn delete(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
     let name = p.value(opt::NAME)?.unwrap_or_default();
     // Kafka's script reports success even for a name that does not exist.
-    if ui.rules().checks_first && !names(admin).await?.iter().any(|n| n == name) {
+    if ui.dialect().has_safeguards() && !names(admin).await?.iter().any(|n| n == name) {
         return Err(CliError::failed(format!(
             "there is no client metrics subscription '{name}'"
         )));

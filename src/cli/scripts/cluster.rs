@@ -269,7 +269,7 @@ async fn cluster_id(ui: &mut Ui, admin: &Admin) -> CliResult {
 }
 
 async fn unregister(ui: &mut Ui, admin: &Admin, broker: i32) -> CliResult {
-    if ui.rules().checks_first && !admin.uses_controllers() {
+    if ui.dialect().has_safeguards() && !admin.uses_controllers() {
         warn_of_replicas(ui, admin, broker).await?;
     }
 

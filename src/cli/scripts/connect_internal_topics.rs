@@ -98,7 +98,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         return Err(PROGRAM.refuse(ui, "--worker-config must be specified and non-blank")?);
     };
     let access = ui.session().begin_script(ui, true, options.has(DRY_RUN));
-    let props = properties_file::load(ui.rules(), file)
+    let props = properties_file::read(ui.dialect(), file)
         .map_err(|e| misconfigured(ui.worded(format!("Unable to read worker config at {file}"), e.full_text())))?;
     say(ui, "Parsed arguments and loaded worker properties\nSubcommand: create")?;
     let topics = kt_connect::internal_topics(&props).map_err(|e| misconfigured(e.text().to_owned()))?;
@@ -113,7 +113,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         config_file: Some(file),
         overrides: Properties::new(),
     };
-    if given.servers.is_none() && !ui.rules().finds_cluster {
+    if given.servers.is_none() && !ui.dialect().has_extensions() {
         return Err(unexpected(
             ui,
             "Failed to create new KafkaAdminClient: the worker's properties have no bootstrap.servers",
@@ -187,7 +187,7 @@ async fn create(ui: &Ui, admin: &Admin, topic: &Topic) -> Result<bool, ApiError>
         | ErrorCode::UNSUPPORTED_VERSION => {
             // Kafka's tool takes it for granted.
             let names = std::slice::from_ref(&topic.name);
-            let exists = ui.rules().keeps_faults || admin.describe_topics(names, false).await.remove(0).1.is_ok();
+            let exists = ui.dialect().keeps_quirks() || admin.describe_topics(names, false).await.remove(0).1.is_ok();
             if exists { Ok(false) } else { Err(e) }
         }
         _ => Err(e),

@@ -113,7 +113,7 @@ fn locations(ui: &Ui, options: &Namespace) -> CliResult<Vec<PathBuf>> {
     let mut lists = Vec::from_iter(options.all(opt::PLUGIN_PATH).map(str::to_owned));
     for file in options.all(opt::WORKER_CONFIG) {
         std::fs::metadata(file).map_err(|e| unreadable(Path::new(file), &e))?;
-        let props = properties_file::load(ui.rules(), file).map_err(|e| failed(e.text().to_owned()))?;
+        let props = properties_file::read(ui.dialect(), file).map_err(|e| failed(e.text().to_owned()))?;
         lists.extend(props.get("plugin.path").map(str::to_owned));
     }
     for entry in lists

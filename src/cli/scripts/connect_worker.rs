@@ -62,7 +62,7 @@ fn failed(file: &str, why: &str, script_exit: u8) -> CliError {
 
 fn load(ui: &Ui, file: &str, script_exit: u8) -> CliResult<Properties> {
     std::fs::metadata(file).map_err(|e| failed(file, &e.to_string(), script_exit))?;
-    properties_file::load(ui.rules(), file).map_err(|e| CliError::Failed {
+    properties_file::read(ui.dialect(), file).map_err(|e| CliError::Failed {
         message: e.text().to_owned(),
         script_exit,
     })
@@ -85,7 +85,7 @@ async fn run(ui: &mut Ui, line: Line, mode: Mode, usage: &str) -> CliResult {
         _ if words.iter().any(|word| word == "--help") => return help::answer_with_usage(ui, line.tool, usage),
         [] => return Err(CliError::usage(usage)),
         [file, rest @ ..] if mode == Mode::Standalone => (file, rest),
-        [_, _, ..] if ui.rules().checks_first => {
+        [_, _, ..] if ui.dialect().has_safeguards() => {
             return Err(CliError::usage(
                 "a distributed worker takes one file, and its connectors through the REST API",
             ));

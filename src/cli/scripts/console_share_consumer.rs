@@ -87,8 +87,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     check(opts)?;
     let connect = connect_config(ui, opts)?;
     let printing = Printing {
-        deserializes_like_kafka: ui.rules().keeps_faults,
-        suggests_registry: ui.rules().has_extensions,
+        deserializes_like_kafka: ui.dialect().keeps_quirks(),
+        suggests_registry: ui.dialect().has_extensions(),
         ..printing(ui, opts, None)?
     };
     let mut session = Session {

@@ -247,7 +247,7 @@ async fn describe(ui: &mut Ui, admin: &Admin, p: &Parsed) -> CliResult {
         )?,
     }
     // Without --owner-principal, Kafka's script asks for the tokens of no owner instead of any, and so shows none.
-    let any_owner = owners.is_empty() && !ui.rules().keeps_faults;
+    let any_owner = owners.is_empty() && !ui.dialect().keeps_quirks();
     let filter = (!any_owner).then_some(owners.as_slice());
     let tokens = admin.describe_delegation_tokens(filter).await?;
     if as_text {

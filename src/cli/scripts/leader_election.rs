@@ -13,7 +13,7 @@ use crate::shared::json_value::{array, field, integer, missing, object, string};
 use crate::shared::plan_file;
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Parsed, Rules, Tool, Ui};
+use crate::{CliError, CliResult, Dialect, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{ElectionType, Items};
 use kt_client::props::Properties;
@@ -85,7 +85,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let p = &line.options;
     check(p)?;
     let election = election_type(p)?;
-    let partitions = partitions(ui.rules(), p)?;
+    let partitions = partitions(ui.dialect(), p)?;
     let target = target(ui, p)?;
     let admin = target.admin(ui).await?;
     let results = match plan::apply(&admin, ElectLeaders { election, partitions }).await {
@@ -153,10 +153,10 @@ fn election_type(p: &Parsed) -> CliResult<ElectionType> {
 }
 
 /// The partitions in the order of Java's sets, or `None` for all.
-fn partitions(rules: &Rules, p: &Parsed) -> CliResult<Option<Vec<TopicPartition>>> {
+fn partitions(dialect: Dialect, p: &Parsed) -> CliResult<Option<Vec<TopicPartition>>> {
     let from_file = match p.value(opt::PATH_TO_JSON_FILE)? {
         Some(path) => {
-            let text = plan_file::read_json::<Partitions<Election>>(rules, path, unreadable)?;
+            let text = plan_file::read_plan::<Partitions<Election>>(dialect, path, unreadable)?;
             Some(parse(&text)?)
         }
         None => None,

@@ -86,7 +86,7 @@ impl Options {
     /// Returns `None` for `--help`.
     fn parse(ui: &mut Ui, mut words: Vec<String>) -> CliResult<Option<Self>> {
         let (mut is_dry_run, mut metrics) = (false, None);
-        if ui.rules().has_extensions {
+        if ui.dialect().has_extensions() {
             is_dry_run = words.extract_if(.., |word| word == "--dry-run").count() > 0;
             if let Some(address) = take_value(&mut words, &["--metrics"])? {
                 metrics = Some(Listener::parse(&address).map_err(|why| CliError::usage(format!("--metrics: {why}")))?);
@@ -134,7 +134,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             });
         }
     };
-    let mut props = properties_file::load(ui.rules(), &options.file)?;
+    let mut props = properties_file::read(ui.dialect(), &options.file)?;
     props.override_with(&crate::cluster::route::properties(&ui.common)?);
     let config = Config::new(&props, &options.targets).map_err(|e| CliError::Failed {
         message: format!("{}: {}", options.file, e.text()),

@@ -108,7 +108,7 @@ async fn verify(ui: &mut Ui, p: &Parsed) -> CliResult {
 
     let start = Start {
         offset: start_offset(ui, p)?,
-        needs_record: ui.rules().keeps_faults,
+        needs_record: ui.dialect().keeps_quirks(),
     };
     let replicas = Replicas::find(&admin, &topics, start)
         .await
@@ -130,7 +130,7 @@ async fn verify(ui: &mut Ui, p: &Parsed) -> CliResult {
 
 fn start_offset(ui: &Ui, p: &Parsed) -> CliResult<OffsetSpec> {
     let time = match p.value(opt::TIME)? {
-        Some(text) if !text.starts_with('-') => time_as_meant(ui.rules(), text, chrono::Utc::now())?,
+        Some(text) if !text.starts_with('-') => time_as_meant(ui.dialect(), text, chrono::Utc::now())?,
         _ => None,
     };
     let time = match time {

@@ -105,7 +105,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         )));
     }
     let topic = ns.value(opt::TOPIC).unwrap_or_default();
-    let settings = Settings::new(&props).with_policy(ui.rules().reading_policy());
+    let settings = Settings::new(&props).with_policy(ui.dialect().reading_policy());
     let mut stop = ShutdownSignal::listen()?;
     // Kafka's consumer joins on its first poll. Without anything to consume, it is never polled.
     let joins = limit != Some(0) && legal_name(topic);

@@ -183,7 +183,7 @@ pub(super) fn config_file(ui: &mut Ui, spec: &Spec, ns: &Namespace, old: &Opt) -
         )?;
     }
     match ns.value(opt::COMMAND_CONFIG).or(ns.value(old)) {
-        Some(file) => crate::cluster::properties_file::load(ui.rules(), file).map_err(|e| spec.error(e.text())),
+        Some(file) => crate::cluster::properties_file::read(ui.dialect(), file).map_err(|e| spec.error(e.text())),
         None => Ok(Properties::new()),
     }
 }

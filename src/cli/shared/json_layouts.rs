@@ -1,6 +1,6 @@
-//! The fields of the JSON files that Kafka's tools read, for [`plan_file::read_json`].
+//! The fields of the JSON files that Kafka's tools read, for [`plan_file::read_plan`].
 //!
-//! [`plan_file::read_json`]: crate::shared::plan_file::read_json
+//! [`plan_file::read_plan`]: crate::shared::plan_file::read_plan
 
 // The types only describe files.
 #![allow(dead_code)]

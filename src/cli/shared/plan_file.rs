@@ -5,7 +5,9 @@ use std::io;
 
 use serde::de::DeserializeOwned;
 
-use crate::{CliError, CliResult, Rules};
+#[doc(hidden)]
+pub use crate::released::rules::read_json;
+use crate::{CliError, CliResult, Dialect};
 use kt_formats::text::{self, MAX_FILE_BYTES, json};
 
 /// Kafka's `Utils.readFileAsString`. `unreadable` makes the tool's error from Kafka's message.
@@ -25,12 +27,12 @@ pub fn read_as_in_java(path: &str, unreadable: impl FnOnce(String) -> CliError) 
 ///
 /// # Errors
 /// See [`read_as_in_java`]. As `kt TOOL` also: it is not text, not JSON, or has another layout.
-pub fn read_json<Layout: DeserializeOwned>(
-    rules: &Rules,
+pub(crate) fn read_plan<Layout: DeserializeOwned>(
+    dialect: Dialect,
     path: &str,
     unreadable: impl FnOnce(String) -> CliError,
 ) -> CliResult<String> {
-    if rules.reads_like_java {
+    if dialect.keeps_quirks() {
         return read_as_in_java(path, unreadable);
     }
     let text = text::read_file(path)?;

@@ -35,7 +35,7 @@ use kt_ops::jq::Jq;
 pub use crate::ui::pager::Screen;
 pub use kt_ops::words::count;
 
-/// How a tool was called, which determines its words, exit codes, help and [`Rules`](crate::Rules).
+/// How a tool was called, which determines its words, exit codes, help and behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Invocation {
     /// As a script (`kafka-topics.sh`): behaves exactly like Kafka's, even where that exits 0 after a failure.
@@ -127,7 +127,7 @@ impl Ui {
     pub fn stdio(invocation: Invocation) -> Self {
         crate::process::system::prepare_terminal();
         let screen = Screen::of_stdout();
-        let adapts = invocation.rules().adapts_to_terminal;
+        let adapts = invocation.dialect().has_extensions();
         let out = Output::new(Box::new(stdout::Buffered::open()));
         Self {
             invocation,
@@ -323,7 +323,7 @@ impl Ui {
 
     /// Whether stdout is a terminal, and the command may print what is easier to read there than Kafka's text.
     pub fn out_is_for_people(&self) -> bool {
-        self.out_is_terminal() && self.rules().adapts_to_terminal
+        self.out_is_terminal() && self.dialect().has_extensions()
     }
 
     /// How long lines may be. `None` if stdout is not a terminal.
@@ -339,7 +339,7 @@ impl Ui {
     /// Waits until nobody can read stdout any more, as in `kt ... | head -1`. Never returns for terminals and files,
     /// nor for a script, which notices it when it next writes.
     pub fn out_closed(&self) -> impl Future<Output = ()> + use<> {
-        let is_pipe = self.out_is_stdout && !self.out_is_terminal() && self.rules().stops_cleanly;
+        let is_pipe = self.out_is_stdout && !self.out_is_terminal() && self.dialect().has_safeguards();
         async move {
             match is_pipe {
                 true => system::stdout_closed().await,

@@ -179,13 +179,13 @@ impl Spec {
     /// # Errors
     /// Those of [`Spec::parse`], or the exit code after the help.
     pub fn read(&self, ui: &mut Ui, tool: &Tool, words: &[String]) -> CliResult<Namespace> {
-        if words.is_empty() && !ui.rules().has_defaults {
+        if words.is_empty() && !ui.dialect().has_extensions() {
             help::print(ui, tool)?;
             return Err(CliError::Exit(0));
         }
         match self.parse(words)? {
             Some(options) => Ok(Namespace {
-                finds_cluster: ui.rules().finds_cluster,
+                finds_cluster: ui.dialect().has_extensions(),
                 ..options
             }),
             None => Err(help::answer(ui, tool)?),

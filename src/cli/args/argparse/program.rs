@@ -5,7 +5,7 @@ use super::{Command, HELP, Namespace, Spec, UsageError, script_opts};
 use crate::args::opts::{self, CONNECTION, Parsed};
 use crate::args::tool::Line;
 use crate::args::{common, help};
-use crate::{CliError, CliResult, Invocation, Opt, Rules, Tool, Ui};
+use crate::{CliError, CliResult, Dialect, Invocation, Opt, Tool, Ui};
 use kt_java::{KAFKA_COMMIT, KAFKA_VERSION};
 
 #[derive(Debug)]
@@ -79,12 +79,12 @@ impl Program {
     }
 
     pub(super) fn parse(&self, invocation: Invocation, words: &[String]) -> Result<Invoked, Stop> {
-        let rules = invocation.rules();
+        let dialect = invocation.dialect();
         let mut parser = Parser::new(words, self.expand_files);
-        if !rules.reads_like_java {
+        if !dialect.keeps_quirks() {
             parser.read_files_as_saved();
         }
-        let Some(command) = parser.read(&self.scope(None, rules))? else {
+        let Some(command) = parser.read(&self.scope(None, dialect))? else {
             let names: Vec<&str> = self.commands.iter().map(|c| c.name).collect();
             let text = if invocation == Invocation::Kt {
                 opts::choose(&names)
@@ -93,9 +93,9 @@ impl Program {
             };
             return Err(Stop::Error(self.global.refuse(text)));
         };
-        parser.read(&self.scope(Some(command), rules))?;
+        parser.read(&self.scope(Some(command), dialect))?;
         // `kt TOOL` finds a cluster without these options.
-        let is_optional = |o: &Opt| rules.finds_cluster && CONNECTION.contains(&o);
+        let is_optional = |o: &Opt| dialect.has_extensions() && CONNECTION.contains(&o);
         let missing = [&self.global, &command.spec]
             .into_iter()
             .find_map(|spec| parser.missing(spec, is_optional));
@@ -122,23 +122,23 @@ impl Program {
             global: Namespace {
                 given: global,
                 words: Vec::new(),
-                finds_cluster: rules.finds_cluster,
+                finds_cluster: dialect.has_extensions(),
             },
             command: command.name,
             options: Namespace {
                 given: own,
                 words: parser.positional,
-                finds_cluster: rules.finds_cluster,
+                finds_cluster: dialect.has_extensions(),
             },
             connection,
         })
     }
 
     /// What is valid after `command`, or before any command.
-    fn scope(&self, command: Option<&'static Command>, rules: &Rules) -> Scope<'_> {
+    fn scope(&self, command: Option<&'static Command>, dialect: Dialect) -> Scope<'_> {
         let spec = command.map_or(&self.global, |c| &c.spec);
         let mut opts: Vec<&'static Opt> = script_opts(spec.opts).chain([HELP]).collect();
-        if rules.has_extensions {
+        if dialect.has_extensions() {
             let connects = self
                 .commands
                 .iter()

@@ -15,7 +15,7 @@ use crate::commands::apply::scope;
 use crate::commands::definition::{Command, Verb};
 use crate::ui::edits;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Opt, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "cluster diff",
@@ -186,7 +186,7 @@ async fn open(ui: &mut Ui, name: &str, config_file: Option<&str>) -> CliResult<C
         ..ConnectionOptions::default()
     };
 
-    let target = Choice::with_context(Rules::KT, context, given)?.open_for_admin(ui, &ui.session(), Access::Read)?;
+    let target = Choice::find(Dialect::Kt, context, given)?.open_for_admin(ui, &ui.session(), Access::Read)?;
     Ok(Cluster {
         name: name.to_owned(),
         admin: target.admin(ui).await?,

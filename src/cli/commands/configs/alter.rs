@@ -10,7 +10,7 @@ use crate::commands::definition::{Command, Verb};
 use crate::tools::configs::alter::{self, AlterEntities};
 use crate::tools::configs::altered;
 use crate::tools::configs::changes::{Changes, split_names, split_pairs};
-use crate::{CliError, CliResult, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "configs alter",
@@ -89,7 +89,7 @@ impl Verb for Args {
 
         let mut added = Vec::new();
         if let Some(file) = &self.add_config_file {
-            let properties = properties_file::load(Rules::KT, file)?;
+            let properties = properties_file::read(Dialect::Kt, file)?;
             added.extend(properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())));
         }
         for list in &self.add_config {

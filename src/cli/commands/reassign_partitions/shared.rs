@@ -12,7 +12,7 @@ use crate::cluster::{Access, ConnectionOptions, Session, Target};
 use crate::shared::json_layouts::{Partitions, Reassignment};
 use crate::shared::plan_file;
 use crate::tools::reassign_partitions::{self as tool, plan::Plan};
-use crate::{CliError, CliResult, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(super) const ADVANCED: &str = "Advanced";
 
@@ -62,7 +62,7 @@ impl Waiting {
 
 /// Returns the text of a file that has the fields of `Layout`, and no others.
 pub(super) fn read_json<Layout: DeserializeOwned>(path: &str) -> CliResult<String> {
-    plan_file::read_json::<Layout>(Rules::KT, path, CliError::failed)
+    plan_file::read_plan::<Layout>(Dialect::Kt, path, CliError::failed)
 }
 
 #[derive(Debug, Default, clap::Args)]

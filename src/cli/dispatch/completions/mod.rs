@@ -26,7 +26,7 @@ use crate::commands::definition::{Command, Standalone};
 use crate::process::files::write_atomically;
 use crate::process::runtime;
 use crate::tools::configs::{self, EntityType};
-use crate::{CliError, CliResult, Invocation, Opt, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Invocation, Opt, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "completions",
@@ -469,7 +469,7 @@ fn target() -> Option<Target> {
             .collect(),
         ..ConnectionOptions::default()
     };
-    let choice = Choice::with_context(Rules::KT, value("context"), given).ok()?;
+    let choice = Choice::find(Dialect::Kt, value("context"), given).ok()?;
     // A warning would garble the line that is being typed.
     let silent = Ui::with_streams(Invocation::Kt, Box::new(std::io::sink()), Box::new(std::io::sink()));
     choice.waiting_by_itself().open(&silent, Access::Read).ok()

@@ -33,7 +33,7 @@ pub struct ExtensionOptions(Conduct);
 /// # Errors
 /// A value is missing or invalid.
 pub fn take(ui: &mut Ui, words: &mut Vec<String>) -> CliResult<Option<ExtensionOptions>> {
-    if !ui.rules().has_extensions {
+    if !ui.dialect().has_extensions() {
         return Ok(None);
     }
     if let Some(format) = take_value(words, &["--output", "-o"])? {

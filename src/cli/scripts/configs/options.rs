@@ -10,7 +10,7 @@ use crate::tools::configs::EntityType::{
 use crate::tools::configs::changes::{Changes, split_names, split_pairs};
 use crate::tools::configs::entity::{Entity, is_host};
 use crate::tools::configs::names::ADD_CONFIG_HELP;
-use crate::{CliError, CliResult, Opt, Parsed, Rules};
+use crate::{CliError, CliResult, Dialect, Opt, Parsed};
 
 crate::options! {
     ADD_CONFIG = Opt::value("add-config", "String").help(ADD_CONFIG_HELP),
@@ -104,7 +104,7 @@ pub fn check(p: &Parsed) -> CliResult<Entity> {
 /// A pair without exactly one `=`, a name with illegal characters, or an unreadable file.
 pub fn changes(options: &Parsed) -> CliResult<Changes> {
     let mut added = match options.value(opt::ADD_CONFIG_FILE)? {
-        Some(file) => properties_file::load(Rules::SCRIPT, file)?,
+        Some(file) => properties_file::read(Dialect::Kafka, file)?,
         None => Properties::new(),
     };
 

@@ -178,7 +178,7 @@ pub fn formatter_props(ui: &mut Ui, options: &Parsed) -> CliResult<Properties> {
 
 pub(super) fn read_formatter_props(ui: &Ui, options: &Parsed) -> CliResult<Properties> {
     let file = match options.value(opt::FORMATTER_CONFIG)? {
-        Some(file) => properties_file::load(ui.rules(), file).map_err(|e| CliError::usage_with_help(e.text()))?,
+        Some(file) => properties_file::read(ui.dialect(), file).map_err(|e| CliError::usage_with_help(e.text()))?,
         None => Properties::new(),
     };
     let deserializers = [

@@ -7,7 +7,7 @@ use crate::cluster::{Access, Choice, ConnectionOptions, Target, properties_file}
 pub use crate::tools::console_producer::LINE_READER;
 use crate::tools::console_producer::tuning::{Profile, Tuning, defaults};
 use crate::tools::console_producer::{Delivery, is_typed};
-use crate::{CliError, CliResult, Opt, Parsed, Rules, Ui};
+use crate::{CliError, CliResult, Dialect, Opt, Parsed, Ui};
 
 crate::options! {
     @released crate::released::console_producer::extensions;
@@ -179,7 +179,7 @@ fn batch_size(options: &Parsed) -> CliResult<Option<i32>> {
 /// Returns the line reader's properties (Kafka: `ConsoleProducerOptions.readerProps`).
 pub fn reader_props(options: &Parsed) -> CliResult<Properties> {
     let mut props = match options.value(opt::READER_CONFIG)? {
-        Some(file) => properties_file::load(Rules::SCRIPT, file).map_err(|e| CliError::failed(e.text()))?,
+        Some(file) => properties_file::read(Dialect::Kafka, file).map_err(|e| CliError::failed(e.text()))?,
         None => Properties::new(),
     };
 

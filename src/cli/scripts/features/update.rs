@@ -142,7 +142,7 @@ fn new_levels(ui: &mut Ui, options: &Namespace, kind: UpgradeType) -> CliResult<
 
 /// Clusters tell only the numbers of their levels, so the name of a newer one cannot be looked up.
 fn parse_version(ui: &Ui, name: &str) -> CliResult<MetadataVersion> {
-    MetadataVersion::parse(name, true).map_err(|why| match ui.rules().has_extensions {
+    MetadataVersion::parse(name, true).map_err(|why| match ui.dialect().has_extensions() {
         true => CliError::failed(format!(
             "{why}. For a newer one, use --feature {METADATA_VERSION}=NUMBER; 'kt features describe' shows the highest."
         )),

@@ -12,7 +12,7 @@ use crate::args::tool::{Grammar, Line, Purpose};
 use crate::cluster::{Access, Target, log_client_error};
 use crate::ui::Format;
 use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Parsed, Rules, Tool, Ui};
+use crate::{CliError, CliResult, Dialect, Opt, Parsed, Tool, Ui};
 use filter::TopicPartitionFilter;
 use indexmap::IndexMap;
 use kt_client::ApiError;
@@ -98,7 +98,7 @@ async fn offsets(ui: &mut Ui, p: &Parsed) -> CliResult {
             "--topic-partitions cannot be used with --topic or --partitions",
         ));
     }
-    let spec = offset_spec(ui.rules(), p.value(opt::TIME)?.unwrap_or("latest"))?;
+    let spec = offset_spec(ui.dialect(), p.value(opt::TIME)?.unwrap_or("latest"))?;
     let filter = match p.value(opt::TOPIC_PARTITIONS)? {
         Some(patterns) => TopicPartitionFilter::of_patterns(patterns),
         None => TopicPartitionFilter::of_topic_and_partitions(p.value(opt::TOPIC)?, p.value(opt::PARTITIONS)?),
@@ -196,7 +196,7 @@ async fn partitions(
 }
 
 /// Kafka's `parseOffsetSpec`. `kt get-offsets` also accepts times such as `2h ago`.
-fn offset_spec(rules: &Rules, time: &str) -> CliResult<OffsetSpec> {
+fn offset_spec(dialect: Dialect, time: &str) -> CliResult<OffsetSpec> {
     let named = match time {
         "latest" => Some(OffsetSpec::Latest),
         "earliest" => Some(OffsetSpec::Earliest),
@@ -211,7 +211,7 @@ fn offset_spec(rules: &Rules, time: &str) -> CliResult<OffsetSpec> {
     }
     let number = time.strip_prefix('+').unwrap_or(time).parse::<i64>();
     if !matches!(number, Ok(..=0))
-        && let Some(ms) = time_as_meant(rules, time.trim_start_matches('+'), chrono::Utc::now())?
+        && let Some(ms) = time_as_meant(dialect, time.trim_start_matches('+'), chrono::Utc::now())?
     {
         return Ok(OffsetSpec::Timestamp(ms));
     }
@@ -238,18 +238,18 @@ mod tests {
 
     #[test]
     fn offset_specs_are_parsed() {
-        assert_eq!(offset_spec(Rules::SCRIPT, "-3").unwrap(), OffsetSpec::MaxTimestamp);
+        assert_eq!(offset_spec(Dialect::Kafka, "-3").unwrap(), OffsetSpec::MaxTimestamp);
         assert_eq!(
-            offset_spec(Rules::SCRIPT, "earliest-pending-upload").unwrap(),
+            offset_spec(Dialect::Kafka, "earliest-pending-upload").unwrap(),
             OffsetSpec::EarliestPendingUpload
         );
         assert_eq!(
-            offset_spec(Rules::SCRIPT, "1700000000000").unwrap(),
+            offset_spec(Dialect::Kafka, "1700000000000").unwrap(),
             OffsetSpec::Timestamp(1_700_000_000_000)
         );
-        assert_eq!(offset_spec(Rules::SCRIPT, "-9").unwrap(), OffsetSpec::Timestamp(-9));
+        assert_eq!(offset_spec(Dialect::Kafka, "-9").unwrap(), OffsetSpec::Timestamp(-9));
         assert!(
-            offset_spec(Rules::SCRIPT, "Latest")
+            offset_spec(Dialect::Kafka, "Latest")
                 .unwrap_err()
                 .to_string()
                 .starts_with("Malformed time argument Latest. Please use")

@@ -60,7 +60,7 @@ async fn act(ui: &mut Ui, service: &Service, options: &Parsed, action: Action) -
             if service.kind == Kind::Share {
                 options.value(opt::GROUP)?;
             }
-            if ui.rules().checks_first {
+            if ui.dialect().has_safeguards() {
                 options::require_scenario(options)?;
             }
 

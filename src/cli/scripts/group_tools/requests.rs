@@ -47,7 +47,7 @@ pub(super) fn delete(ui: &Ui, options: &Parsed) -> CliResult<DeleteGroups> {
         groups: groups(options),
         deletes_internal_topics: options.has(options::DELETE_ALL_INTERNAL_TOPICS),
         wait_inactive: wait_inactive(options)?,
-        checks_first: ui.rules().checks_first,
+        checks_first: ui.dialect().has_safeguards(),
         is_dry_run: ui.session().is_dry_run(),
     })
 }
@@ -64,7 +64,7 @@ pub(super) fn delete_offsets(ui: &Ui, options: &Parsed) -> CliResult<DeleteOffse
         group: options.value(opt::GROUP)?.unwrap_or_default().to_owned(),
         topics,
         wait_inactive: wait_inactive(options)?,
-        checks_first: ui.rules().checks_first,
+        checks_first: ui.dialect().has_safeguards(),
         is_dry_run: ui.session().is_dry_run(),
     })
 }
@@ -93,7 +93,7 @@ pub(crate) fn reset(ui: &mut Ui, options: &Parsed, kind: Kind) -> CliResult<Rese
         undo_file: options.value(opt::UNDO_FILE)?.map(str::to_owned),
         internal_topics,
         wait_inactive: wait_inactive(options)?,
-        checks_first: ui.rules().checks_first,
+        checks_first: ui.dialect().has_safeguards(),
     })
 }
 
@@ -128,7 +128,7 @@ pub(crate) fn wait_inactive(options: &Parsed) -> CliResult<Option<Duration>> {
 }
 
 fn scenario(ui: &mut Ui, options: &Parsed) -> CliResult<Scenario> {
-    let reads_like_java = ui.rules().reads_like_java;
+    let reads_like_java = ui.dialect().keeps_quirks();
 
     Ok(if let Some(offset) = to_offset(options)? {
         Scenario::Offset(offset)

@@ -96,13 +96,13 @@ fn url(ui: &mut Ui, options: &Parsed) -> CliResult<ServiceUrl> {
     // Every other error quotes the URL or its host.
     let has_credentials =
         text.contains('@') && !ServiceUrl::parse(text).is_ok_and(|url| !url.address.host.contains('@'));
-    if has_credentials && !ui.rules().keeps_faults {
+    if has_credentials && !ui.dialect().keeps_quirks() {
         return Err(CliError::usage(
             "--jmx-url cannot contain credentials; use --jmx-auth-prop USERNAME=PASSWORD",
         ));
     }
 
-    if ui.rules().has_extensions
+    if ui.dialect().has_extensions()
         && let Some(url) = ServiceUrl::from_host_and_port(text)
     {
         return Ok(url);
@@ -125,7 +125,7 @@ fn settings(ui: &Ui, options: &Parsed, props: &Properties) -> CliResult<Settings
     let mut settings = Settings::of(props).map_err(failed)?;
 
     if let Some(pair) = options.value(opt::AUTH)? {
-        if !pair.contains('=') && !ui.rules().keeps_faults {
+        if !pair.contains('=') && !ui.dialect().keeps_quirks() {
             return Err(CliError::usage("--jmx-auth-prop must be USERNAME=PASSWORD"));
         }
         settings.credentials = Some(pair.splitn(2, '=').map(str::to_owned).collect());
@@ -136,7 +136,7 @@ fn settings(ui: &Ui, options: &Parsed, props: &Properties) -> CliResult<Settings
     }
 
     // Java's client accepts a trusted certificate for any host, and a plaintext server behind a registry with TLS.
-    if ui.rules().keeps_faults {
+    if ui.dialect().keeps_quirks() {
         settings.verifies_hostname = false;
         settings.requires_tls = false;
     }

@@ -62,7 +62,7 @@ pub static TOOL: Tool = Tool {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut options = line.options;
-    if ui.rules().has_extensions {
+    if ui.dialect().has_extensions() {
         interpret_words(&mut options)?;
     }
 
@@ -120,5 +120,5 @@ fn failed(error: impl std::fmt::Display) -> CliError {
 /// Kafka's tool looks only at whether a Boolean option is present, so `false` turns it on, too.
 fn is_enabled(ui: &Ui, options: &crate::Parsed, option: &Opt) -> bool {
     let is_false = options.values(option).any(|value| value.eq_ignore_ascii_case("false"));
-    options.has(option) && (ui.rules().keeps_faults || !options.has_value(option) || !is_false)
+    options.has(option) && (ui.dialect().keeps_quirks() || !options.has_value(option) || !is_false)
 }

@@ -58,7 +58,7 @@ impl<'a> Report<'a> {
             "csv" => Layout::Csv,
             "tsv" => Layout::Tsv,
             "original" => Layout::Original,
-            _ if ui.rules().keeps_faults => Layout::Original,
+            _ if ui.dialect().keeps_quirks() => Layout::Original,
             _ => {
                 return Err(CliError::usage(
                     "--report-format must be original, properties, csv or tsv; for JSON, use -o json",
@@ -80,7 +80,7 @@ impl<'a> Report<'a> {
         }
 
         let Matches { mbeans, unmatched } = query.find(client).await.map_err(|e| failure(ui, &e))?;
-        if ui.rules().checks_first
+        if ui.dialect().has_safeguards()
             && let Some(name) = unmatched.first()
         {
             return Err(CliError::failed(not_found(name)));
@@ -144,7 +144,7 @@ impl<'a> Report<'a> {
                 Layout::Csv => writeln!(ui.out(), "{column},\"{value}\"")?,
                 Layout::Tsv => writeln!(ui.out(), "{column}\t{value}")?,
                 // Kafka's tool drops a null, which shifts the values after it to the wrong columns.
-                Layout::Original if *value == Value::Null && ui.rules().keeps_faults => {}
+                Layout::Original if *value == Value::Null && ui.dialect().keeps_quirks() => {}
                 Layout::Original => row.push(value.to_string()),
             }
         }
@@ -206,7 +206,7 @@ fn expected_attributes(ui: &Ui, query: &Query, mbeans: &[ObjectName], first: &Sa
         Some(attributes) if !query.has_pattern() => attributes.len() * mbeans.len(),
         _ => first.attributes(),
     };
-    if expected != first.attributes() && !ui.rules().keeps_faults {
+    if expected != first.attributes() && !ui.dialect().keeps_quirks() {
         return Err(CliError::failed(
             "not every MBean has all of --attributes; -o table shows those that exist",
         ));

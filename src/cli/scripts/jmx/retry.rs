@@ -17,7 +17,7 @@ pub const PAUSE: Duration = Duration::from_millis(100);
 
 /// Kafka's tool retries every failure, even a wrong password. `kt jmx` reports the first one.
 pub async fn connect(ui: &mut Ui, jvm: &Jvm) -> CliResult<Client> {
-    if !ui.rules().keeps_faults {
+    if !ui.dialect().keeps_quirks() {
         return jvm.connect().await.map_err(failed);
     }
 

@@ -74,10 +74,10 @@ const SPEC: Spec = Spec {
 };
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let rules = ui.rules();
+    let dialect = ui.dialect();
     let mut words = line.words;
     let mut format = None;
-    if rules.has_extensions {
+    if dialect.has_extensions() {
         format = take_value(&mut words, &["--output", "-o"])?.filter(|name| name != "kafka");
         if words.first().is_some_and(|word| !word.starts_with('-')) && !words.iter().any(|word| names_snapshot(word)) {
             words.insert(0, format!("--{}", opt::SNAPSHOT));
@@ -88,11 +88,11 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     };
     let path = Path::new(options.value(opt::SNAPSHOT).unwrap_or_default());
     // A file can be read while a broker appends to it, but Kafka's shell refuses.
-    let _lock = if rules.keeps_faults { lock(path)? } else { None };
+    let _lock = if dialect.keeps_quirks() { lock(path)? } else { None };
     let log = LogFile::open(path).map_err(|e| cannot_open(ui, e))?;
     let mut rejected = 0;
     let spinner = ui.progress(Work::Waiting("reading the metadata"));
-    let image = load(&log, !rules.keeps_faults, &mut |finding| {
+    let image = load(&log, !dialect.keeps_quirks(), &mut |finding| {
         rejected += u64::from(matches!(finding, Finding::Rejected { .. }));
         Ok(report(ui, finding).map_err(CliError::into_io)?)
     })?;
@@ -102,7 +102,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             "{rejected} records refer to metadata that is not in this file; it may be in earlier segments"
         ))?;
     }
-    let session = Session::new(&image, rules.keeps_faults);
+    let session = Session::new(&image, dialect.keeps_quirks());
     if options.words.is_empty() {
         if format.is_some() {
             return Err(CliError::usage("--output needs a command, such as ls or tree"));

@@ -34,7 +34,7 @@ pub fn run(ui: &mut Ui, session: &Session<'_>) -> CliResult {
         };
         history.add(&line);
         let words = lines::words(&line);
-        if ui.rules().has_extensions && words == ["quit"] {
+        if ui.dialect().has_extensions() && words == ["quit"] {
             return Ok(());
         }
         match command::parse(&words, true) {
@@ -109,7 +109,7 @@ impl<'s> Input<'s> {
                 let is_whole = line.pop_if(|last| *last == b'\n').is_some();
                 line.pop_if(|last| *last == b'\r');
                 // Kafka's shell ignores a last line without a newline.
-                if !is_whole && (line.is_empty() || ui.rules().reads_like_java) {
+                if !is_whole && (line.is_empty() || ui.dialect().keeps_quirks()) {
                     return Ok(InputEvent::End);
                 }
                 Ok(InputEvent::Line(String::from_utf8_lossy(&line).into_owned()))

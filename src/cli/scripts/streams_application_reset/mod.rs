@@ -141,7 +141,7 @@ fn choose(ui: &mut Ui, p: &Parsed) -> CliResult<Choice> {
     let servers = p.value(opt::BOOTSTRAP_SERVER)?;
     let given = ConnectionOptions {
         // Kafka's tool ignores the servers in the properties file.
-        servers: match ui.rules().finds_cluster {
+        servers: match ui.dialect().has_extensions() {
             true => servers,
             false => Some(servers.unwrap_or(DEFAULT_BOOTSTRAP_SERVER)),
         },
@@ -173,7 +173,7 @@ async fn remove_members(ui: &mut Ui, admin: &Admin, id: &str, p: &Parsed) -> Cli
     let quick = admin.with_timeout(Duration::from_secs(10));
     let ids = [id.to_string()];
     // Kafka's script does not notice a running application with the streams protocol, and deletes its topics.
-    let streams_group = match ui.rules().keeps_faults {
+    let streams_group = match ui.dialect().keeps_quirks() {
         true => None,
         false => quick.describe_streams_groups(&ids).await.remove(0).1.ok(),
     };
@@ -202,7 +202,7 @@ async fn remove_members(ui: &mut Ui, admin: &Admin, id: &str, p: &Parsed) -> Cli
         }
         print_line(ui, &format!("Force deleting all active members in the group: {id}"))?;
         // Kafka's script removes them even in a dry run.
-        if p.has(opt::DRY_RUN) && !ui.rules().keeps_faults {
+        if p.has(opt::DRY_RUN) && !ui.dialect().keeps_quirks() {
             return Ok(());
         }
         let (group, reason) = (id.to_owned(), "member was removed by an admin".to_owned());

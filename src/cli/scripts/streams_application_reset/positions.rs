@@ -27,7 +27,7 @@ pub(super) struct Given {
 impl Given {
     pub(super) async fn read(ui: &mut Ui, admin: &Admin, p: &Parsed, group: &str) -> CliResult<Self> {
         let mut given = Self::default();
-        if !ui.rules().checks_first {
+        if !ui.dialect().has_safeguards() {
             return Ok(given);
         }
         if let Some(text) = p.value(opt::TO_DATETIME)? {

@@ -173,7 +173,7 @@ fn read_pattern(ns: &Namespace, mode: Mode) -> CliResult<Pattern> {
 
 fn connect_config(ui: &Ui, ns: &Namespace) -> CliResult<ConnectConfig> {
     let config = match ns.value(opt::COMMAND_CONFIG) {
-        Some(file) => crate::cluster::properties_file::load(ui.rules(), file).map_err(|e| SPEC.error(e.text()))?,
+        Some(file) => crate::cluster::properties_file::read(ui.dialect(), file).map_err(|e| SPEC.error(e.text()))?,
         None => Properties::new(),
     };
     let given = ConnectionOptions {

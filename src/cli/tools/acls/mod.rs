@@ -121,7 +121,7 @@ pub(crate) async fn add(ui: &mut Ui, session: &Session, admin: &Admin, rules: Ru
 }
 
 pub(crate) async fn remove(ui: &mut Ui, session: &Session, admin: &Admin, request: RemoveRules) -> CliResult {
-    if ui.rules().checks_first {
+    if ui.dialect().has_safeguards() {
         principals::refuse_user_as_resource(ui, admin, &request.rules).await?;
     }
 

@@ -93,7 +93,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut reque
 
 /// Brokers store any key, because their plugins may have their own.
 fn warn_of_ignored_keys(ui: &mut Ui, entity: &Entity, changes: &Changes, old: &Old) -> CliResult {
-    if entity.primary_type() != EntityType::Brokers || !ui.rules().checks_first {
+    if entity.primary_type() != EntityType::Brokers || !ui.dialect().has_safeguards() {
         return Ok(());
     }
 

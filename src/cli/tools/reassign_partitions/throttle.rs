@@ -81,7 +81,7 @@ async fn clear_brokers(ui: &mut Ui, admin: &Admin, plan: &Plan, brokers: Brokers
     }
 
     // Kafka's tool also tries the brokers that are down, times out, and so never gets to the topics.
-    if !ui.rules().checks_first || admin.uses_controllers() {
+    if !ui.dialect().has_safeguards() || admin.uses_controllers() {
         ids.extend(plan.partitions.iter().flat_map(|(_, r)| r.iter().copied()));
     }
 

@@ -74,7 +74,7 @@ async fn delete(ui: &mut Ui, session: &Session, admin: &Admin, selection: &Selec
         }
     }
 
-    if ui.rules().checks_first && !names.is_empty() {
+    if ui.dialect().has_safeguards() && !names.is_empty() {
         warn_of_consumers(ui, admin, &names).await?;
     }
 
