@@ -3,26 +3,23 @@
 use std::str::FromStr;
 
 use clap::ArgGroup;
-use kt_client::props::Properties;
 use kt_lines::format;
 use kt_ops::records::Range;
 
 use super::definition::{Command, Effect, Verb};
+use crate::args::names;
 use crate::args::tool::Purpose;
 use crate::args::values::{self, InvalidValue};
-use crate::args::{key_values, names};
-use crate::cluster::{Session, properties_file};
+use crate::cluster::Session;
 use crate::records::consuming::{ConsumingArgs, HEADING};
-use crate::records::formats::FormatArgs;
 use crate::records::json_record::RECORD;
 use crate::records::old_names::{OldClientOptions, warn_deprecated};
-use crate::records::reading::{FilterArgs, RangeArgs};
+use crate::records::reading::RangeArgs;
 use crate::tools::console_consumer::client::{Client, ClientSettings};
-use crate::tools::console_consumer::printer::{Formatter, Printing};
-use crate::tools::console_consumer::{Behavior, Consume, Consumer, Extent, Reading, Start, Subscription};
+use crate::tools::console_consumer::{Consume, Consumer, Extent, Reading, Start, Subscription};
 use crate::ui::Format;
 use crate::ui::table::Shape;
-use crate::{CliError, CliResult, Dialect, Ui};
+use crate::{CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "console-consumer",
@@ -51,8 +48,6 @@ pub(crate) static COMMAND: Command = Command {
 };
 
 pub(super) const SHAPES: &[&Shape] = &[&RECORD];
-
-const FORMATTER: &str = "Formatter";
 
 #[derive(Debug, clap::Args)]
 #[command(group(ArgGroup::new("topics").required(true).args(["name", "topic", "include"])))]
@@ -94,8 +89,6 @@ pub(super) struct Args {
     #[arg(conflicts_with_all = ["group", "include"])]
     offset: Option<Offset>,
     #[command(flatten)]
-    filters: FilterArgs,
-    #[command(flatten)]
     consuming: ConsumingArgs,
     /// Read all topics that match this regular expression.
     #[arg(long, value_name = "REGEX", conflicts_with = "partition", help_heading = HEADING)]
@@ -103,10 +96,6 @@ pub(super) struct Args {
     /// Also print the consumer's lifecycle events.
     #[arg(long, help_heading = HEADING)]
     enable_systest_events: bool,
-    #[command(flatten)]
-    formatter: FormatterArgs,
-    #[command(flatten)]
-    formats: FormatArgs,
     /// The deprecated name of --command-config.
     #[arg(
         long = "consumer.config",
@@ -118,27 +107,6 @@ pub(super) struct Args {
     /// The deprecated name of --command-property.
     #[arg(long, value_name = "KEY=VALUE", hide = true, conflicts_with = "command_property")]
     consumer_property: Vec<String>,
-}
-
-#[derive(Debug, clap::Args)]
-struct FormatterArgs {
-    /// How to print records: print.timestamp, print.key, print.offset, print.epoch, print.partition, print.headers,
-    /// print.value (true or false), key.separator, line.separator, headers.separator, null.literal, key.deserializer,
-    /// value.deserializer, headers.deserializer. Repeatable.
-    #[arg(long, value_name = "KEY=VALUE", help_heading = FORMATTER)]
-    formatter_property: Vec<String>,
-    /// File with formatter properties. --formatter-property overrides it.
-    #[arg(long, value_name = "FILE", help_heading = FORMATTER)]
-    formatter_config: Option<String>,
-    /// Class that formats records.
-    #[arg(long, value_name = "CLASS", conflicts_with = "format", help_heading = FORMATTER)]
-    formatter: Option<String>,
-    /// Class that deserializes keys.
-    #[arg(long, value_name = "CLASS", help_heading = FORMATTER)]
-    key_deserializer: Option<String>,
-    /// Class that deserializes values.
-    #[arg(long, value_name = "CLASS", help_heading = FORMATTER)]
-    value_deserializer: Option<String>,
     /// The deprecated name of --formatter-property.
     #[arg(long, value_name = "KEY=VALUE", hide = true)]
     property: Vec<String>,
@@ -162,24 +130,6 @@ impl FromStr for Offset {
 fn parse_max_messages(text: &str) -> Result<i64, InvalidValue> {
     text.parse().map_err(|_| InvalidValue::Expected("a whole number"))
 }
-
-const FORMATTER_PROPERTIES: &[&str] = &[
-    "headers.deserializer",
-    "headers.separator",
-    "key.deserializer",
-    "key.separator",
-    "line.separator",
-    "null.literal",
-    "print.delivery",
-    "print.epoch",
-    "print.headers",
-    "print.key",
-    "print.offset",
-    "print.partition",
-    "print.timestamp",
-    "print.value",
-    "value.deserializer",
-];
 
 pub(super) struct Request {
     old_options: OldClientOptions,
@@ -214,7 +164,7 @@ impl Args {
             warn_deprecated(ui, "consumer-property", "command-property")?;
         }
         // All of Confluent's documentation uses `--property`.
-        if !self.formatter.property.is_empty() && confluent.is_none() {
+        if !self.property.is_empty() && confluent.is_none() {
             warn_deprecated(ui, "property", "formatter-property")?;
         }
 
@@ -224,36 +174,17 @@ impl Args {
             None => Subscription::Pattern(self.include.unwrap_or_default()),
         };
 
-        let template = self
-            .consuming
-            .format
-            .as_deref()
-            .map(|text| Printing::template(ui, text));
-        let printing = Printing {
-            formatter: self.formatter.class(confluent)?,
-            props: self.formatter.props()?,
-            template: template.transpose()?,
-            formats: self.formats.read()?,
-            filters: self.filters.parse()?,
-            shows_topic: matches!(subscription, Subscription::Pattern(_)),
-            deserializes_like_kafka: false,
-            suggests_registry: true,
-        };
-        for warning in key_values::typos(&printing.props, FORMATTER_PROPERTIES) {
-            ui.warn(&warning)?;
-        }
-
         let reading = Reading {
-            subscription,
             partitions: Vec::from_iter(self.range.partition),
-            extent,
             max_messages: self.max_messages.and_then(|max| u64::try_from(max).ok()),
-            timeout: self.consuming.timeout(),
-            skips_undecodable: self.consuming.skip_message_on_error,
             reports_total: true,
             prints_systest_events: self.enable_systest_events,
-            behavior: Behavior::KT,
+            ..self.consuming.reading(subscription, extent)
         };
+        let isolation_level = self.consuming.isolation_level();
+        let printing = self
+            .consuming
+            .printing(ui, &reading.subscription, confluent, &self.property)?;
 
         Ok(Request {
             old_options: OldClientOptions {
@@ -264,7 +195,7 @@ impl Args {
                 group: self.group,
                 has_partition: !reading.partitions.is_empty(),
                 from_beginning: self.from_beginning,
-                isolation_level: self.consuming.isolation_level(),
+                isolation_level,
                 prefers_committed_history: false,
                 may_commit: !extent.is_range(),
             },
@@ -304,30 +235,5 @@ impl Args {
             range,
             until_offset: None,
         })
-    }
-}
-
-impl FormatterArgs {
-    fn class(&self, confluent: Option<format::Format>) -> CliResult<Option<Formatter>> {
-        match (confluent, &self.formatter) {
-            (Some(_), Some(_)) => Err(CliError::usage("this command has its own formatter; omit --formatter")),
-            (Some(format), None) => Ok(Some(Formatter::Confluent(format))),
-            (None, class) => class.as_deref().map(Formatter::by_class).transpose(),
-        }
-    }
-
-    fn props(&self) -> CliResult<Properties> {
-        let file = match &self.formatter_config {
-            Some(path) => properties_file::read(Dialect::Kt, path).map_err(|e| CliError::usage(e.text()))?,
-            None => Properties::new(),
-        };
-        let deserializers = [self.key_deserializer.as_deref(), self.value_deserializer.as_deref()];
-        let pairs = self.property.iter().chain(&self.formatter_property);
-
-        Ok(Printing::formatter_props(
-            file,
-            deserializers,
-            &key_values::parse(pairs.map(String::as_str)),
-        ))
     }
 }

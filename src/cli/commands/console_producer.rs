@@ -2,19 +2,17 @@
 
 use clap::ArgGroup;
 use kt_client::java_class;
-use kt_client::props::Properties;
 use kt_lines::format::Format;
 
 use super::definition::{Command, Effect, Verb};
 use crate::args::tool::Purpose;
-use crate::args::{byte_size, key_values, names, values};
-use crate::cluster::{Access, Session, properties_file};
-use crate::records::formats::FormatArgs;
+use crate::args::{byte_size, names, values};
+use crate::cluster::{Access, Session};
 use crate::records::old_names::{OldClientOptions, warn_deprecated};
-use crate::records::producing::{self, InputArgs};
+use crate::records::producing::{self, ProducingArgs};
 use crate::tools::console_producer::tuning::{Profile, Tuning};
-use crate::tools::console_producer::{self, Behavior, Delivery, LINE_READER, Produce, Syntax};
-use crate::{CliError, CliResult, Dialect, Ui};
+use crate::tools::console_producer::{self, Behavior, LINE_READER, Produce};
+use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "console-producer",
@@ -42,16 +40,8 @@ pub(super) struct Args {
     /// The topic, as an option.
     #[arg(short, long, value_name = "TOPIC", value_parser = names::parse)]
     topic: Option<String>,
-    /// How to parse lines: parse.key, parse.headers, ignore.error (true or false), key.separator, headers.delimiter,
-    /// headers.separator, headers.key.separator, null.marker. With headers and a key, a line is 'h1:v1,h2:v2\tkey\tvalue'.
-    /// Repeatable.
-    #[arg(long, value_name = "KEY=VALUE")]
-    reader_property: Vec<String>,
-    /// File with reader properties. --reader-property overrides it.
-    #[arg(long, value_name = "FILE")]
-    reader_config: Option<String>,
     #[command(flatten)]
-    input: InputArgs,
+    producing: ProducingArgs,
     /// Wait for the acknowledgement of each record before sending the next.
     #[arg(long)]
     sync: bool,
@@ -60,8 +50,6 @@ pub(super) struct Args {
     line_reader: Option<String>,
     #[command(flatten)]
     tuning: TuningArgs,
-    #[command(flatten)]
-    formats: FormatArgs,
     /// The deprecated name of --command-config.
     #[arg(
         long = "producer.config",
@@ -119,17 +107,6 @@ struct TuningArgs {
     max_partition_memory_bytes: Option<i32>,
 }
 
-const READER_PROPERTIES: &[&str] = &[
-    "headers.delimiter",
-    "headers.key.separator",
-    "headers.separator",
-    "ignore.error",
-    "key.separator",
-    "null.marker",
-    "parse.headers",
-    "parse.key",
-];
-
 pub(super) struct Request {
     old_options: OldClientOptions,
     produce: Produce,
@@ -156,13 +133,11 @@ impl Args {
     /// `confluent` is the format of the line reader, if the command is one of Confluent's.
     pub(super) fn request_with(self, ui: &Ui, confluent: Option<Format>) -> CliResult<Request> {
         self.warn_of_old_names(ui, confluent.is_some())?;
-        self.input.warn_of_unused(ui)?;
 
-        let reader_props = self.reader_props()?;
-        warn_of_unused_properties(ui, &reader_props)?;
-
-        let mut syntax = Syntax::new(ui, reader_props, self.line_reader(confluent)?)?;
-        self.input.configure(&mut syntax, self.formats)?;
+        let line_reader = self.line_reader(confluent)?;
+        let file = self.producing.file();
+        let delivery = self.producing.delivery();
+        let syntax = self.producing.into_syntax(ui, line_reader, &self.property)?;
 
         Ok(Request {
             old_options: OldClientOptions {
@@ -171,14 +146,10 @@ impl Args {
             },
             produce: Produce {
                 topic: self.name.or(self.topic).unwrap_or_default(),
-                file: self.input.file,
+                file,
                 syntax,
                 tuning: self.tuning.into(),
-                delivery: if self.input.atomic {
-                    Delivery::Atomic
-                } else {
-                    Delivery::Independent
-                },
+                delivery,
                 is_sync: self.sync,
                 prints_receipts: false,
                 behavior: Behavior::KT,
@@ -217,32 +188,6 @@ impl Args {
             }),
         }
     }
-
-    fn reader_props(&self) -> CliResult<Properties> {
-        let mut props = match &self.reader_config {
-            Some(path) => properties_file::read(Dialect::Kt, path).map_err(|e| CliError::failed(e.text()))?,
-            None => Properties::new(),
-        };
-
-        let pairs = self.property.iter().chain(&self.reader_property);
-        props.override_with(&key_values::parse(pairs.map(String::as_str)));
-        Ok(props)
-    }
-}
-
-fn warn_of_unused_properties(ui: &Ui, props: &Properties) -> CliResult {
-    for warning in key_values::typos(props, READER_PROPERTIES) {
-        ui.warn(&warning)?;
-    }
-
-    // As in Kafka, any other value than `true` is false.
-    let parses_key = props
-        .get("parse.key")
-        .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
-    if props.contains_key("key.separator") && !parses_key {
-        ui.warn("warning: key.separator has no effect without parse.key=true")?;
-    }
-    Ok(())
 }
 
 impl From<TuningArgs> for Tuning {

@@ -4,23 +4,20 @@ use std::str::FromStr;
 
 use clap::ArgGroup;
 use indexmap::IndexSet;
-use kt_client::props::Properties;
 use kt_ops::records::Range;
 
 use super::definition::{Command, Effect, Verb};
+use crate::args::names;
 use crate::args::tool::Purpose;
 use crate::args::values::{self, InvalidValue};
-use crate::args::{escapes, names};
 use crate::cluster::Session;
 use crate::records::consuming::{ConsumingArgs, HEADING};
-use crate::records::formats::FormatArgs;
 use crate::records::json_record::RECORD;
-use crate::records::reading::{FilterArgs, RangeArgs};
+use crate::records::reading::RangeArgs;
 #[doc(hidden)]
 pub use crate::released::console_consumer::consume::{TOOL, opt};
 use crate::tools::console_consumer::client::{Client, ClientSettings};
-use crate::tools::console_consumer::printer::Printing;
-use crate::tools::console_consumer::{Behavior, Consume, Consumer, Extent, Reading, Start, Subscription};
+use crate::tools::console_consumer::{Consume, Consumer, Extent, Reading, Start, Subscription};
 use crate::ui::Format;
 use crate::{CliError, CliResult, Ui};
 
@@ -89,8 +86,6 @@ struct Args {
     /// Only records before this time.
     #[arg(long, value_name = "TIME", value_parser = values::time_ms, allow_hyphen_values = true)]
     until_time: Option<i64>,
-    #[command(flatten)]
-    filters: FilterArgs,
     /// Join this group, resume from its committed offsets, and wait for new records.
     #[arg(short, long, value_name = "GROUP", value_parser = names::parse)]
     #[arg(conflicts_with_all = ["partition", "offset", "last", "from_time", "until_time"])]
@@ -98,18 +93,6 @@ struct Args {
     /// With --group: read up to the current end, commit, and exit.
     #[arg(long, conflicts_with = "follow")]
     stop_at_end: bool,
-    /// Print each key, and this text after it. \t is a tab.
-    #[arg(
-        short = 'K',
-        long,
-        value_name = "TEXT",
-        allow_hyphen_values = true,
-        conflicts_with = "format"
-    )]
-    key_separator: Option<String>,
-    /// Print the headers first, as name:value,name:value.
-    #[arg(short = 'H', long, conflicts_with = "format")]
-    headers: bool,
     #[command(flatten)]
     consuming: ConsumingArgs,
     /// Read all topics that match this regular expression.
@@ -118,8 +101,6 @@ struct Args {
     /// Start at the oldest record. That is the default, unless a group has committed offsets.
     #[arg(long, conflicts_with_all = ["offset", "last", "from_time"], help_heading = HEADING)]
     from_beginning: bool,
-    #[command(flatten)]
-    formats: FormatArgs,
 }
 
 fn parse_count(text: &str) -> Result<u64, InvalidValue> {
@@ -159,32 +140,12 @@ impl Verb for Args {
 
     fn request(self, ui: &Ui) -> CliResult<Self::Request> {
         let reading = Reading {
-            subscription: self.subscription(),
             partitions: self.partition.clone(),
-            extent: self.extent()?,
             max_messages: self.count,
-            timeout: self.consuming.timeout(),
-            skips_undecodable: self.consuming.skip_message_on_error,
-            reports_total: false,
-            prints_systest_events: false,
-            behavior: Behavior::KT,
+            ..self.consuming.reading(self.subscription(), self.extent()?)
         };
-
-        let template = self
-            .consuming
-            .format
-            .as_deref()
-            .map(|text| Printing::template(ui, text));
-        let printing = Printing {
-            formatter: None,
-            props: self.formatter_props(ui)?,
-            template: template.transpose()?,
-            filters: self.filters.parse()?,
-            formats: self.formats.read()?,
-            shows_topic: !matches!(&reading.subscription, Subscription::Topics(topics) if topics.len() == 1),
-            deserializes_like_kafka: false,
-            suggests_registry: true,
-        };
+        let isolation_level = self.consuming.isolation_level();
+        let printing = self.consuming.printing(ui, &reading.subscription, None, &[])?;
 
         // The properties may name a group as well. Without `--group`, its offsets must stay as they are.
         let has_group = self.group.is_some();
@@ -192,7 +153,7 @@ impl Verb for Args {
             group: self.group,
             has_partition: !reading.partitions.is_empty(),
             from_beginning: self.from_beginning && has_group,
-            isolation_level: self.consuming.isolation_level(),
+            isolation_level,
             prefers_committed_history: true,
             may_commit: has_group,
         };
@@ -276,23 +237,5 @@ impl Args {
             return Err(CliError::usage("--offset cannot be used with --until-time"));
         }
         Ok(extent)
-    }
-
-    /// `-K` and `-H` choose columns of Kafka's formatter.
-    fn formatter_props(&self, ui: &Ui) -> CliResult<Properties> {
-        let mut props = Properties::new();
-
-        if let Some(separator) = &self.key_separator {
-            props.set("print.key", "true");
-            props.set("key.separator", escapes::separator(separator, "key-separator")?);
-        }
-        if self.headers {
-            props.set("print.headers", "true");
-        }
-
-        if !props.is_empty() && !matches!(ui.format(), Format::Kafka | Format::Table) {
-            ui.warn("warning: --key-separator and --headers have no effect on JSON and CSV")?;
-        }
-        Ok(props)
     }
 }

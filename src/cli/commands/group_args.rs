@@ -195,7 +195,7 @@ pub(super) struct ResetArgs {
     execute: bool,
     /// Only show the new offsets. This is the default.
     #[arg(long, conflicts_with = "execute")]
-    pub dry_run: bool,
+    dry_run: bool,
     /// Print the new offsets as CSV.
     #[arg(long)]
     export: bool,
@@ -206,19 +206,24 @@ pub(super) struct ResetArgs {
     wait: WaitInactive,
     #[command(flatten)]
     scenario: ScenarioArgs,
+    #[command(flatten)]
+    timeout: Timeout,
+    // `compat` adds this to `--reset-offsets`. Kafka refuses that form without topics, and scripts rely on it.
+    #[arg(long, hide = true)]
+    requires_topics: bool,
 }
 
-/// Whether a reset has to say which topics it is for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TopicsAre {
-    Required,
-    AllByDefault,
+pub(super) struct ResetRequest {
+    pub reset: ResetOffsets,
+    /// Whether `--dry-run` was given. Without `--execute`, a reset changes nothing either way.
+    pub is_dry_run: bool,
+    pub timeout: Timeout,
 }
 
 impl ResetArgs {
-    pub fn into_request(self, ui: &Ui, topics_are: TopicsAre) -> CliResult<ResetOffsets> {
+    pub fn into_request(self, ui: &Ui) -> CliResult<ResetRequest> {
         let scenario = self.scenario.to_scenario();
-        self.check_completeness(ui, &scenario, topics_are)?;
+        self.check_completeness(ui, &scenario)?;
         if self.undo_file.is_some() && !self.execute {
             return Err(CliError::usage("--undo-file requires --execute"));
         }
@@ -234,7 +239,7 @@ impl ResetArgs {
             ui.warn("warning: --all-topics has no effect with --from-file, whose rows name the topics")?;
         }
 
-        Ok(ResetOffsets {
+        let reset = ResetOffsets {
             groups: self.groups.into_groups(),
             topics,
             scenario,
@@ -244,11 +249,16 @@ impl ResetArgs {
             internal_topics: InternalTopics::NONE,
             wait_inactive: self.wait.wait_inactive,
             checks_first: true,
+        };
+        Ok(ResetRequest {
+            reset,
+            is_dry_run: self.dry_run,
+            timeout: self.timeout,
         })
     }
 
     /// clap would list all nine scenarios, in the error and in the usage line, where three of them say more.
-    fn check_completeness(&self, ui: &Ui, scenario: &Scenario, topics_are: TopicsAre) -> CliResult {
+    fn check_completeness(&self, ui: &Ui, scenario: &Scenario) -> CliResult {
         let mut messages = Vec::new();
         let mut missing = Vec::new();
 
@@ -256,11 +266,7 @@ impl ResetArgs {
             messages.push("specify GROUP, --group or --all-groups");
             missing.push("GROUP");
         }
-        if topics_are == TopicsAre::Required
-            && self.topic.is_empty()
-            && !self.all_topics
-            && !scenario.names_partitions()
-        {
+        if self.requires_topics && self.topic.is_empty() && !self.all_topics && !scenario.names_partitions() {
             messages.push("specify --topic or --all-topics");
             missing.push("--topic TOPIC");
         }

@@ -379,3 +379,28 @@ fn no_duration_lacks_a_unit() {
     assert_eq!(fate("consumer-groups list --timeout 500", &[]), Fate::Accepted);
     assert_eq!(fate("consume t --last 5", &[]), Fate::Accepted);
 }
+
+#[test]
+fn twin_commands_take_the_same_options() {
+    for (twins, options) in [
+        (
+            ["groups reset g", "consumer-groups reset-offsets g"],
+            "--to-earliest --timeout 5s",
+        ),
+        (
+            ["consume t", "console-consumer t"],
+            "-K : -H --formatter-property print.offset=true",
+        ),
+        (
+            ["produce t", "console-producer t"],
+            "-K : -H a=b -p 0 --null x --reader-property ignore.error=true",
+        ),
+        (["produce t", "console-producer t"], "--key k"),
+    ] {
+        for command in twins {
+            let line = format!("{command} {options}");
+
+            assert_eq!(fate(&line, &[]), Fate::Accepted, "{line}");
+        }
+    }
+}

@@ -2,20 +2,21 @@
 
 use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
-use crate::commands::group_args::{NOT_COMMITTED, ResetArgs, Timeout, TopicsAre};
-use crate::tools::groups::ResetOffsets;
+use crate::commands::group_args::{NOT_COMMITTED, ResetArgs, ResetRequest};
 use crate::tools::groups::reset::RESET;
 use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "consumer-groups reset-offsets",
     about: "Reset the offsets of consumer groups without members\n\n\
-            It needs --topic, --all-topics or --from-file.",
+            Without --topic, it resets all topics in which a group has offsets. Written as in Kafka, with \
+            --reset-offsets, it needs --topic, --all-topics or --from-file.",
     examples: &[(
         "kt consumer-groups reset-offsets billing --topic orders --to-earliest --dry-run",
         "Show what a reset would do",
     )],
     shapes: &[&RESET],
+    flags_of_kafka_form: &["--requires-topics"],
     ..Command::of::<Args>()
 };
 
@@ -23,29 +24,16 @@ pub(super) static COMMAND: Command = Command {
 struct Args {
     #[command(flatten)]
     reset: ResetArgs,
-    #[command(flatten)]
-    timeout: Timeout,
-}
-
-struct Request {
-    reset: ResetOffsets,
-    /// Whether the user has asked for a dry run, and so needs no reminder that nothing is committed.
-    is_dry_run: bool,
-    timeout: Timeout,
 }
 
 impl Verb for Args {
-    type Request = Request;
+    type Request = ResetRequest;
 
-    fn request(self, ui: &Ui) -> CliResult<Request> {
-        Ok(Request {
-            is_dry_run: self.reset.dry_run,
-            reset: self.reset.into_request(ui, TopicsAre::Required)?,
-            timeout: self.timeout,
-        })
+    fn request(self, ui: &Ui) -> CliResult<ResetRequest> {
+        self.reset.into_request(ui)
     }
 
-    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: ResetRequest) -> CliResult {
         let executes = request.reset.executes;
         let service = super::connect(ui, session, Access::change_if(executes), request.timeout).await?;
 

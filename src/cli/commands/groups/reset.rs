@@ -2,9 +2,9 @@
 
 use crate::cluster::{Access, Session};
 use crate::commands::definition::{Command, Verb};
-use crate::commands::group_args::{NOT_COMMITTED, ResetArgs, TopicsAre};
+use crate::commands::group_args::{NOT_COMMITTED, ResetArgs, ResetRequest};
 use crate::tools::groups::reset::RESET;
-use crate::tools::groups::{Kind, ResetOffsets, Scenario, any_kind};
+use crate::tools::groups::{Kind, ResetOffsets, Scenario, Service, any_kind};
 use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
@@ -28,22 +28,25 @@ struct Args {
 }
 
 impl Verb for Args {
-    type Request = ResetOffsets;
+    type Request = ResetRequest;
 
-    fn request(self, ui: &Ui) -> CliResult<ResetOffsets> {
-        self.reset.into_request(ui, TopicsAre::AllByDefault)
+    fn request(self, ui: &Ui) -> CliResult<ResetRequest> {
+        self.reset.into_request(ui)
     }
 
-    async fn run(ui: &mut Ui, session: &Session, request: ResetOffsets) -> CliResult {
-        let executes = request.executes;
+    async fn run(ui: &mut Ui, session: &Session, request: ResetRequest) -> CliResult {
+        let ResetRequest { reset, timeout, .. } = request;
+        let executes = reset.executes;
         let admin = session.admin(ui, Access::change_if(executes)).await?;
 
-        let service = any_kind::service_for(ui, session, &admin, &request.groups).await?;
-        if service.kind == Kind::Share {
-            check_for_share_group(&request)?;
+        let kind = any_kind::common_kind(ui, &admin, &reset.groups).await?;
+        if kind == Kind::Share {
+            check_for_share_group(&reset)?;
         }
 
-        service.reset(ui, request).await?;
+        Service::new(session, &admin, kind, timeout.timeout)
+            .reset(ui, reset)
+            .await?;
         if !executes {
             ui.print_err(NOT_COMMITTED)?;
         }

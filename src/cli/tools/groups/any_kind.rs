@@ -58,9 +58,14 @@ pub(crate) async fn describe(ui: &mut Ui, session: &Session, admin: &Admin, requ
 
 /// The service that can change these groups. They must be of one kind, because each kind has its own plan.
 pub(crate) async fn service_for(ui: &Ui, session: &Session, admin: &Admin, groups: &Groups) -> CliResult<Service> {
-    let kind = only_kind(ui, &find_batches(admin, groups).await?)?;
+    let kind = common_kind(ui, admin, groups).await?;
 
     Ok(Service::new(session, admin, kind, DEFAULT_TIMEOUT))
+}
+
+/// Fails if the groups are of different kinds.
+pub(crate) async fn common_kind(ui: &Ui, admin: &Admin, groups: &Groups) -> CliResult<Kind> {
+    only_kind(ui, &find_batches(admin, groups).await?)
 }
 
 fn only_kind(ui: &Ui, batches: &[Batch]) -> CliResult<Kind> {
