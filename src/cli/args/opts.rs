@@ -194,8 +194,8 @@ pub const DRY_RUN: &Opt = &Opt::flag("dry-run")
 pub const COMMON: &[Opt] = &[*OUTPUT, *JQ, *CONTEXT, *YES, *WAIT, *VIA, *MAP, *NO_PAGER];
 
 /// A tool's options, and the common ones that it does not replace.
-pub fn with_common<'a>(own: impl IntoIterator<Item = &'a Opt>) -> Vec<&'a Opt> {
-    let mut all = Vec::from_iter(own);
+pub fn with_common<'a>(of_tool: impl IntoIterator<Item = &'a Opt>) -> Vec<&'a Opt> {
+    let mut all = Vec::from_iter(of_tool);
     let common = Vec::from_iter(COMMON.iter().filter(|common| !all.contains(common)));
     all.extend(common);
     all

@@ -146,16 +146,16 @@ impl Choice {
     pub(crate) fn look_up(lookup: Lookup, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
         let load = |file: &str| lookup.read_file(file);
         let file_props = given.config_file.map(load).transpose()?;
-        let mut own = file_props.clone().unwrap_or_default();
+        let mut given_props = file_props.clone().unwrap_or_default();
         let mut typed = given.overrides;
         if lookup.takes_kcat_names {
             kcat::rename_typed(&mut typed);
         }
-        own.override_with(&typed);
+        given_props.override_with(&typed);
         let by_option = match (given.servers, given.controllers) {
             (Some(list), _) => Some(Bootstrap::Servers(list.to_owned())),
             (None, Some(list)) => Some(Bootstrap::Controllers(list.to_owned())),
-            (None, None) => bootstrap_in(&own),
+            (None, None) => bootstrap_in(&given_props),
         };
         let mut warnings = Vec::new();
         if let (Some(servers), Some(unused)) = (given.servers, typed.get(SERVERS))
@@ -188,7 +188,7 @@ impl Choice {
 
             // People do not see that a file or a property overrides the context, as they do with `--bootstrap-server`.
             if let (None, Some(servers), Some(Bootstrap::Servers(unused))) =
-                (given.servers, own.get(SERVERS), &bootstrap)
+                (given.servers, given_props.get(SERVERS), &bootstrap)
                 && !protection::share_a_server(servers, unused)
             {
                 warnings.push(format!(
@@ -200,7 +200,9 @@ impl Choice {
                 found = Some((bootstrap, Source::Context(name.clone())));
 
                 // Another route may lead to another cluster, whose id must not be saved.
-                let has_its_route = kt_client::net::route::KEYS.iter().all(|key| !own.contains_key(key));
+                let has_its_route = kt_client::net::route::KEYS
+                    .iter()
+                    .all(|key| !given_props.contains_key(key));
                 unidentified_context =
                     (context.protected && context.cluster_id.is_none() && has_its_route).then_some(name);
             }
@@ -215,7 +217,7 @@ impl Choice {
                 props = defaults;
             }
         }
-        props.override_with(&own);
+        props.override_with(&given_props);
         let mut unused_keys = Vec::new();
         if lookup.takes_kcat_names {
             kcat::combine(&mut props, &typed)?;
@@ -462,7 +464,7 @@ fn bootstrap_in(props: &Properties) -> Option<Bootstrap> {
 /// Whether properties from the environment apply to the chosen servers. A login must not go to another cluster.
 fn is_meant_for(defaults: &Properties, chosen: &Bootstrap) -> bool {
     match (defaults.get(SERVERS), chosen) {
-        (Some(own), Bootstrap::Servers(chosen)) => own == chosen || protection::share_a_server(own, chosen),
-        (own, _) => own.is_none(),
+        (Some(servers), Bootstrap::Servers(chosen)) => servers == chosen || protection::share_a_server(servers, chosen),
+        (servers, _) => servers.is_none(),
     }
 }

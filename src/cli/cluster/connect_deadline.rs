@@ -79,7 +79,9 @@ pub(crate) fn start(observer: &Observer, limit: Duration, after: AfterGivingUp) 
         }
     };
     // If there can be no thread, the clients fail by their own timeouts.
-    let started = std::thread::Builder::new().name("patience".to_owned()).spawn(run);
+    let started = std::thread::Builder::new()
+        .name("connect-deadline".to_owned())
+        .spawn(run);
     started.ok().map(|_| Watching { _stop: stop })
 }
 

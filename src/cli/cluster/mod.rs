@@ -213,7 +213,9 @@ impl ServerArgs {
         let mut shared = self.route.properties()?;
         let of_batch = || Choice::find(Dialect::Kt, self.context.as_deref(), self.given());
         match choice::servers_in_properties(given)? {
-            Some(own) if self.is_given() && !protection::share_a_server(&own, of_batch()?.bootstrap_servers()) => {
+            Some(servers)
+                if self.is_given() && !protection::share_a_server(&servers, of_batch()?.bootstrap_servers()) =>
+            {
                 return Ok(());
             }
             // The line's file replaces the batch's file, which may be all that names the cluster.

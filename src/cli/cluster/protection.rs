@@ -49,7 +49,7 @@ pub(crate) fn protector(connect: &ConnectConfig) -> CliResult<Option<String>> {
     let has_same_names = |c: &Context| {
         let has_other_route = c
             .client_properties()
-            .is_ok_and(|own| !route::is_same(&own, &connect.props));
+            .is_ok_and(|props| !route::is_same(&props, &connect.props));
         c.cluster_id.is_none() || !has_other_route
     };
     if let Some(name) = find(&|c| has_same_names(c) && share_an_address(&c.addresses(), &given)) {

@@ -93,7 +93,7 @@ impl Connect {
         if !is_given
             && url
                 .zip(props.get(URL))
-                .is_some_and(|(url, own)| !rest::share_a_server(url, own))
+                .is_some_and(|(url, configured)| !rest::share_a_server(url, configured))
         {
             rest::LOGINS
                 .iter()

@@ -15,7 +15,7 @@ use crate::{CliError, CliResult, Ui};
 pub(crate) const SCHEME: &str = "zookeeper://";
 
 /// How long Kafka's tools have waited for ZooKeeper. Init containers rely on that.
-const SCRIPT_PATIENCE: Duration = Duration::from_secs(30);
+const SCRIPT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Replaces the address of a ZooKeeper with that of one of its brokers.
 pub(super) fn look_up(ui: &Ui, connect: &mut ConnectConfig) -> CliResult {
@@ -31,10 +31,10 @@ pub(super) fn look_up(ui: &Ui, connect: &mut ConnectConfig) -> CliResult {
         ));
     }
 
-    let patience = patience(ui, props)?;
+    let timeout = connect_timeout(ui, props)?;
 
     // The caller may be in a runtime, which cannot block on another future.
-    let lookup = || runtime::block_on(find_brokers(address, props, patience));
+    let lookup = || runtime::block_on(find_brokers(address, props, timeout));
     let found = std::thread::scope(|scope| scope.spawn(lookup).join());
     let found = found.unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
 
@@ -43,10 +43,10 @@ pub(super) fn look_up(ui: &Ui, connect: &mut ConnectConfig) -> CliResult {
 }
 
 /// How long to wait for a ZooKeeper that does not respond.
-pub(crate) fn patience(ui: &Ui, props: &Properties) -> CliResult<Duration> {
+pub(crate) fn connect_timeout(ui: &Ui, props: &Properties) -> CliResult<Duration> {
     if ui.dialect().has_safeguards() {
         connect_deadline::limit(&ui.common, props)
     } else {
-        Ok(SCRIPT_PATIENCE)
+        Ok(SCRIPT_TIMEOUT)
     }
 }

@@ -242,23 +242,23 @@ fn time_of(ms: Option<i64>) -> Value {
 
 async fn list(ui: &mut Ui, which: &Which) -> CliResult {
     let mut sheet = Sheet::new(&HOLDINGS);
-    for own in which.holdings(&which.open(ui, &KeyArgs::default()).await?)? {
+    for item in which.holdings(&which.open(ui, &KeyArgs::default()).await?)? {
         sheet.push(vec![
-            json!(*own.partition.topic),
-            json!(own.partition.partition),
-            json!(own.offsets.start),
-            json!(own.offsets.end),
-            json!(own.records),
-            time_of(own.oldest_ms),
-            time_of(own.newest_ms),
-            json!(own.bytes),
-            own.holes
+            json!(*item.partition.topic),
+            json!(item.partition.partition),
+            json!(item.offsets.start),
+            json!(item.offsets.end),
+            json!(item.records),
+            time_of(item.oldest_ms),
+            time_of(item.newest_ms),
+            json!(item.bytes),
+            item.holes
                 .iter()
                 .map(|hole| format!("{}-{}", hole.start, hole.end - 1))
                 .collect(),
-            time_of(own.complete_ms),
-            json!(own.with),
-            json!(own.is_encrypted),
+            time_of(item.complete_ms),
+            json!(item.with),
+            json!(item.is_encrypted),
         ]);
     }
     sheet.print(ui)
@@ -269,24 +269,24 @@ async fn verify(ui: &mut Ui, which: &Which, keys: &KeyArgs) -> CliResult {
     let holdings = which.holdings(&backup)?;
     let bar = ui.progress(Work::Items(
         "files",
-        Some(holdings.iter().map(|own| own.files as u64).sum()),
+        Some(holdings.iter().map(|item| item.files as u64).sum()),
     ));
     let checked = backup
-        .check(holdings.into_iter().map(|own| own.partition).collect(), &bar)
+        .check(holdings.into_iter().map(|item| item.partition).collect(), &bar)
         .await?;
     drop(bar);
     let mut sheet = Sheet::new(&CHECKED);
-    for own in &checked {
+    for item in &checked {
         sheet.push(vec![
-            json!(*own.partition.topic),
-            json!(own.partition.partition),
-            json!(own.files),
-            json!(own.records),
-            json!(own.damaged),
+            json!(*item.partition.topic),
+            json!(item.partition.partition),
+            json!(item.files),
+            json!(item.records),
+            json!(item.damaged),
         ]);
     }
     ui.announce(|ui| sheet.print(ui))?;
-    if checked.iter().any(|own| own.records.is_none()) {
+    if checked.iter().any(|item| item.records.is_none()) {
         ui.print_err(
             "encrypted files were only compared with their checksums; --identity also proves that the key fits",
         )?;
@@ -308,14 +308,14 @@ async fn prune(ui: &mut Ui, which: Which, age: Duration, is_dry_run: bool, is_ag
         .waiting("looking for old files", backup.plan_pruning(which.topic, before_ms))
         .await?;
     let mut sheet = Sheet::new(&PRUNED);
-    for own in &plan.partitions {
+    for item in &plan.partitions {
         sheet.push(vec![
-            json!(*own.partition.topic),
-            json!(own.partition.partition),
-            json!(own.files.len()),
-            json!(own.records),
-            json!(own.bytes),
-            json!(own.start),
+            json!(*item.partition.topic),
+            json!(item.partition.partition),
+            json!(item.files.len()),
+            json!(item.records),
+            json!(item.bytes),
+            json!(item.start),
         ]);
     }
     ui.announce(|ui| sheet.print(ui))?;

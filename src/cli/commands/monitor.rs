@@ -146,17 +146,17 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
                 config.ignored.join(", ")
             ))?;
         }
-        for own in config.clusters {
+        for configured in config.clusters {
             let given = ConnectionOptions {
-                servers: Some(&own.servers),
-                overrides: own.props,
+                servers: Some(&configured.servers),
+                overrides: configured.props,
                 ..ConnectionOptions::default()
             };
             let choice = choose(None, given)?;
             clusters.push(Cluster {
-                interval: own.interval,
-                lag: own.lag,
-                ..cluster(Some(&own.name), &choice)?
+                interval: configured.interval,
+                lag: configured.lag,
+                ..cluster(Some(&configured.name), &choice)?
             });
         }
         address = config.address;

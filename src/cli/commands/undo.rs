@@ -93,21 +93,23 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<Foun
     let mut choice = args.server.choose(ui)?;
 
     // Workers may run on another cluster than that of their context.
-    let own_workers = choice.props().get(connect::URL).map(str::to_owned);
-    let own_workers = own_workers.as_deref();
-    let is_of_own_workers = |entry: &Entry| {
-        has_only_connectors(entry) && own_workers.is_some_and(|own| rest::share_a_server(own, &entry.origin.servers))
+    let chosen_workers = choice.props().get(connect::URL).map(str::to_owned);
+    let chosen_workers = chosen_workers.as_deref();
+    let is_of_chosen_workers = |entry: &Entry| {
+        has_only_connectors(entry) && chosen_workers.is_some_and(|url| rest::share_a_server(url, &entry.origin.servers))
     };
 
     if named.is_none() && *choice.source() == Source::Default {
         named = Some(latest(journal, |Recorded { entry, .. }| {
-            own_workers.is_none() || is_of_own_workers(entry) || entry.origin.servers == choice.bootstrap_servers()
+            chosen_workers.is_none()
+                || is_of_chosen_workers(entry)
+                || entry.origin.servers == choice.bootstrap_servers()
         })?);
     }
 
     if let Some(recorded) = &named {
         let entry = &recorded.entry;
-        let needs_no_brokers = is_of_own_workers(entry) || (has_only_connectors(entry) && !args.server.is_given());
+        let needs_no_brokers = is_of_chosen_workers(entry) || (has_only_connectors(entry) && !args.server.is_given());
 
         check_open(ui, journal, entry, args)?;
         choice = follow_origin(ui, args, entry, choice)?;
@@ -129,7 +131,9 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<Foun
             // A change of a schema has no cluster, and must not be passed over in silence.
             let is_here = |recorded: &Recorded| {
                 let entry = &recorded.entry;
-                entry.origin.cluster_id.is_none() || !recorded.kinship(&now).is_elsewhere() || is_of_own_workers(entry)
+                entry.origin.cluster_id.is_none()
+                    || !recorded.kinship(&now).is_elsewhere()
+                    || is_of_chosen_workers(entry)
             };
             let here = latest(journal, is_here);
             check_newer_elsewhere(ui, journal, args, here.as_ref().ok())?;
@@ -148,7 +152,7 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args) -> CliResult<Foun
     };
 
     let entry = &recorded.entry;
-    if matches!(recorded.kinship(&now), Kinship::Other(_)) && !is_of_own_workers(entry) {
+    if matches!(recorded.kinship(&now), Kinship::Other(_)) && !is_of_chosen_workers(entry) {
         return Err(CliError::failed(format!(
             "change {} was made to cluster {} at {}, but this is cluster {}",
             entry.id,

@@ -88,7 +88,7 @@ pub fn selection(ui: &Ui, formats: &Formats, client: &Properties) -> CliResult<S
 }
 
 /// How long to wait for partitions that do not deliver their records.
-pub fn patience(ui: &Ui, props: &Properties) -> CliResult<LeaderTimeouts> {
+pub fn leader_timeouts(ui: &Ui, props: &Properties) -> CliResult<LeaderTimeouts> {
     Ok(LeaderTimeouts {
         silent: cluster::connect_deadline::limit(&ui.common, props)?,
         offline: cluster::connect_deadline::given(&ui.common)?.unwrap_or(LeaderTimeouts::default().offline),
@@ -129,7 +129,7 @@ impl Clients {
             topic: topic.to_owned(),
             partition: scope.partition,
             times: scope.times,
-            patience: patience(ui, &self.props)?,
+            patience: leader_timeouts(ui, &self.props)?,
         })
     }
 }

@@ -176,12 +176,12 @@ struct Process {
 
 /// All processes except this one.
 fn processes() -> io::Result<Vec<Process>> {
-    let own = i32::try_from(std::process::id()).unwrap_or(0);
+    let this_pid = i32::try_from(std::process::id()).unwrap_or(0);
     let mut all = match Path::new("/proc/self/cmdline").exists() {
         true => processes_in_proc()?,
         false => processes_of_system()?,
     };
-    all.retain(|p| p.pid != own);
+    all.retain(|p| p.pid != this_pid);
 
     // What a link has started then looks like a program with the script's name.
     for process in &mut all {
@@ -288,7 +288,7 @@ impl CommandLine {
         let program = args.first()?;
         let name = file_name(program);
         let starts_with = |command: &str| args.get(1).is_some_and(|word| word == command);
-        let is_kt = name == "kt" || std::env::current_exe().is_ok_and(|own| file_name(&own.to_string_lossy()) == name);
+        let is_kt = name == "kt" || std::env::current_exe().is_ok_and(|exe| file_name(&exe.to_string_lossy()) == name);
         // `java ... kafka.Kafka server.properties`, which Kafka's script starts.
         let class = args.iter().position(|word| word == "kafka.Kafka");
         if let Some(class) = class.filter(|_| args.iter().any(|word| word.contains("java"))) {

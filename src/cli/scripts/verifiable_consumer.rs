@@ -315,7 +315,7 @@ impl VerifiableConsumer {
     fn take(&mut self, ui: &mut Ui, event: Event) -> CliResult {
         match event {
             Event::Records(chunk) => self.buffer(&chunk),
-            Event::Assigned(all) => self.assign(ui, all.into_iter().map(|own| own.partition).collect()),
+            Event::Assigned(all) => self.assign(ui, all.into_iter().map(|assigned| assigned.partition).collect()),
             Event::Recreated(change) => {
                 // Their offsets must not be committed for the new topic.
                 self.buffered.clear();

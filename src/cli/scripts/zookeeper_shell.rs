@@ -6,7 +6,7 @@ use kt_node_setup::zookeeper::Reader;
 use tokio::io::{AsyncBufReadExt, BufReader};
 
 use crate::args::tool::Line;
-use crate::cluster::zookeeper::patience;
+use crate::cluster::zookeeper::connect_timeout;
 use crate::{CliError, CliResult, Ui};
 
 const USAGE: &str = "USAGE: zookeeper-shell.sh zookeeper_host:port[/path] [args...]";
@@ -36,7 +36,7 @@ pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
 }
 
 async fn connect(ui: &Ui, address: &str) -> CliResult<Reader> {
-    let connected = Reader::connect(address, patience(ui, &Properties::new())?).await;
+    let connected = Reader::connect(address, connect_timeout(ui, &Properties::new())?).await;
 
     connected.map_err(|e| CliError::failed(e.to_string()))
 }

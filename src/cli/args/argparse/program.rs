@@ -114,7 +114,7 @@ impl Program {
                 connection.set(opt, values.last().cloned());
             }
         }
-        let (global, own) = parser
+        let (global, of_command) = parser
             .given
             .into_iter()
             .partition(|(o, _)| self.global.opts.contains(o));
@@ -126,7 +126,7 @@ impl Program {
             },
             command: command.name,
             options: Namespace {
-                given: own,
+                given: of_command,
                 words: parser.positional,
                 finds_cluster: dialect.has_extensions(),
             },

@@ -386,7 +386,7 @@ impl Args {
         if let Some(port) = self
             .schema_registry
             .or(self.services.demo.then_some((port == 0).then_some(0)))
-            .or(unpacked.filter(|own| own.has_schemas).map(|_| Some(0)))
+            .or(unpacked.filter(|backup| backup.has_schemas).map(|_| Some(0)))
         {
             let default = if default_port == 0 {
                 0

@@ -179,15 +179,15 @@ impl RequestedServices<'_> {
 fn console_props(mut props: Properties, worker: Option<&str>, config: &ClientConfigFile<'_>) -> Properties {
     let Some(url) = worker else { return props };
     let shared = props.iter().filter(|(key, _)| key.starts_with("ssl.truststore."));
-    let mut own = Vec::from_iter(shared.map(|(key, value)| (key.to_owned(), value.to_owned())));
-    own.push(("url".to_owned(), url.to_owned()));
-    own.extend(config.security.http_users().first().map(|user| {
+    let mut defaults = Vec::from_iter(shared.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    defaults.push(("url".to_owned(), url.to_owned()));
+    defaults.extend(config.security.http_users().first().map(|user| {
         (
             "basic.auth.user.info".to_owned(),
             format!("{}:{}", user.name, user.password),
         )
     }));
-    for (key, value) in own {
+    for (key, value) in defaults {
         props.set(format!("{}{key}", kt_ops::connect::PREFIX), value);
     }
     props

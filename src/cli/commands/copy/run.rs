@@ -345,14 +345,14 @@ impl<'a> Run<'a> {
 
     /// Within one cluster, the copies may match `--include` as well, and would be copied again and again.
     async fn pattern(&self) -> CliResult<Pattern> {
-        let mut own = BTreeSet::from_iter(self.registries.is_in_target.then(|| SCHEMAS_TOPIC.to_owned()));
+        let mut copies = BTreeSet::from_iter(self.registries.is_in_target.then(|| SCHEMAS_TOPIC.to_owned()));
         if let (Side::Cluster(from), Side::Cluster(to)) = (&self.from, &self.to)
             && from.admin.cluster().await?.cluster_id == to.admin.cluster().await?.cluster_id
         {
             let targets = self.rows.values().map(|row| row.target.clone());
-            own.extend(targets.filter(|target| !self.rows.contains_key(target)));
+            copies.extend(targets.filter(|target| !self.rows.contains_key(target)));
         }
-        self.args.topics.pattern(own, self.skipped.keys().cloned().collect())
+        self.args.topics.pattern(copies, self.skipped.keys().cloned().collect())
     }
 
     async fn execute(

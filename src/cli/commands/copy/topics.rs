@@ -51,9 +51,9 @@ impl TopicArgs {
         }
     }
 
-    /// What a copy that follows its source looks for: the topics that were named or match, but not its `own` copies
+    /// What a copy that follows its source looks for: the topics that were named or match, but not its `copies`
     /// or the `skipped` ones.
-    pub fn pattern(&self, own: BTreeSet<String>, skipped: BTreeSet<String>) -> CliResult<Pattern> {
+    pub fn pattern(&self, copies: BTreeSet<String>, skipped: BTreeSet<String>) -> CliResult<Pattern> {
         let invalid = |why| CliError::usage(format!("--include: {why}"));
         let regex = self
             .include
@@ -65,7 +65,7 @@ impl TopicArgs {
         Ok(Pattern::new(move |name| match &regex {
             _ if skipped.contains(name) => Ok(false),
             _ if named.iter().any(|named| named == name) => Ok(true),
-            Some(regex) if !own.contains(name) => regex.try_matches(name),
+            Some(regex) if !copies.contains(name) => regex.try_matches(name),
             _ => Ok(false),
         }))
     }

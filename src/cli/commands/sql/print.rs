@@ -112,7 +112,7 @@ impl Printer {
 
     fn csv(&mut self, ui: &mut Ui, rows: Vec<Vec<Option<String>>>) -> CliResult {
         let names = (!std::mem::replace(&mut self.has_begun, true))
-            .then(|| self.headings.iter().map(|own| Some(own.name.clone())).collect());
+            .then(|| self.headings.iter().map(|column| Some(column.name.clone())).collect());
         let mut writer = csv::Writer::from_writer(Vec::new());
         for row in names.into_iter().chain(rows) {
             let cells = row
@@ -124,10 +124,10 @@ impl Printer {
     }
 
     fn table(&mut self, ui: &mut Ui) -> CliResult {
-        let field = |own: &Heading| Field {
-            heading: printable(&own.name, true),
+        let field = |column: &Heading| Field {
+            heading: printable(&column.name, true),
             place: Place::Row,
-            is_number: own.is_number,
+            is_number: column.is_number,
         };
         let table = Table {
             fields: self.headings.iter().map(field).collect(),
@@ -142,7 +142,7 @@ impl Printer {
     /// A line for each row. The headings come again whenever a column has grown.
     fn lines(&mut self, ui: &mut Ui) -> CliResult {
         let rows = std::mem::take(&mut self.waiting);
-        let names = Vec::from_iter(self.headings.iter().map(|own| Some(printable(&own.name, true))));
+        let names = Vec::from_iter(self.headings.iter().map(|column| Some(printable(&column.name, true))));
         let width = |n: usize| {
             rows.iter()
                 .chain([&names])
@@ -158,9 +158,9 @@ impl Printer {
                 .flatten()
                 .zip(&widths)
                 .zip(&self.headings)
-                .map(|((text, width), own)| {
+                .map(|((text, width), column)| {
                     let gap = " ".repeat(width - text.width());
-                    if own.is_number {
+                    if column.is_number {
                         format!("{gap}{text}")
                     } else {
                         format!("{text}{gap}")

@@ -42,7 +42,7 @@ fn command(line: &str) -> Option<&'static str> {
     let word = line.trim().trim_end_matches(';');
     ["exit", "quit", "help"]
         .into_iter()
-        .find(|own| own.eq_ignore_ascii_case(word))
+        .find(|candidate| candidate.eq_ignore_ascii_case(word))
 }
 
 pub async fn run(mut shell: Shell, ui: &mut Ui) -> CliResult {
@@ -115,17 +115,18 @@ impl Completer for Words {
         let whole = &before[before.trim_end_matches(is_in_name).len()..];
         // A topic may have `.` and `-` in its name. Otherwise they stand before the name.
         let candidates = |word: &str| {
-            let spell = |own: &str| {
+            let spell = |candidate: &str| {
                 if word.starts_with(char::is_lowercase) {
-                    own.to_lowercase()
+                    candidate.to_lowercase()
                 } else {
-                    own.to_owned()
+                    candidate.to_owned()
                 }
             };
             let all = self.0.iter().cloned().chain(KEYWORDS.split_whitespace().map(spell));
             // The editor writes to the terminal by itself.
-            let fits = |own: &String| {
-                own.to_lowercase().starts_with(&word.to_lowercase()) && !own.contains(kt_formats::printable::is_control)
+            let fits = |candidate: &String| {
+                candidate.to_lowercase().starts_with(&word.to_lowercase())
+                    && !candidate.contains(kt_formats::printable::is_control)
             };
             (cursor - word.len(), BTreeSet::from_iter(all.filter(fits)))
         };

@@ -42,7 +42,7 @@ fn check_separate_value(line: &Line, option: &GivenOption) -> Result<(), Mistake
         return Err(Mistake::TypographicDash(value.clone()));
     }
 
-    if is_own_option(line, value) {
+    if is_option_of_command(line, value) {
         return Err(Mistake::OptionAsValue {
             option: option
                 .long
@@ -59,7 +59,7 @@ fn spelling_of(word: &str) -> &str {
     word.split_once('=').map_or(word, |(spelling, _)| spelling)
 }
 
-fn is_own_option(line: &Line, word: &str) -> bool {
+fn is_option_of_command(line: &Line, word: &str) -> bool {
     let spelling = spelling_of(word);
     if !spelling.starts_with('-') {
         return false;

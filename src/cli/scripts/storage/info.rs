@@ -48,7 +48,7 @@ fn print_rows(ui: &mut Ui, info: &Info, node_problem: Option<&Problem>) -> CliRe
         let is_for_zookeeper = meta.is_some_and(|meta| meta.version == 0);
         let problem = match &dir.problem {
             None if is_for_zookeeper => node_problem,
-            own => own.as_ref(),
+            of_directory => of_directory.as_ref(),
         };
 
         sheet.push(vec![

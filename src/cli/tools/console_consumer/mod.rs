@@ -162,7 +162,7 @@ impl Consumer {
         }
 
         let source = Source {
-            patience: reading::patience(ui, &client.props)?,
+            leader_timeouts: reading::leader_timeouts(ui, &client.props)?,
             client,
             reading,
         };

@@ -424,7 +424,7 @@ impl<'a> Session<'a> {
             .or(self.backlog.as_ref().map(|_| BACKLOG_TIMEOUT))?;
 
         Some(if self.lacks_assignment(consumer) {
-            timeout.max(self.source.patience.silent)
+            timeout.max(self.source.leader_timeouts.silent)
         } else {
             timeout
         })

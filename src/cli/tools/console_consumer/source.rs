@@ -23,7 +23,7 @@ const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 pub struct Source {
     pub client: Client,
     pub reading: Reading,
-    pub patience: LeaderTimeouts,
+    pub leader_timeouts: LeaderTimeouts,
 }
 
 impl Source {
@@ -49,8 +49,8 @@ impl Source {
     pub async fn partitions(&self, topics: &[Topics]) -> Result<Partitions, ApiError> {
         let props = &self.client.props;
         let mut found = match &self.reading.subscription {
-            Subscription::Topics(names) => Partitions::of_topics(props, names, self.patience).await?,
-            Subscription::Pattern(_) => Partitions::find(props, &topics[0], None, self.patience).await?,
+            Subscription::Topics(names) => Partitions::of_topics(props, names, self.leader_timeouts).await?,
+            Subscription::Pattern(_) => Partitions::find(props, &topics[0], None, self.leader_timeouts).await?,
         };
 
         let chosen = &self.reading.partitions;

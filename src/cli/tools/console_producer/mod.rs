@@ -158,7 +158,7 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         interrupt: Interrupt(ShutdownSignal::flag()),
     };
 
-    let is_own_producer = match request.delivery {
+    let uses_native_producer = match request.delivery {
         // librdkafka cannot stop a partition after a failure.
         Delivery::SaveFailedLines { .. } => true,
         Delivery::Atomic => false,
@@ -168,7 +168,7 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         Delivery::Independent if syntax.is_json => stream::Settings::can_replace_librdkafka(&props, given),
         Delivery::Independent => stream::Settings::are_supported(&props, given),
     };
-    let engine = if is_own_producer {
+    let engine = if uses_native_producer {
         let reason = if settings.holds_back {
             "--failed-lines"
         } else {
