@@ -121,7 +121,7 @@ impl Session {
 
     /// Like [`Session::begin_change`], for a parser that takes `--dry-run` also with actions that only read. Under a
     /// script's name, that option has Kafka's meaning and begins no dry run.
-    pub fn begin_script(&self, ui: &mut Ui, is_change: bool, is_dry_run: bool) -> Access {
+    pub fn begin_action(&self, ui: &mut Ui, is_change: bool, is_dry_run: bool) -> Access {
         if !is_change {
             return Access::Read;
         }
@@ -254,7 +254,7 @@ mod tests {
         let mut ui = ui(Invocation::Script);
         let session = ui.session();
 
-        assert_eq!(session.begin_script(&mut ui, true, true), Access::Change);
+        assert_eq!(session.begin_action(&mut ui, true, true), Access::Change);
         assert!(!session.is_dry_run());
     }
 }

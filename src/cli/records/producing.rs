@@ -49,8 +49,8 @@ pub(crate) struct ProducingArgs {
     #[command(flatten)]
     input: InputArgs,
     /// How to parse lines: parse.key, parse.headers, ignore.error (true or false), key.separator, headers.delimiter,
-    /// headers.separator, headers.key.separator, null.marker. With headers and a key, a line is 'h1:v1,h2:v2\tkey\tvalue'.
-    /// Repeatable.
+    /// headers.separator, headers.key.separator, null.marker. With headers and a key, a line is
+    /// 'h1:v1,h2:v2\tkey\tvalue'. Repeatable.
     #[arg(long, value_name = "KEY=VALUE")]
     reader_property: Vec<String>,
     /// File with reader properties. --reader-property overrides it.

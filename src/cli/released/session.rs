@@ -13,7 +13,7 @@ impl Ui {
     /// The access of a tool whose changes are plans. With `--dry-run`, this begins a dry run: what the tool prints is
     /// discarded, and the changes are printed after it.
     pub fn access(&mut self, is_change: bool, is_dry_run: bool) -> Access {
-        self.session().begin_script(self, is_change, is_dry_run)
+        self.session().begin_action(self, is_change, is_dry_run)
     }
 
     /// Whether the command is a dry run.

@@ -99,7 +99,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     check(p)?;
     let access = ui
         .session()
-        .begin_script(ui, p.has(opt::ALTER) || p.has(opt::DELETE), p.has(opt::DRY_RUN));
+        .begin_action(ui, p.has(opt::ALTER) || p.has(opt::DELETE), p.has(opt::DRY_RUN));
     let target = Target::open(ui, p, access)?;
     let end = act(ui, p, &target).await;
     if let Err(CliError::Exception(e) | CliError::Request(e)) = &end {

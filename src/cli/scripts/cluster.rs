@@ -218,7 +218,7 @@ static ENDPOINTS: Shape = Shape {
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let mut invoked = PROGRAM.read(ui, &line)?;
     read_old_config(ui, &mut invoked)?;
-    let access = ui.session().begin_script(
+    let access = ui.session().begin_action(
         ui,
         invoked.command.starts_with("unregister"),
         invoked.options.has(crate::args::opts::DRY_RUN),

@@ -97,7 +97,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let Some(file) = options.value(WORKER_CONFIG).filter(|file| !file.trim().is_empty()) else {
         return Err(PROGRAM.refuse(ui, "--worker-config must be specified and non-blank")?);
     };
-    let access = ui.session().begin_script(ui, true, options.has(DRY_RUN));
+    let access = ui.session().begin_action(ui, true, options.has(DRY_RUN));
     let props = properties_file::read(ui.dialect(), file)
         .map_err(|e| misconfigured(ui.worded(format!("Unable to read worker config at {file}"), e.full_text())))?;
     say(ui, "Parsed arguments and loaded worker properties\nSubcommand: create")?;

@@ -100,7 +100,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let action = check(p)?;
     let access = ui
         .session()
-        .begin_script(ui, action != opt::DESCRIBE, p.has(opt::DRY_RUN));
+        .begin_action(ui, action != opt::DESCRIBE, p.has(opt::DRY_RUN));
     let target = Target::open(ui, p, access)?;
     let admin = target.admin(ui).await?;
     let end = match action.name {

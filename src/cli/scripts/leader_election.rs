@@ -211,7 +211,7 @@ fn target(ui: &mut Ui, p: &Parsed) -> CliResult<Target> {
         config_file,
         overrides: Properties::new(),
     };
-    let access = ui.session().begin_script(ui, true, p.has(opt::DRY_RUN));
+    let access = ui.session().begin_action(ui, true, p.has(opt::DRY_RUN));
     let mut target = Choice::new(ui, given)?.open(ui, access)?;
     target.connect.props.set_default("default.api.timeout.ms", "30000");
     target.connect.props.set_default("request.timeout.ms", "15000");

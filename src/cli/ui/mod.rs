@@ -175,8 +175,8 @@ impl Ui {
 
     /// The session of the command that prints here.
     ///
-    /// Released functions, among them each script's `run`, get nothing but a `Ui`, so they find the session this way.
-    /// Other code takes a `&Session`.
+    /// The dispatcher and released functions, among them the `run` of each script and standalone command, get nothing
+    /// but a `Ui`, so they find the session this way. Verbs and tools take a `&Session`.
     pub(crate) fn session(&self) -> Session {
         self.session.clone()
     }

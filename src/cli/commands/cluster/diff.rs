@@ -172,12 +172,12 @@ async fn open_both(ui: &mut Ui, session: &Session, request: &Request) -> CliResu
         .map(|file| file.as_deref().or(shared_file));
 
     Ok([
-        open(ui, &request.names[0], file_a).await?,
-        open(ui, &request.names[1], file_b).await?,
+        open(ui, session, &request.names[0], file_a).await?,
+        open(ui, session, &request.names[1], file_b).await?,
     ])
 }
 
-async fn open(ui: &mut Ui, name: &str, config_file: Option<&str>) -> CliResult<Cluster> {
+async fn open(ui: &mut Ui, session: &Session, name: &str, config_file: Option<&str>) -> CliResult<Cluster> {
     let is_address = name.contains(':');
     let context = (!is_address).then_some(name);
     let given = ConnectionOptions {
@@ -186,7 +186,7 @@ async fn open(ui: &mut Ui, name: &str, config_file: Option<&str>) -> CliResult<C
         ..ConnectionOptions::default()
     };
 
-    let target = Choice::find(Dialect::Kt, context, given)?.open_for_admin(ui, &ui.session(), Access::Read)?;
+    let target = Choice::find(Dialect::Kt, context, given)?.open_for_admin(ui, session, Access::Read)?;
     Ok(Cluster {
         name: name.to_owned(),
         admin: target.admin(ui).await?,

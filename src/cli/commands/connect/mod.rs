@@ -233,7 +233,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         Command::Offsets { set, reset, .. } => set.is_some() || *reset,
         _ => true,
     };
-    ui.session().begin_script(ui, is_change, args.dry_run);
+    ui.session().begin_action(ui, is_change, args.dry_run);
     shutdown::report_progress(|| "nothing was changed".to_owned());
     shutdown::catch_if_interruptible()?;
     if is_change {

@@ -95,7 +95,10 @@ impl Verb for Args {
         if !self.deprecated_words.is_empty() {
             servers = self.name.take();
             self.read_deprecated_words()?;
-            ui.warn("warning: positional arguments are deprecated; use --bootstrap-server, --topic, --num-records, --producer-acks, --record-size and --command-config instead")?;
+            ui.warn(
+                "warning: positional arguments are deprecated; use --bootstrap-server, --topic, --num-records, \
+                 --producer-acks, --record-size and --command-config instead",
+            )?;
         }
 
         Ok(Request {

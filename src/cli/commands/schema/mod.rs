@@ -216,7 +216,7 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
         Command::Config { set, unset, .. } | Command::Mode { set, unset, .. } => set.is_some() || *unset,
         command => matches!(command, Command::Register { .. } | Command::Delete { .. }),
     };
-    ui.session().begin_script(ui, is_change, registry.dry_run);
+    ui.session().begin_action(ui, is_change, registry.dry_run);
     match command {
         Command::List { deleted } => {
             let latest = registry.client(ui)?.latest(deleted)?;

@@ -79,7 +79,7 @@ pub(crate) fn open(ui: &mut Ui, options: &Parsed) -> CliResult<Target> {
     let resets = options.has(opt::RESET_OFFSETS) && options.has(opt::EXECUTE);
     let access = ui
         .session()
-        .begin_script(ui, deletes || resets, options.has(opt::DRY_RUN));
+        .begin_action(ui, deletes || resets, options.has(opt::DRY_RUN));
 
     Target::open(ui, options, access).map_err(|e| match e {
         CliError::Request(e) => e.in_runtime_exception().into(),

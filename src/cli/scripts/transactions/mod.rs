@@ -47,7 +47,7 @@ pub static TOOL: Tool = Tool {
 
 async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let invoked = PROGRAM.read(ui, &line)?;
-    let access = ui.session().begin_script(
+    let access = ui.session().begin_action(
         ui,
         matches!(invoked.command, "abort" | "forceTerminateTransaction"),
         invoked.options.has(crate::args::opts::DRY_RUN),
