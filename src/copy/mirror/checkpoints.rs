@@ -1,7 +1,9 @@
-//! Translates the offsets of groups, writes them as checkpoints, and moves the groups in the target.
+//! Translates the committed offsets of consumer groups from the source to the target. It writes the results as
+//! checkpoints, and commits them for the groups in the target.
 //!
-//! All it knows comes from the topic of the offset syncs, so it does not matter who has copied the records. It keeps no
-//! syncs in memory: for each offset of a group, it remembers where in that topic to go on looking.
+//! The translation uses only the offset-syncs topic, so it does not matter which process has copied the records. The
+//! syncs are not kept in memory. Instead, each committed offset has a [`Search`], which remembers where to resume
+//! reading that topic.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -16,113 +18,143 @@ use kt_ops::storage::Extent;
 use serde_json::json;
 
 use super::Flow;
-use super::config::Internal;
+use super::config::InternalTopic;
 use super::due::Due;
-use super::formats::{Checkpoint, Sync, trail_in_header};
+use super::formats::{Checkpoint, OffsetSync, trail_in_header};
 use super::internal::{self, Appender};
 use super::search::Search;
-use super::shift::Assigned;
-use super::trail::{Ids, Place, Run, Trail};
+use super::shift::AssignedPartition;
+use super::trail::{Run, TargetOffset, TopicIds, Trail};
 use super::trouble::Warnings;
 use crate::cluster::groups::{Offsets, advance};
 use crate::error::{Error, Result};
 
-/// A partition of the source, and the groups that have an offset in it.
-struct Followed<'a> {
-    of: &'a Assigned<'a>,
-    groups: HashMap<String, Search>,
+/// A source partition, with a search for each group that has committed an offset in it.
+struct TrackedPartition<'a> {
+    assigned: &'a AssignedPartition<'a>,
+    searches: HashMap<String, Search>,
 }
 
-/// The upstream and the downstream offset of the last checkpoint, by group and partition of the target.
-type Written = HashMap<(String, TopicPartition), (i64, i64)>;
+/// The offsets of a checkpoint, in the source (upstream) and in the target (downstream).
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct OffsetPair {
+    upstream: i64,
+    downstream: i64,
+}
+
+/// The last checkpoint of each group and target partition.
+type LastCheckpoints = HashMap<(String, TopicPartition), OffsetPair>;
+
+/// A committed offset whose search has a result.
+struct Translation<'a> {
+    group: &'a String,
+    remote: &'a TopicPartition,
+    search: &'a Search,
+    target_offset: TargetOffset,
+}
 
 pub(super) struct Checkpoints<'a> {
     flow: &'a Flow,
     source: &'a Admin,
     target: &'a Admin,
-    partitions: HashMap<&'a TopicPartition, Followed<'a>>,
-    topic: Appender<'a>,
-    /// `None` until the topic has been read.
-    written: Option<Written>,
+    partitions: HashMap<&'a TopicPartition, TrackedPartition<'a>>,
+    appender: Appender<'a>,
+    /// `None` until the checkpoints topic has been read, and again after a write has failed.
+    last_checkpoints: Option<LastCheckpoints>,
 }
 
-/// The trail of a sync. One of MirrorMaker 2 only tells about a single record.
-fn trail_of(sync: &Sync, record: &Received<'_>, ids: Ids) -> Option<Trail> {
-    match trail_in_header(record) {
-        Some(trail) => trail.ids.fit(ids).then_some(trail),
-        None => Some(Trail {
-            ids,
-            from: sync.upstream,
-            runs: vec![Run {
-                source: sync.upstream,
-                target: sync.downstream,
-                count: 1,
-            }],
-        }),
+/// Returns the trail of an offset sync, or `None` if the sync was written for topics with other ids.
+fn trail_of(sync: &OffsetSync, record: &Received<'_>, ids: TopicIds) -> Option<Trail> {
+    if let Some(trail) = trail_in_header(record) {
+        return trail.ids.matches(ids).then_some(trail);
     }
+
+    // A sync that MirrorMaker 2 has written has no trail, and maps a single record.
+    Some(Trail {
+        ids,
+        from: sync.upstream,
+        runs: vec![Run {
+            source: sync.upstream,
+            target: sync.downstream,
+            count: 1,
+        }],
+    })
 }
 
-/// The groups of the source that a flow, or its task, translates.
-pub(super) async fn chosen_groups(flow: &Flow, source: &Admin) -> Result<Vec<String>> {
+/// Lists the source's groups whose offsets the flow translates. A connector's task only gets its share of them.
+pub(super) async fn selected_groups(flow: &Flow, source: &Admin) -> Result<Vec<String>> {
     let listed = groups::list(source, Kind::Consumer, Vec::new(), Vec::new()).await?;
-    let mut names = Vec::from_iter(listed.into_iter().map(|group| group.group_id));
-    names.retain(|name| flow.groups.admits(name) && flow.own_groups.as_ref().is_none_or(|own| own.has_group(name)));
-    Ok(names)
+    let task_share = flow.task_groups.as_ref();
+
+    let selected = listed
+        .into_iter()
+        .map(|group| group.group_id)
+        .filter(|name| flow.groups.admits(name) && task_share.is_none_or(|share| share.has_group(name)));
+    Ok(selected.collect())
 }
 
 impl<'a> Checkpoints<'a> {
-    pub fn new(flow: &'a Flow, (source, target): (&'a Admin, &'a Admin), assigned: &'a [Assigned<'a>]) -> Self {
-        let followed = |of: &'a Assigned<'a>| {
-            let groups = HashMap::new();
-            (&of.partition, Followed { of, groups })
-        };
+    pub fn new(flow: &'a Flow, source: &'a Admin, target: &'a Admin, assigned: &'a [AssignedPartition<'a>]) -> Self {
+        let partitions = assigned.iter().map(|assigned| {
+            let searches = HashMap::new();
+            (&assigned.partition, TrackedPartition { assigned, searches })
+        });
+
         Self {
             flow,
             source,
             target,
-            partitions: assigned.iter().map(followed).collect(),
-            topic: Appender::new(&flow.target, &flow.checkpoints),
-            written: None,
+            partitions: partitions.collect(),
+            appender: Appender::new(&flow.target, &flow.checkpoints),
+            last_checkpoints: None,
         }
     }
 
-    /// Goes on through all errors.
+    /// Translates the offsets at the flow's intervals, and never returns. Errors become warnings.
     pub async fn run(mut self) -> Infallible {
         let flow = self.flow;
-        let Some(syncs) = flow.syncs.as_ref().filter(|_| !self.partitions.is_empty()) else {
-            return std::future::pending().await;
+        let syncs_topic = match &flow.syncs {
+            Some(topic) if !self.partitions.is_empty() => topic,
+            _ => return std::future::pending().await,
         };
-        let [mut emit, mut sync] = [flow.emit_checkpoints, flow.sync_groups].map(Due::new);
-        let (mut warnings, mut of_groups) = (Warnings::default(), Warnings::default());
+
+        let mut checkpoints_due = Due::new(flow.emit_checkpoints);
+        let mut commits_due = Due::new(flow.sync_groups);
+        let mut warnings = Warnings::default();
+        let mut commit_warnings = Warnings::default();
+
         loop {
-            Due::first(&[&emit, &sync]).await;
-            let (emits, moves) = (emit.take(), sync.take());
+            Due::first(&[&checkpoints_due, &commits_due]).await;
+            let writes_checkpoints = checkpoints_due.take();
+            let commits_offsets = commits_due.take();
+
             let round = async {
-                let problems = self.read_groups().await?;
-                self.search(syncs).await?;
-                if moves {
-                    of_groups.set(flow, advance(self.target, self.places()).await?);
+                let problems = self.read_committed_offsets().await?;
+                self.search_syncs(syncs_topic).await?;
+                if commits_offsets {
+                    commit_warnings.set(flow, advance(self.target, self.target_offsets()).await?);
                 }
-                if emits {
-                    self.emit().await?;
+                if writes_checkpoints {
+                    self.write_checkpoints().await?;
                 }
-                Ok(problems)
+                Ok::<_, Error>(problems)
             };
-            let failed = |e: Error| vec![format!("cannot translate the offsets of groups: {e}")];
-            warnings.set(flow, round.await.unwrap_or_else(failed));
+            match round.await {
+                Ok(problems) => warnings.set(flow, problems),
+                Err(e) => warnings.set(flow, [format!("cannot translate the offsets of groups: {e}")]),
+            }
         }
     }
 
-    /// Returns a sentence for each group that does not tell its offsets.
-    async fn read_groups(&mut self) -> Result<Vec<String>> {
-        let asked = Vec::from_iter(
-            chosen_groups(self.flow, self.source)
-                .await?
-                .into_iter()
-                .map(|name| (name, None)),
-        );
-        let (mut problems, mut present) = (Vec::new(), HashSet::new());
-        for (group, offsets) in self.source.list_group_offsets(&asked, false).await {
+    /// Points the searches at the groups' current offsets, and forgets the groups that are gone or unreadable.
+    /// Returns a message for each group whose offsets cannot be read.
+    async fn read_committed_offsets(&mut self) -> Result<Vec<String>> {
+        let groups = selected_groups(self.flow, self.source).await?;
+        let requests: Vec<_> = groups.into_iter().map(|name| (name, None)).collect();
+
+        let mut problems = Vec::new();
+        let mut current_groups = HashSet::new();
+        for (group, offsets) in self.source.list_group_offsets(&requests, false).await {
             let offsets = match offsets {
                 Ok(offsets) => offsets,
                 Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => continue,
@@ -131,160 +163,196 @@ impl<'a> Checkpoints<'a> {
                     continue;
                 }
             };
+
             for (partition, committed) in offsets {
-                let committed = committed.filter(|committed| committed.offset >= 0);
-                if let (Some(followed), Some(committed)) = (self.partitions.get_mut(&partition), committed) {
-                    let search = followed.groups.entry(group.clone()).or_default();
+                if let Some(committed) = committed
+                    && committed.offset >= 0
+                    && let Some(tracked) = self.partitions.get_mut(&partition)
+                {
+                    let search = tracked.searches.entry(group.clone()).or_default();
                     search.move_to(committed.offset);
                     search.metadata = committed.metadata;
                 }
             }
-            present.insert(group);
+            current_groups.insert(group);
         }
-        for followed in self.partitions.values_mut() {
-            followed.groups.retain(|group, _| present.contains(group));
+
+        for tracked in self.partitions.values_mut() {
+            tracked.searches.retain(|group, _| current_groups.contains(group));
         }
-        if let Some(written) = &mut self.written {
-            written.retain(|(group, _), _| present.contains(group));
+        if let Some(last_checkpoints) = &mut self.last_checkpoints {
+            last_checkpoints.retain(|(group, _), _| current_groups.contains(group));
         }
         Ok(problems)
     }
 
-    fn open(&mut self) -> impl Iterator<Item = &mut Search> {
-        let all = self
-            .partitions
+    fn open_searches(&mut self) -> impl Iterator<Item = &mut Search> {
+        self.partitions
             .values_mut()
-            .flat_map(|followed| followed.groups.values_mut());
-        all.filter(|search| search.is_open())
+            .flat_map(|tracked| tracked.searches.values_mut())
+            .filter(|search| search.is_open())
     }
 
-    /// Reads the syncs that the open searches have not seen.
-    async fn search(&mut self, syncs: &Internal) -> Result {
-        let Some(cursor) = self.open().map(|search| search.cursor).min() else {
+    /// Feeds the open searches the offset syncs that they have not seen, until all are settled or the topic ends.
+    async fn search_syncs(&mut self, syncs_topic: &InternalTopic) -> Result {
+        let Some(mut cursor) = self.open_searches().map(|search| search.cursor).min() else {
             return Ok(());
         };
+
         let admin = if self.flow.has_syncs_in_target {
             self.target
         } else {
             self.source
         };
-        syncs.ensure(admin).await?;
-        let Extent { partition, offsets } = internal::settled_extents(admin, &[syncs.partition(0)]).await?.remove(0);
-        // The topic was deleted and created again if a search is beyond its end.
-        let is_new = self.open().any(|search| search.cursor > offsets.end);
-        let cursor = if is_new { 0 } else { cursor };
-        self.open().filter(|_| is_new).for_each(|search| search.cursor = 0);
-        let (mut open, unseen) = (self.open().count(), cursor.max(offsets.start)..offsets.end);
-        internal::read(
-            self.flow.side_of_syncs(),
-            vec![Extent {
-                partition,
-                offsets: unseen,
-            }],
-            |record| {
-                let sync = record
-                    .key
-                    .zip(record.value)
-                    .and_then(|(key, value)| Sync::read(key, value));
-                if let Some(sync) = sync
-                    && let Some(followed) = self.partitions.get_mut(&sync.partition)
-                    && followed.groups.values().any(Search::is_open)
-                    && let Some(trail) = trail_of(&sync, record, followed.of.topic.ids)
-                {
-                    for search in followed.groups.values_mut().filter(|search| search.is_open()) {
-                        search.consider(record.offset, &trail);
-                        open -= usize::from(!search.is_open());
-                    }
-                }
-                if open == 0 {
-                    ControlFlow::Break(())
-                } else {
-                    ControlFlow::Continue(())
-                }
-            },
-        )
+        syncs_topic.ensure(admin).await?;
+        let mut extents = internal::settled_extents(admin, &[syncs_topic.partition(0)]).await?;
+        let Extent { partition, offsets } = extents.remove(0);
+
+        // A cursor beyond the end of the topic shows that the topic was deleted and created again.
+        if self.open_searches().any(|search| search.cursor > offsets.end) {
+            cursor = 0;
+            for search in self.open_searches() {
+                search.cursor = 0;
+            }
+        }
+
+        let unseen = Extent {
+            partition,
+            offsets: cursor.max(offsets.start)..offsets.end,
+        };
+        let mut open_count = self.open_searches().count();
+        internal::read(self.flow.side_of_syncs(), vec![unseen], |record| {
+            open_count -= self.consider_sync(record);
+            if open_count == 0 {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
+        })
         .await?;
-        self.open().for_each(|search| search.cursor = offsets.end);
+
+        for search in self.open_searches() {
+            search.cursor = offsets.end;
+        }
         Ok(())
     }
 
-    /// Each group with a partition of the target, and what is known.
-    fn found(&self) -> impl Iterator<Item = (&String, &TopicPartition, &Search, Place)> {
-        self.partitions.values().flat_map(|followed| {
-            let groups = followed.groups.iter();
-            groups.filter_map(|(group, search)| Some((group, &followed.of.remote, search, search.place?)))
+    /// Feeds one offset sync to the open searches of its partition. Returns how many searches it has settled.
+    fn consider_sync(&mut self, record: &Received<'_>) -> usize {
+        let mut settled_count = 0;
+
+        if let Some((key, value)) = record.key.zip(record.value)
+            && let Some(sync) = OffsetSync::read(key, value)
+            && let Some(tracked) = self.partitions.get_mut(&sync.partition)
+            && tracked.searches.values().any(Search::is_open)
+            && let Some(trail) = trail_of(&sync, record, tracked.assigned.topic.ids)
+        {
+            for search in tracked.searches.values_mut().filter(|search| search.is_open()) {
+                search.consider(record.offset, &trail);
+                if !search.is_open() {
+                    settled_count += 1;
+                }
+            }
+        }
+        settled_count
+    }
+
+    fn translations(&self) -> impl Iterator<Item = Translation<'_>> {
+        self.partitions.values().flat_map(|tracked| {
+            tracked.searches.iter().filter_map(|(group, search)| {
+                Some(Translation {
+                    group,
+                    remote: &tracked.assigned.remote,
+                    search,
+                    target_offset: search.result?,
+                })
+            })
         })
     }
 
-    fn places(&self) -> Offsets {
+    /// The offsets to commit in the target, by group.
+    fn target_offsets(&self) -> Offsets {
         let mut offsets = Offsets::new();
-        for (group, partition, _, place) in self.found() {
-            offsets
-                .entry(group.clone())
-                .or_default()
-                .push((partition.clone(), place.offset()));
+        for translation in self.translations() {
+            let group_offsets = offsets.entry(translation.group.clone()).or_default();
+            group_offsets.push((translation.remote.clone(), translation.target_offset.offset()));
         }
         offsets
     }
 
-    async fn read_written(&self) -> Result<Written> {
+    async fn read_last_checkpoints(&self) -> Result<LastCheckpoints> {
         let topic = &self.flow.checkpoints;
         topic.ensure(self.target).await?;
-        let own: HashSet<_> = self.partitions.values().map(|followed| &followed.of.remote).collect();
-        let (ranges, mut written) = (
-            internal::settled_extents(self.target, &[topic.partition(0)]).await?,
-            Written::new(),
-        );
-        internal::read(&self.flow.target, ranges, |record| {
-            let read = record
-                .key
-                .zip(record.value)
-                .and_then(|(key, value)| Checkpoint::read(key, value));
-            if let Some(last) = read.filter(|last| own.contains(&last.partition)) {
-                written.insert((last.group, last.partition), (last.upstream, last.downstream));
+        let extents = internal::settled_extents(self.target, &[topic.partition(0)]).await?;
+
+        let remotes: HashSet<_> = self
+            .partitions
+            .values()
+            .map(|tracked| &tracked.assigned.remote)
+            .collect();
+        let mut last_checkpoints = LastCheckpoints::new();
+        internal::read(&self.flow.target, extents, |record| {
+            if let Some((key, value)) = record.key.zip(record.value)
+                && let Some(checkpoint) = Checkpoint::read(key, value)
+                && remotes.contains(&checkpoint.partition)
+            {
+                let offsets = OffsetPair {
+                    upstream: checkpoint.upstream,
+                    downstream: checkpoint.downstream,
+                };
+                last_checkpoints.insert((checkpoint.group, checkpoint.partition), offsets);
             }
             ControlFlow::Continue(())
         })
         .await?;
-        Ok(written)
+        Ok(last_checkpoints)
     }
 
-    /// Writes the checkpoints that have changed. A guess never replaces a better one.
-    async fn emit(&mut self) -> Result {
-        let mut written = match self.written.take() {
-            Some(written) => written,
-            None => self.read_written().await?,
+    /// Writes the checkpoints that have changed.
+    async fn write_checkpoints(&mut self) -> Result {
+        // The map is only put back on success, so the round after a failure reads the topic again.
+        let mut last_checkpoints = match self.last_checkpoints.take() {
+            Some(last_checkpoints) => last_checkpoints,
+            None => self.read_last_checkpoints().await?,
         };
-        let mut news = Vec::new();
-        for (group, partition, search, place) in self.found() {
-            let (key, (upstream, downstream)) = ((group.clone(), partition.clone()), (search.offset, place.offset()));
-            let is_news = written.get(&key).is_none_or(|last| {
-                let is_worse = matches!(place, Place::AtLeast(_)) && upstream >= last.0 && downstream < last.1;
-                *last != (upstream, downstream) && !is_worse
-            });
-            if is_news {
-                let (group, partition) = key.clone();
-                let metadata = search.metadata.clone();
-                news.push(Checkpoint {
-                    group,
-                    partition,
-                    upstream,
-                    downstream,
-                    metadata,
-                });
-                written.insert(key, (upstream, downstream));
+
+        let mut changed = Vec::new();
+        for translation in self.translations() {
+            let key = (translation.group.clone(), translation.remote.clone());
+            let new = OffsetPair {
+                upstream: translation.search.source_offset,
+                downstream: translation.target_offset.offset(),
+            };
+
+            if let Some(last) = last_checkpoints.get(&key) {
+                // A lower bound must not move a checkpoint back, unless the group itself has moved back.
+                let is_lower_bound = matches!(translation.target_offset, TargetOffset::AtLeast(_));
+                let is_worse = is_lower_bound && new.upstream >= last.upstream && new.downstream < last.downstream;
+                if new == *last || is_worse {
+                    continue;
+                }
             }
+
+            changed.push(Checkpoint {
+                group: translation.group.clone(),
+                partition: translation.remote.clone(),
+                upstream: new.upstream,
+                downstream: new.downstream,
+                metadata: translation.search.metadata.clone(),
+            });
+            last_checkpoints.insert(key, new);
         }
-        if !news.is_empty() {
-            self.topic
-                .append(&Vec::from_iter(news.iter().map(Checkpoint::entry)))
-                .await?;
+
+        if !changed.is_empty() {
+            let entries: Vec<_> = changed.iter().map(Checkpoint::entry).collect();
+            self.appender.append(&entries).await?;
         }
-        for Checkpoint { group, partition, .. } in news {
-            self.flow
-                .has_written(json!({"partition": partition.partition, "topic": *partition.topic, "group": group}));
+        for Checkpoint { group, partition, .. } in changed {
+            let source_partition = json!({"partition": partition.partition, "topic": *partition.topic, "group": group});
+            self.flow.report_written(source_partition);
         }
-        self.written = Some(written);
+
+        self.last_checkpoints = Some(last_checkpoints);
         Ok(())
     }
 }

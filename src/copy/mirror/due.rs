@@ -1,35 +1,36 @@
-//! When a chore is to be done next.
+//! A timer for periodic work that the configuration may disable.
 
 use tokio::time::Instant;
 
-use super::config::Every;
+use super::config::Interval;
 
 pub(super) struct Due {
-    every: Every,
-    at: Option<Instant>,
+    interval: Interval,
+    /// When the work is next due, or `None` if it is disabled.
+    next: Option<Instant>,
 }
 
 impl Due {
-    /// It is due at once, unless it is never.
-    pub fn new(every: Every) -> Self {
-        let at = every.map(|_| Instant::now());
-        Self { every, at }
+    /// The work is due immediately, unless it is disabled.
+    pub fn new(interval: Interval) -> Self {
+        let next = interval.map(|_| Instant::now());
+        Self { interval, next }
     }
 
-    /// Whether it is due. If so, the next interval begins.
+    /// Returns whether the work is due. If it is, the next interval begins.
     pub fn take(&mut self) -> bool {
         let now = Instant::now();
-        let is_due = self.at.is_some_and(|at| at <= now);
+        let is_due = self.next.is_some_and(|next| next <= now);
         if is_due {
-            self.at = self.every.map(|every| now + every);
+            self.next = self.interval.map(|interval| now + interval);
         }
         is_due
     }
 
-    /// Waits until one of them is due.
-    pub async fn first(all: &[&Self]) {
-        match all.iter().filter_map(|due| due.at).min() {
-            Some(at) => tokio::time::sleep_until(at).await,
+    /// Waits until the first of the timers is due, which is never if all are disabled.
+    pub async fn first(timers: &[&Self]) {
+        match timers.iter().filter_map(|timer| timer.next).min() {
+            Some(next) => tokio::time::sleep_until(next).await,
             None => std::future::pending().await,
         }
     }

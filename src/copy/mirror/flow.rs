@@ -1,4 +1,8 @@
-//! Runs a flow: keeps its topics up to date, stays in its group, and starts a shift whenever either changes.
+//! Runs one flow.
+//!
+//! Two loops run concurrently. One surveys the topics and publishes those that are ready to be copied. The other is a
+//! member of the flow's consumer group, and copies the partitions of its assigned slots. It starts a new [`Shift`]
+//! whenever the topics or the assignment change.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -17,34 +21,34 @@ use tokio::time::Instant;
 use super::Flow;
 use super::due::Due;
 use super::share::Share;
-use super::shift::{Shift, Workplace};
-use super::survey::{Mirrored, Survey};
+use super::shift::{FlowContext, Shift};
+use super::survey::{MirroredTopic, TopicSurvey};
 use super::trouble::{self, Warnings};
 use crate::error::{Error, Result, refused};
 
-/// How often a shift looks whether a rebalance waits for it.
-const GLANCE: Duration = Duration::from_millis(50);
-/// A shift that has lasted so long was no part of a series of failures.
-const RECOVERED: Duration = Duration::from_secs(10);
+/// How often a shift checks whether it must end, for example because a rebalance is waiting for it.
+const END_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// If a shift fails after running for this long, the failure counts as a new one, and the backoff starts over.
+const HEALTHY_SHIFT_DURATION: Duration = Duration::from_secs(10);
 
-/// Begins the end of a member's `client.id`, by which the others see its choice of topics.
-const CHOICE: &str = "-topics-";
+// A member's `client.id` ends in `-source-HASH-topics-HASH`. From these two tags, the members of a group can see
+// whether they all mirror the same source cluster and select the same topics.
+const SOURCE_TAG_PREFIX: &str = "-source-";
+const TOPICS_TAG_PREFIX: &str = "-topics-";
 
-/// The same for its source cluster. It comes before [`CHOICE`].
-const SOURCE: &str = "-source-";
-
-fn choice_mark(flow: &Flow) -> String {
-    format!("{CHOICE}{:08x}", flow.choice)
+fn topics_tag(flow: &Flow) -> String {
+    format!("{TOPICS_TAG_PREFIX}{:08x}", flow.topics_hash)
 }
 
-/// `None` until the next survey is done.
-type Topics = Option<Arc<[Mirrored]>>;
+/// The topics that are ready to be copied, or `None` until the next survey has finished.
+type Topics = Option<Arc<[MirroredTopic]>>;
 
+/// Waits until the mirror is told to stop.
 pub(super) async fn stopped(mut stop: watch::Receiver<bool>) {
     let _ = stop.wait_for(|is_stopped| *is_stopped).await;
 }
 
-/// Returns `None` if the mirror is stopped first.
+/// Runs `work`, but cancels it and returns `None` if the mirror is stopped first.
 pub(super) async fn unless_stopped<T>(stop: &watch::Receiver<bool>, work: impl Future<Output = T>) -> Option<T> {
     tokio::select! {
         biased;
@@ -53,10 +57,11 @@ pub(super) async fn unless_stopped<T>(stop: &watch::Receiver<bool>, work: impl F
     }
 }
 
+/// Runs a flow until it is stopped, or hits an error that is not retriable.
 #[boxed(?Send)]
 pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
-    let running = Running {
-        place: Workplace {
+    let running = RunningFlow {
+        context: FlowContext {
             flow,
             source: flow.source.admin().await?,
             target: flow.target.admin().await?,
@@ -66,159 +71,196 @@ pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
         topics: watch::Sender::new(None),
         stop,
     };
-    let watching = async {
+    let monitoring = async {
         tokio::join!(
-            trouble::watch(flow, &flow.source.alias, &running.place.source),
-            trouble::watch(flow, &flow.target.alias, &running.place.target),
-            running.measure()
+            trouble::log_outages(flow, &flow.source.alias, &running.context.source),
+            trouble::log_outages(flow, &flow.target.alias, &running.context.target),
+            running.update_gauge()
         );
         Ok(())
     };
+
     let mut member = None;
-    let end = tokio::select! {
-        end = running.take_part(&mut member) => end,
-        end = running.keep_topics() => end,
-        end = watching => end,
+    let result = tokio::select! {
+        result = running.copy_with_retries(&mut member) => result,
+        result = running.survey_topics() => result,
+        result = monitoring => result,
     };
-    leave(member).await;
-    end
+    leave_group(member).await;
+    result
 }
 
-async fn leave(member: Option<WorkGroup>) {
+async fn leave_group(member: Option<WorkGroup>) {
     if let Some(member) = member {
         member.leave().await;
     }
 }
 
-struct Running<'a> {
-    place: Workplace<'a>,
+struct RunningFlow<'a> {
+    context: FlowContext<'a>,
+    /// Passes the result of each survey to the loop that runs the shifts.
     topics: watch::Sender<Topics>,
     stop: watch::Receiver<bool>,
 }
 
-impl Running<'_> {
-    async fn measure(&self) {
-        let gauge = &self.place.flow.gauge;
+impl RunningFlow<'_> {
+    async fn update_gauge(&self) {
+        let gauge = &self.context.flow.gauge;
         while gauge.is_shown() {
-            gauge.sample(&self.place.source).await;
+            gauge.sample(&self.context.source).await;
             gauge.complete(gauge.reached_ms());
         }
     }
 
-    async fn source_mark(&self) -> Result<String> {
-        let id = self
-            .place
-            .source
-            .cluster()
-            .await?
-            .cluster_id
-            .clone()
-            .unwrap_or_default();
-        Ok(format!("{SOURCE}{:08x}", crc32c::crc32c(id.as_bytes())))
-    }
+    /// Surveys the topics periodically and on request, and publishes those that are ready.
+    ///
+    /// This only returns with an error, and only before anything has been copied. Later errors become warnings.
+    async fn survey_topics(&self) -> Result {
+        let flow = self.context.flow;
+        let mut refresh_due = Due::new(flow.refresh_topics);
+        let mut configs_due = Due::new(flow.sync_configs);
+        let mut acls_due = Due::new(flow.sync_acls);
+        let mut names = None;
+        // The first survey fails the flow if no topic can be copied. A task that has only a part of the connector's
+        // partitions cannot know that, so it never fails here.
+        let mut may_fail = flow.task_partitions.as_ref().is_none_or(Share::is_whole);
+        let mut topic_warnings = Warnings::default();
+        let mut acl_warnings = Warnings::default();
+        let mut backoff = self.context.target.backoff();
 
-    /// Each process copies only its own topics in its slots, so with different ones, some partitions are nobody's.
-    async fn check_fellows(&self, source_mark: &str) {
-        let (flow, own) = (self.place.flow, choice_mark(self.place.flow));
-        let described = self
-            .place
-            .target
-            .describe_consumer_groups(std::slice::from_ref(&flow.group_id))
-            .await;
-        let mut members = described
-            .iter()
-            .flat_map(|(_, group)| group)
-            .flat_map(|group| &group.members);
+        // The first request comes once the offsets topic has passed its checks. Waiting for it ensures that a flow
+        // which cannot store its positions creates no topics in the target.
+        self.context.survey_now.notified().await;
 
-        if let Some(other) = members
-            .clone()
-            .find(|member| member.client_id.contains(SOURCE) && !member.client_id.contains(source_mark))
-        {
-            flow.gauge.count_errors(1);
-            tracing::error!(
-                "{flow}: a process on {} mirrors another source cluster under the same alias, so partitions of both wait \
-                 until it stops; give each source its own alias",
-                other.host.trim_start_matches('/')
-            );
-        } else if let Some(other) =
-            members.find(|member| member.client_id.contains(CHOICE) && !member.client_id.ends_with(&own))
-        {
-            let (host, group, target) = (other.host.trim_start_matches('/'), &flow.group_id, &flow.target.alias);
-            flow.gauge.count_errors(1);
-            tracing::error!(
-                "{flow}: a process on {host} shares group {group}, but has other topics in its file, so partitions of both wait \
-                 until it stops; give all the same file, or each file its own {target}.group.id"
-            );
-        }
-    }
-
-    /// Only ends with an error, and only before anything has been copied.
-    async fn keep_topics(&self) -> Result {
-        let flow = self.place.flow;
-        let [mut refresh, mut configs, mut acls] =
-            [flow.refresh_topics, flow.sync_configs, flow.sync_acls].map(Due::new);
-        // One task of several cannot tell that nothing at all can be copied.
-        let (mut names, mut is_first) = (None, flow.own_partitions.as_ref().is_none_or(Share::is_whole));
-        let (mut warnings, mut of_acls, mut backoff) =
-            (Warnings::default(), Warnings::default(), self.place.target.backoff());
-        // A flow that cannot store its positions leaves no copies of topics behind.
-        self.place.survey_now.notified().await;
         loop {
-            let mut survey = Survey::new(flow, &self.place.source, &self.place.target);
-            let known = self.topics.borrow().clone();
-            refresh.take();
-            let syncs_configs = configs.take();
+            let mut survey = TopicSurvey::new(flow, &self.context.source, &self.context.target);
+            let previous_topics = self.topics.borrow().clone();
+            refresh_due.take();
+            let syncs_configs = configs_due.take();
+
             let round = async {
                 if names.is_none() || flow.refresh_topics.is_some() {
                     names = Some(survey.names().await?);
                 }
-                let unchanged = known.as_deref().filter(|_| !syncs_configs);
+                let already_synced = if syncs_configs {
+                    &[]
+                } else {
+                    previous_topics.as_deref().unwrap_or_default()
+                };
                 survey
-                    .prepare(names.as_deref().unwrap_or_default(), unchanged.unwrap_or_default())
+                    .prepare(names.as_deref().unwrap_or_default(), already_synced)
                     .await
             };
             let topics = match round.await {
-                Ok(topics) if is_first && topics.is_empty() && !survey.problems.is_empty() => {
+                Ok(topics) if may_fail && topics.is_empty() && !survey.problems.is_empty() => {
                     return Err(refused(survey.problems.remove(0)));
                 }
                 Ok(topics) => topics,
-                Err(e) if is_first && !e.is_retriable() => return Err(e),
+                Err(e) if may_fail && !e.is_retriable() => return Err(e),
                 Err(e) => {
-                    warnings.set(flow, [format!("cannot discover topics: {e}")]);
+                    topic_warnings.set(flow, [format!("cannot discover topics: {e}")]);
                     backoff.wait().await;
                     continue;
                 }
             };
-            let has_none = topics.iter().all(|topic| flow.names.is_heartbeats(&topic.name));
-            if has_none && survey.problems.is_empty() && flow.own_partitions.is_none() {
+
+            let has_only_heartbeats = topics.iter().all(|topic| flow.names.is_heartbeats(&topic.name));
+            if has_only_heartbeats && survey.problems.is_empty() && flow.task_partitions.is_none() {
                 survey.note_no_match();
             }
-            warnings.set(flow, std::mem::take(&mut survey.problems));
-            (is_first, backoff) = (false, self.place.target.backoff());
-            let is_new = self.topics.send_if_modified(|current| {
-                let is_new = current.as_deref() != Some(&topics);
-                let topics = Arc::<[Mirrored]>::from(topics);
-                self.place.first_topics.get_or_init(|| topics.clone());
-                *current = Some(topics);
-                is_new
-            });
-            if acls.take() || (is_new && flow.sync_acls.is_some()) {
+            topic_warnings.set(flow, std::mem::take(&mut survey.problems));
+            may_fail = false;
+            backoff = self.context.target.backoff();
+
+            let have_topics_changed = self.publish_topics(topics);
+            if acls_due.take() || (have_topics_changed && flow.sync_acls.is_some()) {
                 let failure = survey.sync_acls().await.err();
-                let failure = failure.map(|e| format!("cannot copy the ACLs: {e}"));
-                of_acls.set(flow, failure);
+                acl_warnings.set(flow, failure.map(|e| format!("cannot copy the ACLs: {e}")));
             }
-            let chores = [&refresh, &configs, &acls];
+
+            let timers = [&refresh_due, &configs_due, &acls_due];
             tokio::select! {
-                () = Due::first(&chores) => {}
-                () = self.place.survey_now.notified() => {}
+                () = Due::first(&timers) => {}
+                () = self.context.survey_now.notified() => {}
             }
         }
     }
 
-    /// A connector creates topics with its own client, and writes with its worker's.
-    async fn check_host(&self) -> Result {
-        let workers = self.place.flow.target.producer().await?.cluster().await?;
-        if workers.cluster_id != self.place.target.cluster().await?.cluster_id {
+    /// Returns whether the topics have changed. A change ends the current shift.
+    fn publish_topics(&self, topics: Vec<MirroredTopic>) -> bool {
+        self.topics.send_if_modified(|current| {
+            let has_changed = current.as_deref() != Some(&topics);
+            let topics = Arc::<[MirroredTopic]>::from(topics);
+            self.context.first_topics.get_or_init(|| topics.clone());
+            *current = Some(topics);
+            has_changed
+        })
+    }
+
+    /// Copies records until the mirror is stopped. After a retriable error, it leaves the group and starts over.
+    async fn copy_with_retries(&self, member: &mut Option<WorkGroup>) -> Result {
+        let flow = self.context.flow;
+        let mut warnings = Warnings::default();
+        let mut backoff = self.context.target.backoff();
+
+        loop {
+            let problem = match self.join_and_copy(member).await {
+                Err(Error::Kafka(e)) if e.code == ErrorCode::INCONSISTENT_GROUP_PROTOCOL => format!(
+                    "waiting for MirrorMaker 2 to stop: its workers are in group {} of cluster {}",
+                    flow.group_id, flow.target.alias
+                ),
+                Err(e) if e.is_retriable() => e.to_string(),
+                result => return result,
+            };
+
+            warnings.set(flow, [problem]);
+            leave_group(member.take()).await;
+            if unless_stopped(&self.stop, backoff.wait()).await.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Prepares the offsets topic, joins the group and copies. The caller gets the `member`, so that it can leave.
+    async fn join_and_copy(&self, member: &mut Option<WorkGroup>) -> Result {
+        let flow = self.context.flow;
+        let target = &self.context.target;
+
+        let Some(slot_count) = self.try_unless_stopped(flow.offsets.ensure(target)).await? else {
+            return Ok(());
+        };
+        self.try_unless_stopped(flow.offsets.check_compaction(target)).await?;
+        if flow.host.is_some() {
+            self.try_unless_stopped(self.check_worker_cluster()).await?;
+        }
+        self.context.survey_now.notify_one();
+
+        // A connector joins no group, because its worker assigns the work.
+        if flow.host.is_some() {
+            let all_slots = (0..).take(slot_count).collect();
+            return self.run_shifts(&all_slots, slot_count, || *self.stop.borrow()).await;
+        }
+
+        let Some(source_tag) = self.try_unless_stopped(self.source_tag()).await? else {
+            return Ok(());
+        };
+        let mut props = flow.target.consumer.clone();
+        let client_id = props.get("client.id").unwrap_or_default().to_owned() + &source_tag + &topics_tag(flow);
+        props.set("client.id", client_id);
+
+        let joined = WorkGroup::join(&props, &flow.group_id, &flow.offsets.name)?;
+        self.copy_assignments(member.insert(joined), &source_tag).await
+    }
+
+    /// Like [`unless_stopped`], for work that can fail.
+    async fn try_unless_stopped<T>(&self, work: impl Future<Output = Result<T>>) -> Result<Option<T>> {
+        unless_stopped(&self.stop, work).await.transpose()
+    }
+
+    /// A connector creates topics with its own client, but writes with its worker's. Both must reach the same cluster.
+    async fn check_worker_cluster(&self) -> Result {
+        let worker_cluster = self.context.flow.target.producer().await?.cluster().await?;
+        if worker_cluster.cluster_id != self.context.target.cluster().await?.cluster_id {
             return Err(refused(
                 "target.cluster.bootstrap.servers is not the cluster that the worker writes to",
             ));
@@ -226,128 +268,145 @@ impl Running<'_> {
         Ok(())
     }
 
-    /// Joins the group, and again after retriable errors.
-    async fn take_part(&self, member: &mut Option<WorkGroup>) -> Result {
-        let (flow, mut warnings, mut backoff) = (self.place.flow, Warnings::default(), self.place.target.backoff());
-        loop {
-            let attempt = async {
-                let Some(slots) = unless_stopped(&self.stop, flow.offsets.ensure(&self.place.target))
-                    .await
-                    .transpose()?
-                else {
-                    return Ok(());
-                };
-                unless_stopped(&self.stop, flow.offsets.check_compaction(&self.place.target))
-                    .await
-                    .transpose()?;
-                if flow.host.is_some() {
-                    unless_stopped(&self.stop, self.check_host()).await.transpose()?;
-                }
-                self.place.survey_now.notify_one();
-                if flow.host.is_some() {
-                    let all = (0..).take(slots).collect();
-                    return self.shifts(&all, slots, || *self.stop.borrow()).await;
-                }
-                let Some(source_mark) = unless_stopped(&self.stop, self.source_mark()).await.transpose()? else {
-                    return Ok(());
-                };
-
-                let mut props = flow.target.consumer.clone();
-                props.set(
-                    "client.id",
-                    props.get("client.id").unwrap_or_default().to_owned() + &source_mark + &choice_mark(flow),
-                );
-                let joined = WorkGroup::join(&props, &flow.group_id, &flow.offsets.name)?;
-                self.work(member.insert(joined), &source_mark).await
-            };
-            let problem = match attempt.await {
-                Err(Error::Kafka(e)) if e.code == ErrorCode::INCONSISTENT_GROUP_PROTOCOL => format!(
-                    "waiting for MirrorMaker 2 to stop: its workers are in group {} of cluster {}",
-                    flow.group_id, flow.target.alias
-                ),
-                Err(e) if e.is_retriable() => e.to_string(),
-                end => return end,
-            };
-            warnings.set(flow, [problem]);
-            leave(member.take()).await;
-            if unless_stopped(&self.stop, backoff.wait()).await.is_none() {
-                return Ok(());
-            }
-        }
+    async fn source_tag(&self) -> Result<String> {
+        let cluster = self.context.source.cluster().await?;
+        let cluster_id = cluster.cluster_id.clone().unwrap_or_default();
+        Ok(format!(
+            "{SOURCE_TAG_PREFIX}{:08x}",
+            crc32c::crc32c(cluster_id.as_bytes())
+        ))
     }
 
-    /// Works on each assignment until the mirror is stopped.
-    async fn work(&self, member: &mut WorkGroup, source_mark: &str) -> Result {
-        while let Some(slots) = unless_stopped(&self.stop, member.next_assignment()).await {
-            let slots = slots.map_err(|e| e.about(format_args!("group {}", self.place.flow.group_id)))?;
-            self.place.flow.gauge.assign([]);
-            // The topic may have got more partitions.
-            let asked = async {
-                tokio::join!(
-                    self.place.flow.offsets.ensure(&self.place.target),
-                    self.check_fellows(source_mark)
-                )
-                .0
+    /// Copies the slots of each assignment that the group hands out, until the mirror is stopped.
+    async fn copy_assignments(&self, member: &mut WorkGroup, source_tag: &str) -> Result {
+        let flow = self.context.flow;
+
+        while let Some(assignment) = unless_stopped(&self.stop, member.next_assignment()).await {
+            let slots = assignment.map_err(|e| e.about(format_args!("group {}", flow.group_id)))?;
+            flow.gauge.assign([]);
+
+            // The slots are counted again, because the offsets topic may have gained partitions.
+            let count_slots = async {
+                let (slot_count, ()) = tokio::join!(
+                    flow.offsets.ensure(&self.context.target),
+                    self.log_mismatched_members(source_tag)
+                );
+                slot_count
             };
-            let Some(slot_count) = unless_stopped(&self.stop, asked).await.transpose()? else {
+            let Some(slot_count) = self.try_unless_stopped(count_slots).await? else {
                 break;
             };
-            // A rebalance waits for the turn, so the next owner finds the positions stored.
-            let Some(turn) = member.turn().filter(|_| !slots.is_empty()) else {
+
+            // A rebalance waits until `turn` is dropped, so the next owner of a slot finds its positions stored.
+            let Some(turn) = member.turn() else { continue };
+            if slots.is_empty() {
                 continue;
-            };
+            }
             let is_over = || turn.is_over() || member.has_news() || *self.stop.borrow();
-            self.shifts(&slots, slot_count, is_over).await?;
+            self.run_shifts(&slots, slot_count, is_over).await?;
         }
         Ok(())
     }
 
-    async fn shifts(&self, slots: &BTreeSet<i32>, slot_count: usize, is_over: impl Fn() -> bool) -> Result {
-        let (mut topics, mut warnings, mut backoff) = (
-            self.topics.subscribe(),
-            Warnings::default(),
-            self.place.target.backoff(),
-        );
-        let mut counts = HashMap::new();
+    /// Logs an error if another member of the group mirrors a different source cluster or different topics.
+    ///
+    /// A process copies only the topics that it selects, and only in its slots. If the members disagree about the
+    /// topics, nobody copies some of the partitions.
+    async fn log_mismatched_members(&self, source_tag: &str) {
+        let flow = self.context.flow;
+        let topics_tag = topics_tag(flow);
+
+        let group_ids = std::slice::from_ref(&flow.group_id);
+        let described = self.context.target.describe_consumer_groups(group_ids).await;
+        let mut members = described
+            .iter()
+            .flat_map(|(_, group)| group)
+            .flat_map(|group| &group.members);
+
+        let has_other_source = |id: &str| id.contains(SOURCE_TAG_PREFIX) && !id.contains(source_tag);
+        let has_other_topics = |id: &str| id.contains(TOPICS_TAG_PREFIX) && !id.ends_with(&topics_tag);
+
+        if let Some(other) = members.clone().find(|member| has_other_source(&member.client_id)) {
+            flow.gauge.count_errors(1);
+            tracing::error!(
+                "{flow}: a process on {} mirrors another source cluster under the same alias, so partitions of both \
+                 wait until it stops; give each source its own alias",
+                other.host.trim_start_matches('/')
+            );
+        } else if let Some(other) = members.find(|member| has_other_topics(&member.client_id)) {
+            let host = other.host.trim_start_matches('/');
+            let group = &flow.group_id;
+            let target = &flow.target.alias;
+
+            flow.gauge.count_errors(1);
+            tracing::error!(
+                "{flow}: a process on {host} shares group {group}, but has other topics in its file, so partitions of \
+                 both wait until it stops; give all the same file, or each file its own {target}.group.id"
+            );
+        }
+    }
+
+    /// Runs one shift after another for the same slots, until `is_over` returns true.
+    async fn run_shifts(&self, slots: &BTreeSet<i32>, slot_count: usize, is_over: impl Fn() -> bool) -> Result {
+        let flow = self.context.flow;
+        let mut topic_updates = self.topics.subscribe();
+        let mut warnings = Warnings::default();
+        let mut backoff = self.context.target.backoff();
+        let mut partition_counts = HashMap::new();
+
         while !is_over() {
-            let current = topics.borrow_and_update().clone();
-            let end = async { while !is_over() && tokio::time::timeout(GLANCE, topics.changed()).await.is_err() {} };
-            let Some(current) = current else {
-                end.await;
+            let topics = topic_updates.borrow_and_update().clone();
+            let shift_end = changed_or_over(&mut topic_updates, &is_over);
+            let Some(topics) = topics else {
+                shift_end.await;
                 continue;
             };
-            for Mirrored { name, partitions, .. } in current.iter() {
-                if let Some(before) = counts
-                    .insert(name.clone(), *partitions)
-                    .filter(|before| before < partitions)
-                {
-                    let new = Vec::from_iter((before..*partitions).map(|n| TopicPartition::new(name.clone(), n)));
-                    tracing::info!(
-                        "{}: topic {name} has the new {}",
-                        self.place.flow,
-                        wording::list("partition", &new)
-                    );
-                }
-            }
+            log_new_partitions(flow, &topics, &mut partition_counts);
+
             let began = Instant::now();
-            let shift = Shift::new(&self.place, &current, slots, slot_count);
-            match shift.run(end).await {
+            let shift = Shift::new(&self.context, &topics, slots, slot_count);
+            match shift.run(shift_end).await {
                 Err(e) if e.is_retriable() => {
-                    if began.elapsed() > RECOVERED {
-                        (warnings, backoff) = (Warnings::default(), self.place.target.backoff());
+                    if began.elapsed() > HEALTHY_SHIFT_DURATION {
+                        warnings = Warnings::default();
+                        backoff = self.context.target.backoff();
                     }
-                    warnings.set(
-                        self.place.flow,
-                        [format!("{e}; starting again from the stored positions")],
-                    );
+                    warnings.set(flow, [format!("{e}; starting again from the stored positions")]);
                     unless_stopped(&self.stop, backoff.wait()).await;
-                    // A topic may be gone on either side.
+
+                    // A topic may have been deleted on either side, so the next shift waits for a new survey.
                     self.topics.send_replace(None);
-                    self.place.survey_now.notify_one();
+                    self.context.survey_now.notify_one();
                 }
-                end => end?,
+                result => result?,
             }
         }
         Ok(())
+    }
+}
+
+/// Waits until the topics change, or until `is_over` returns true.
+async fn changed_or_over(topics: &mut watch::Receiver<Topics>, is_over: impl Fn() -> bool) {
+    while !is_over() {
+        if tokio::time::timeout(END_POLL_INTERVAL, topics.changed()).await.is_ok() {
+            return;
+        }
+    }
+}
+
+/// Logs the partitions that topics have gained since `partition_counts` was last updated, and updates it.
+fn log_new_partitions(flow: &Flow, topics: &[MirroredTopic], partition_counts: &mut HashMap<Arc<str>, i32>) {
+    for MirroredTopic { name, partitions, .. } in topics {
+        if let Some(previous_count) = partition_counts.insert(name.clone(), *partitions)
+            && previous_count < *partitions
+        {
+            let added: Vec<_> = (previous_count..*partitions)
+                .map(|number| TopicPartition::new(name.clone(), number))
+                .collect();
+            tracing::info!(
+                "{flow}: topic {name} has the new {}",
+                wording::list("partition", &added)
+            );
+        }
     }
 }

@@ -1,4 +1,7 @@
-//! The records of MirrorMaker 2's topics. Numbers are big-endian, and a string follows its length of 16 bits.
+//! Encodes and decodes the records of MirrorMaker 2's internal topics.
+//!
+//! Heartbeats, offset syncs and checkpoints are binary: numbers are big-endian, and a string is prefixed with its
+//! 16-bit length. Positions are JSON, as in Kafka Connect.
 
 use bytes::{Buf, BufMut};
 use kt_formats::TopicPartition;
@@ -8,16 +11,17 @@ use serde::{Deserialize, Serialize};
 
 use super::trail::Trail;
 
-/// The header of an offset sync, or of a connector's position, that holds its [`Trail`]. MirrorMaker 2 does not read headers.
+/// The header that holds the [`Trail`] of an offset sync or of a connector's position. MirrorMaker 2 ignores headers.
 pub(super) const TRAIL_HEADER: &str = "kt.trail";
-/// Of heartbeats and checkpoints.
+/// The format version of heartbeats and checkpoints.
 const VERSION: i16 = 0;
 
-/// A record to write.
+/// A record to write to an internal topic.
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     pub key: Vec<u8>,
     pub value: Vec<u8>,
+    /// The value of the [`TRAIL_HEADER`], if the record has one.
     pub trail: Option<String>,
 }
 
@@ -29,12 +33,13 @@ impl Entry {
 }
 
 pub(super) fn trail_in_header(record: &Received<'_>) -> Option<Trail> {
-    let (_, text) = record.headers.iter().find(|(name, _)| *name == TRAIL_HEADER)?;
-    Trail::parse(std::str::from_utf8((*text)?).ok()?)
+    let (_, value) = record.headers.iter().find(|(name, _)| *name == TRAIL_HEADER)?;
+    let text = std::str::from_utf8((*value)?).ok()?;
+    Trail::parse(text)
 }
 
 fn put_text(out: &mut Vec<u8>, text: &str) {
-    // Kafka's protocol has the same limit, and all these texts have been through it.
+    // Kafka's protocol has the same length limit, and these strings have passed through it, so nothing is cut off.
     let text = &text.as_bytes()[..text.len().min(i16::MAX as usize)];
     out.put_i16(text.len() as i16);
     out.put_slice(text);
@@ -55,25 +60,27 @@ fn get_partition(bytes: &mut &[u8]) -> Option<TopicPartition> {
 }
 
 pub(super) fn heartbeat(source: &str, target: &str, time_ms: i64) -> Entry {
-    let (mut key, mut value) = (Vec::new(), Vec::new());
+    let mut key = Vec::new();
     put_text(&mut key, source);
     put_text(&mut key, target);
+
+    let mut value = Vec::new();
     value.put_i16(VERSION);
     value.put_i64(time_ms);
     Entry::new(key, value)
 }
 
-/// A record of the source, and its copy.
+/// The offset of one record in the source (upstream), and the offset of its copy in the target (downstream).
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Sync {
+pub(super) struct OffsetSync {
     pub partition: TopicPartition,
     pub upstream: i64,
     pub downstream: i64,
 }
 
-impl Sync {
-    /// The sync of a trail's last record. `None` if it has no records.
-    pub fn of(partition: &TopicPartition, trail: &Trail) -> Option<Entry> {
+impl OffsetSync {
+    /// Builds the sync of a trail's last record, with the whole trail in a header. Returns `None` for an empty trail.
+    pub fn entry(partition: &TopicPartition, trail: &Trail) -> Option<Entry> {
         let last = trail.runs.last()?;
         let mut entry = Entry::new(Vec::new(), Vec::new());
         put_partition(&mut entry.key, partition);
@@ -92,11 +99,11 @@ impl Sync {
     }
 }
 
-/// Where a group stands in the source, and where it would go on in the target.
+/// A group's committed offset in the source (upstream), and the offset where it resumes in the target (downstream).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Checkpoint {
     pub group: String,
-    /// That of the target.
+    /// The partition in the target.
     pub partition: TopicPartition,
     pub upstream: i64,
     pub downstream: i64,
@@ -105,9 +112,11 @@ pub(super) struct Checkpoint {
 
 impl Checkpoint {
     pub fn entry(&self) -> Entry {
-        let (mut key, mut value) = (Vec::new(), Vec::new());
+        let mut key = Vec::new();
         put_text(&mut key, &self.group);
         put_partition(&mut key, &self.partition);
+
+        let mut value = Vec::new();
         value.put_i16(VERSION);
         value.put_i64(self.upstream);
         value.put_i64(self.downstream);
@@ -116,7 +125,10 @@ impl Checkpoint {
     }
 
     pub fn read(mut key: &[u8], mut value: &[u8]) -> Option<Self> {
-        value.try_get_i16().ok().filter(|version| *version == VERSION)?;
+        if value.try_get_i16().ok()? != VERSION {
+            return None;
+        }
+
         Some(Self {
             group: get_text(&mut key)?.to_owned(),
             partition: get_partition(&mut key)?,
@@ -130,12 +142,12 @@ impl Checkpoint {
 /// How far a partition has been copied.
 #[derive(Debug, Deserialize, Serialize)]
 pub(super) struct Position {
-    /// The last offset that is done.
+    /// The last source offset that has been processed. Copying resumes after it.
     pub offset: i64,
-    /// A [`Trail`]. MirrorMaker 2 ignores the field, and drops it when it goes on.
+    /// A [`Trail`]. MirrorMaker 2 ignores the field, and drops it when it stores the next position.
     #[serde(rename = "kt.trail", skip_serializing_if = "Option::is_none")]
     pub trail: Option<String>,
-    /// The leader epoch of the last record that was copied. Connect allows no nested fields.
+    /// The leader epoch of the last record that was copied. Connect allows no nested fields, so its end is separate.
     #[serde(rename = "kt.epoch", skip_serializing_if = "Option::is_none")]
     pub epoch: Option<i32>,
     /// The offset after that record.
@@ -144,16 +156,16 @@ pub(super) struct Position {
 }
 
 impl Position {
-    /// Connect looks a key up by its bytes, so the fields must have this order.
+    /// Builds the key of a partition's position. Connect compares keys as bytes, so the fields must keep this order.
     pub fn key(connector: &str, cluster: &str, partition: &TopicPartition) -> Vec<u8> {
-        let (topic, partition) = (&*partition.topic, partition.partition);
-        let fields = serde_json::json!({"cluster": cluster, "partition": partition, "topic": topic});
+        let topic = &*partition.topic;
+        let fields = serde_json::json!({"cluster": cluster, "partition": partition.partition, "topic": topic});
         serde_json::json!([connector, fields]).to_string().into_bytes()
     }
 
-    /// The partition that Java's producer chooses for a key.
-    pub fn slot(key: &[u8], slots: usize) -> i32 {
-        partition_of(key, slots) as i32
+    /// The partition of the offsets topic that Java's producer chooses for a key.
+    pub fn slot(key: &[u8], slot_count: usize) -> i32 {
+        partition_of(key, slot_count) as i32
     }
 
     pub fn entry(&self, key: &[u8]) -> Entry {

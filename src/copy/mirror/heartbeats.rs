@@ -8,25 +8,32 @@ use super::internal::Appender;
 use super::trouble::Warnings;
 use super::{Flow, formats};
 
-/// Returns the work, which goes on through all errors, and what ends after its first attempt.
+/// Returns the loop that writes the heartbeats, and a receiver that completes after its first attempt.
+///
+/// The loop logs errors and continues. If heartbeats are disabled, it ends immediately.
 pub(super) fn beat(flow: &Flow) -> (impl Future<Output = ()>, oneshot::Receiver<()>) {
-    let (tried, first_beat) = oneshot::channel();
-    let beats = async move {
+    let (attempt_sender, first_attempt) = oneshot::channel();
+
+    let heartbeat_loop = async move {
         let Some(interval) = flow.emit_heartbeats else { return };
-        let (mut tried, mut warnings) = (Some(tried), Warnings::default());
-        let mut topic = Appender::new(&flow.target, &flow.heartbeats);
+        let mut attempt_sender = Some(attempt_sender);
+        let mut warnings = Warnings::default();
+        let mut appender = Appender::new(&flow.target, &flow.heartbeats);
+
         loop {
             let heartbeat = formats::heartbeat(&flow.names.source, &flow.names.target, now_ms());
-            let failure = topic.append(&[heartbeat]).await.err();
+            let failure = appender.append(&[heartbeat]).await.err();
             if failure.is_none() {
-                flow.has_written(
+                flow.report_written(
                     json!({"sourceClusterAlias": flow.names.source, "targetClusterAlias": flow.names.target}),
                 );
             }
             warnings.set(flow, failure.map(|e| format!("no heartbeats: {e}")));
-            drop(tried.take());
+
+            // Dropping the sender completes the receiver.
+            drop(attempt_sender.take());
             tokio::time::sleep(interval).await;
         }
     };
-    (beats, first_beat)
+    (heartbeat_loop, first_attempt)
 }

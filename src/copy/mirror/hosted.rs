@@ -1,4 +1,7 @@
-//! Runs one part of a flow as a connector of a Connect worker. The worker has the positions, and no group is needed.
+//! Runs one part of a flow as a connector in a Kafka Connect worker, which is the flow's *host*.
+//!
+//! The worker provides the target's clients and the offsets topic. It also assigns the tasks, so a hosted flow joins no
+//! consumer group.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -13,13 +16,13 @@ use tokio::sync::watch;
 
 use super::checkpoints::Checkpoints;
 use super::share::Share;
-use super::shift::Assigned;
-use super::survey::Survey;
+use super::shift::AssignedPartition;
+use super::survey::TopicSurvey;
 use super::trouble::Warnings;
 use super::{Flow, Rewritten, flow, heartbeats};
 use crate::{Error, Result};
 
-/// One of MirrorMaker 2's connectors.
+/// Which of MirrorMaker 2's three connectors to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     Source,
@@ -27,12 +30,12 @@ pub enum Role {
     Heartbeat,
 }
 
-/// What a worker does for a connector.
+/// The callbacks through which a connector uses its worker.
 pub trait Hooks: Debug {
-    /// Whether its converters or transforms may change records.
+    /// Whether the worker's converters or transforms may change records.
     fn rewrites(&self) -> bool;
 
-    /// Appends what becomes of a record on its way to a partition: one record, or none.
+    /// Transforms a record that is bound for partition `to`. Appends one record to `out`, or none to drop it.
     ///
     /// # Errors
     /// The connector must fail.
@@ -44,24 +47,25 @@ pub trait Hooks: Debug {
     /// The connector must fail.
     fn new_topic(&self, name: &str) -> Result<Option<Topic>>;
 
-    /// The connector writes to this topic.
+    /// Reports that the connector writes to this topic.
     fn uses(&self, topic: &str);
 
-    /// It has written a heartbeat or a checkpoint. Kafka's worker then stores the offset 0 for this source partition.
+    /// Reports that the connector has written a heartbeat or a checkpoint. Kafka's worker then stores offset 0 for this
+    /// Connect source partition.
     #[doc(hidden)]
     fn has_written(&self, _partition: serde_json::Value) {}
 }
 
-/// The worker of a connector. Its cluster is the target.
+/// The worker that runs a connector. The worker's cluster is the target of the flow.
 #[derive(Debug)]
 pub struct Host {
     pub connector: String,
     pub producer: Properties,
     pub consumer: Properties,
     pub admin: Properties,
-    /// Without one, the positions are in a topic of their own.
+    /// The worker's topic for positions. If it is `None`, the flow uses MirrorMaker 2's offsets topic.
     pub offsets_topic: Option<String>,
-    /// With exactly-once.
+    /// Set if the connector runs with exactly-once.
     pub transactional_id: Option<String>,
     pub hooks: Rc<dyn Hooks>,
 }
@@ -69,12 +73,12 @@ pub struct Host {
 /// Runs a connector until `stop`.
 ///
 /// # Errors
-/// Its config is invalid, or see [`super::run`].
+/// The config is invalid, or the flow fails as described for [`super::run`].
 pub async fn run_connector(role: Role, config: &Properties, host: Host, stop: impl Future<Output = ()>) -> Result {
     run_task(role, config, host, None, stop).await
 }
 
-/// Like [`run_connector`], for a share of its work.
+/// Like [`run_connector`], but does only one task's share of the work, if a share is given.
 pub async fn run_task(
     role: Role,
     config: &Properties,
@@ -87,51 +91,61 @@ pub async fn run_task(
         flow.sync_acls = None;
     }
     match role {
-        Role::Source => flow.own_partitions = share,
-        Role::Checkpoint => flow.own_groups = share,
+        Role::Source => flow.task_partitions = share,
+        Role::Checkpoint => flow.task_groups = share,
         Role::Heartbeat => {}
     }
+
     let flow = &flow;
     if !flow.is_enabled {
         return Ok(());
     }
+
     let (stopping, stopped) = watch::channel(false);
     let work = async {
         match role {
             Role::Source => flow::run(flow, stopped).await,
-            Role::Checkpoint => flow::unless_stopped(&stopped, translate(flow)).await.unwrap_or(Ok(())),
+            Role::Checkpoint => flow::unless_stopped(&stopped, run_checkpoints(flow))
+                .await
+                .unwrap_or(Ok(())),
             Role::Heartbeat => {
-                flow.uses(&flow.heartbeats.name);
-                flow::unless_stopped(&stopped, heartbeats::beat(flow).0).await;
+                flow.report_topic_use(&flow.heartbeats.name);
+                let (heartbeat_loop, _) = heartbeats::beat(flow);
+                flow::unless_stopped(&stopped, heartbeat_loop).await;
                 Ok(())
             }
         }
     };
-    let signal = async {
+    let forward_stop = async {
         stop.await;
         stopping.send_replace(true);
         std::future::pending().await
     };
     tokio::select! {
-        end = work => end.map_err(Error::into),
-        never = signal => never,
+        result = work => result.map_err(Error::into),
+        never = forward_stop => never,
     }
 }
 
-/// Writes the checkpoints of the topics that have copies.
+/// Writes the checkpoints of the topics that have a copy, and starts over whenever those topics change.
 #[boxed(?Send)]
-async fn translate(flow: &Flow) -> crate::error::Result {
-    let (source, target) = (flow.source.admin().await?, flow.target.admin().await?);
+async fn run_checkpoints(flow: &Flow) -> crate::error::Result {
+    let source = flow.source.admin().await?;
+    let target = flow.target.admin().await?;
     let interval = flow.checkpoint_interval();
-    flow.uses(&flow.checkpoints.name);
-    let (mut topics, mut warnings) = (Vec::new(), Warnings::default());
+    flow.report_topic_use(&flow.checkpoints.name);
+
+    let mut topics = Vec::new();
+    let mut warnings = Warnings::default();
     loop {
-        let assigned = Assigned::all(flow, &topics, &BTreeSet::from([0]), 1);
-        let changed = async {
+        // With a single slot, every partition belongs to slot 0.
+        let assigned = AssignedPartition::in_slots(flow, &topics, &BTreeSet::from([0]), 1);
+
+        let topics_changed = async {
             loop {
-                let mut survey = Survey::new(flow, &source, &target);
-                match survey.copied().await {
-                    Ok(now) if now != topics => return Ok(now),
+                let mut survey = TopicSurvey::new(flow, &source, &target);
+                match survey.already_copied().await {
+                    Ok(current) if current != topics => return Ok(current),
                     Ok(_) => {}
                     Err(e) if e.is_retriable() => survey.problems.push(e.to_string()),
                     Err(e) => return Err(e),
@@ -141,8 +155,8 @@ async fn translate(flow: &Flow) -> crate::error::Result {
             }
         };
         topics = tokio::select! {
-            now = changed => now?,
-            never = Checkpoints::new(flow, (&source, &target), &assigned).run() => match never {},
+            current = topics_changed => current?,
+            never = Checkpoints::new(flow, &source, &target, &assigned).run() => match never {},
         };
     }
 }

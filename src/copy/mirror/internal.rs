@@ -1,4 +1,4 @@
-//! Creates, reads and writes the compacted topics of a flow.
+//! Creates, reads and writes a flow's internal topics: offsets, offset syncs, checkpoints and heartbeats.
 
 use std::ops::ControlFlow;
 
@@ -12,28 +12,34 @@ use kt_ops::records::Received;
 pub(super) use kt_ops::storage::settled_extents;
 use kt_ops::storage::{Extent, Topic};
 
-use super::config::{Internal, Side};
+use super::config::{InternalTopic, Side};
 use super::formats::{Entry, TRAIL_HEADER};
 use crate::error::Result;
 
 const BATCH_BYTES: usize = 256 << 10;
-/// Only closed segments are compacted, and each start reads the positions and the checkpoints.
+/// Each start reads all positions and checkpoints. Kafka only compacts closed segments, so small ones keep that quick.
 const SMALL_SEGMENTS: (&str, &str) = ("segment.bytes", "16777216");
 
-impl Internal {
+impl InternalTopic {
     pub fn topic(&self) -> Topic {
-        let configs =
-            std::iter::once(("cleanup.policy", "compact")).chain((!self.keeps_history).then_some(SMALL_SEGMENTS));
+        let mut configs = vec![("cleanup.policy", "compact")];
+        if !self.keeps_history {
+            configs.push(SMALL_SEGMENTS);
+        }
+
         Topic {
             name: self.name.clone(),
             partitions: self.partitions,
             replication_factor: self.replication_factor,
             factor_key: self.factor_key.clone(),
-            configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
+            configs: configs
+                .into_iter()
+                .map(|(key, value)| (key.to_owned(), value.to_owned()))
+                .collect(),
         }
     }
 
-    /// Refuses a topic for positions from which retention would delete those of quiet partitions.
+    /// Fails if retention could delete records of the offsets topic, which would lose the positions of idle partitions.
     pub async fn check_compaction(&self, admin: &Admin) -> Result {
         Ok(self
             .topic()
@@ -53,7 +59,7 @@ impl Internal {
     }
 }
 
-/// Visits the committed records in partitions of one topic, until `each` breaks.
+/// Calls `each` for the committed records in some partitions of one topic, until it breaks.
 pub(super) async fn read(
     side: &Side,
     extents: Vec<Extent>,
@@ -62,13 +68,14 @@ pub(super) async fn read(
     Ok(kt_ops::storage::read_committed(&side.consumer, extents, each).await?)
 }
 
+/// Queues the entries in the producer. Call [`flush`] to wait for them.
 pub(super) fn push(producer: &mut Producer, partition: &TopicPartition, entries: &[Entry]) {
     for batch in batches(entries) {
         producer.push(partition, batch);
     }
 }
 
-/// Returns once the brokers have all entries that were pushed.
+/// Waits until the brokers have acknowledged all entries that were pushed.
 pub(super) async fn flush(producer: &mut Producer) -> Result {
     for outcome in producer.flush().await {
         outcome.result?;
@@ -77,33 +84,40 @@ pub(super) async fn flush(producer: &mut Producer) -> Result {
 }
 
 fn batches(entries: &[Entry]) -> Vec<Bytes> {
-    let new = || RecordBatchBuilder::new(BatchOptions::default());
-    let (mut full, mut open, time) = (Vec::new(), new(), now_ms());
+    let new_builder = || RecordBatchBuilder::new(BatchOptions::default());
+    let mut batches = Vec::new();
+    let mut builder = new_builder();
+    let timestamp = now_ms();
+
     for entry in entries {
-        if open.estimated_size() > BATCH_BYTES {
-            full.push(std::mem::replace(&mut open, new()).build());
+        if builder.estimated_size() > BATCH_BYTES {
+            batches.push(builder.build());
+            builder = new_builder();
         }
         let header = entry.trail.as_ref().map(|trail| (TRAIL_HEADER, Some(trail.as_bytes())));
-        open.append_with_headers(time, Some(&entry.key), Some(&entry.value), header.as_slice());
+        builder.append_with_headers(timestamp, Some(&entry.key), Some(&entry.value), header.as_slice());
     }
-    full.extend((open.record_count() > 0).then(|| open.build()));
-    full
+
+    if builder.record_count() > 0 {
+        batches.push(builder.build());
+    }
+    batches
 }
 
-/// Writes to the first partition of a topic, which it creates if need be.
+/// Writes to partition 0 of an internal topic, and creates the topic if it is missing.
 pub(super) struct Appender<'a> {
     side: &'a Side,
-    topic: &'a Internal,
+    topic: &'a InternalTopic,
     producer: Option<Producer>,
 }
 
 impl<'a> Appender<'a> {
-    pub fn new(side: &'a Side, topic: &'a Internal) -> Self {
+    pub fn new(side: &'a Side, topic: &'a InternalTopic) -> Self {
         let producer = None;
         Self { side, topic, producer }
     }
 
-    /// May be called again after an error.
+    /// After an error, the producer is dropped, and the next call starts a new one.
     pub async fn append(&mut self, entries: &[Entry]) -> Result {
         let mut producer = match self.producer.take() {
             Some(producer) => producer,
@@ -112,6 +126,7 @@ impl<'a> Appender<'a> {
                 Producer::start(self.side.producer().await?, Options::default()).await?
             }
         };
+
         push(&mut producer, &self.topic.partition(0), entries);
         flush(&mut producer).await?;
         self.producer = Some(producer);

@@ -1,12 +1,24 @@
-//! Keeps topics of one cluster in another, with the configuration, the topics and the formats of MirrorMaker 2.
+//! Mirrors topics from one cluster to another, with MirrorMaker 2's configuration, internal topics and formats.
 //!
-//! A flow leads from one cluster to another. Its state is on the clusters, where MirrorMaker 2 keeps it, so either can
-//! continue the other's work.
+//! A *flow* copies from one source cluster to one target cluster. Its state is stored on the clusters, where
+//! MirrorMaker 2 keeps it, so kt and MirrorMaker 2 can each continue the other's work.
 //!
-//! The position of each source partition is stored under a key in the target's offsets topic. The partition of that
-//! topic which the key hashes to is its *slot*. All processes of a flow join a consumer group on the offsets topic, and
-//! each copies the source partitions of the slots that it is assigned. A slot has its own transactional id, so its new
-//! owner fences the old one, and nobody else.
+//! The *position* of a source partition says how far the partition has been copied. It is stored under a key in the
+//! target's offsets topic, and the partition of that topic to which the key hashes is its *slot*. All processes of a
+//! flow join a consumer group on the offsets topic, and each process copies the source partitions of the slots that it
+//! is assigned. Each slot has its own transactional id, so a slot's new owner fences only the previous owner.
+//!
+//! Read the modules in this order:
+//!
+//! 1. `config` parses the properties file into flows, and `names` selects and names their topics.
+//! 2. `flow` runs one flow. It calls `survey` to create the topics in the target, and starts a `shift`, which copies a
+//!    fixed set of partitions until the assignment or the topics change.
+//! 3. `positions` finds where a shift resumes, and `writer` produces the records and stores the new positions.
+//! 4. `trail` maps source offsets to target offsets. `checkpoints` and `search` use it to translate group offsets.
+//! 5. `hosted`, `share` and `rewritten` run a flow as a connector in a Kafka Connect worker.
+//!
+//! The others are helpers: `formats` and `internal` for the internal topics, `heartbeats`, `trouble` for warnings, and
+//! `due` for timers.
 
 mod checkpoints;
 mod config;
@@ -45,57 +57,66 @@ pub use {
 
 use crate::Result;
 
-/// How long the flows wait for the first heartbeats, whose topics they mirror.
-const HEAD_START: Duration = Duration::from_secs(2);
+/// How long the flows wait for the first heartbeats. Those create the heartbeats topics, which the flows mirror.
+const FIRST_HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Runs all flows until `stop` or until one fails. Then all write what they have read, and store their positions.
+/// Runs all flows until `stop` completes or a flow fails. Every flow then writes the records that it has read, and
+/// stores its positions.
 ///
-/// A cluster or a leader that is away is waited for, however long it takes.
+/// A flow waits without a timeout for a cluster or a leader that is unavailable.
 ///
 /// # Errors
-/// What does not go away by itself, such as a missing permission or a record that the target refuses.
+/// A flow has hit an error that is not retriable, such as a missing permission or a record that the target rejects.
 pub async fn run(config: &Config, stop: impl Future<Output = ()>) -> Result {
-    let (stopping, stopped) = watch::channel(false);
-    let (mut hearts, mut first_beats) = (Vec::new(), Vec::new());
+    let (stop_sender, stop_receiver) = watch::channel(false);
+
+    let mut heartbeat_loops = Vec::new();
+    let mut first_heartbeats = Vec::new();
     for flow in &config.flows {
-        let (beats, first_beat) = heartbeats::beat(flow);
-        hearts.push(beats);
-        first_beats.push(first_beat);
+        let (heartbeat_loop, first_heartbeat) = heartbeats::beat(flow);
+        heartbeat_loops.push(heartbeat_loop);
+        first_heartbeats.push(first_heartbeat);
     }
+
     let flows = async {
-        let _ = tokio::time::timeout(HEAD_START, join_all(first_beats)).await;
-        let ends = config.flows.iter().filter(|flow| flow.is_enabled).map(async |flow| {
-            let end = flow::run(flow, stopped.clone()).await;
-            stopping.send_replace(true);
-            end.map_err(|e| flow.blame(&e))
+        let _ = tokio::time::timeout(FIRST_HEARTBEAT_TIMEOUT, join_all(first_heartbeats)).await;
+
+        let runs = config.flows.iter().filter(|flow| flow.is_enabled).map(async |flow| {
+            let result = flow::run(flow, stop_receiver.clone()).await;
+            // The first flow that ends stops the others.
+            stop_sender.send_replace(true);
+            result.map_err(|e| flow.with_name(&e))
         });
-        let ends = join_all(ends).await;
-        flow::stopped(stopped.clone()).await;
-        ends.into_iter().collect()
+        let results = join_all(runs).await;
+
+        // If no flow is enabled, the heartbeats still run until the stop.
+        flow::stopped(stop_receiver.clone()).await;
+        results.into_iter().collect()
     };
-    let signal = async {
+    let forward_stop = async {
         stop.await;
-        stopping.send_replace(true);
+        stop_sender.send_replace(true);
     };
-    let beside = async {
-        tokio::join!(signal, join_all(hearts));
+    let background = async {
+        tokio::join!(forward_stop, join_all(heartbeat_loops));
         std::future::pending().await
     };
+
     tokio::select! {
-        end = flows => end,
-        never = beside => never,
+        result = flows => result,
+        never = background => never,
     }
 }
 
-/// What a flow would copy. Changes nothing.
+/// Lists the topics that a flow would copy, without changing anything.
 ///
 /// # Errors
-/// A cluster does not answer, or refuses.
+/// A cluster does not respond, or rejects a request.
 #[boxed(?Send)]
 pub async fn dry_run(flow: &Flow) -> Result<Vec<Listed>> {
-    survey::list(flow).await.map_err(|e| flow.blame(&e))
+    survey::list(flow).await.map_err(|e| flow.with_name(&e))
 }
 
-/// The name that releases had for [`dry_run`].
+/// The name that earlier releases had for [`dry_run`].
 #[doc(hidden)]
 pub use dry_run as rehearse;

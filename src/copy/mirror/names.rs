@@ -1,4 +1,4 @@
-//! What topics are called on the other side, and which are left out (Kafka: `ReplicationPolicy`, `TopicFilter`).
+//! Decides which topics a flow copies, and names their copies, like Kafka's `TopicFilter` and `ReplicationPolicy`.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use kt_java::regex::JavaRegex;
 
 pub(super) const HEARTBEATS: &str = "heartbeats";
 
-/// Admits the names that match one list of regular expressions, and not another.
+/// Admits the names that match a regular expression in `include`, and none in `exclude`.
 #[derive(Clone, Debug)]
 pub(super) struct Filter {
     pub include: Arc<[JavaRegex]>,
@@ -14,56 +14,71 @@ pub(super) struct Filter {
 }
 
 impl Filter {
+    /// A name is skipped with a warning if a regular expression cannot be evaluated on it.
     pub fn admits(&self, name: &str) -> bool {
-        let matches = |list: &[JavaRegex]| {
-            let mut each = list.iter().map(|regex| regex.try_matches(name));
-            each.find(|found| *found != Ok(false)).unwrap_or(Ok(false))
+        // The first match or the first error decides.
+        let matches_any = |regexes: &[JavaRegex]| {
+            let mut results = regexes.iter().map(|regex| regex.try_matches(name));
+            results.find(|result| *result != Ok(false)).unwrap_or(Ok(false))
         };
-        let is_admitted = matches(&self.include).and_then(|is_included| Ok(is_included && !matches(&self.exclude)?));
-        is_admitted
-            .inspect_err(|why| tracing::warn!("skipping {name}: {why}"))
-            .unwrap_or(false)
+
+        let is_admitted = match matches_any(&self.include) {
+            Ok(true) => matches_any(&self.exclude).map(|is_excluded| !is_excluded),
+            not_included => not_included,
+        };
+        is_admitted.unwrap_or_else(|why| {
+            tracing::warn!("skipping {name}: {why}");
+            false
+        })
     }
 }
 
+/// The naming rules and the topic filter of a flow.
 #[derive(Clone, Debug)]
 pub(super) struct Names {
+    /// The alias of the source cluster in topic names.
     pub source: String,
+    /// The alias of the target cluster in topic names.
     pub target: String,
+    /// The separator between an alias and the name of a topic.
     pub separator: String,
     /// The separator in the names of internal topics.
     pub internal_separator: String,
-    /// `IdentityReplicationPolicy`: only heartbeats get a prefix.
+    /// Whether copies keep their names, as with `IdentityReplicationPolicy`. Heartbeats topics still get a prefix.
     pub keeps_names: bool,
     pub topics: Filter,
     pub copies_heartbeats: bool,
 }
 
 impl Names {
-    pub fn has_prefix(&self, topic: &str) -> bool {
+    /// Whether the name of the topic's copy starts with the source's alias.
+    pub fn gets_prefix(&self, topic: &str) -> bool {
         !self.keeps_names || (topic.ends_with(HEARTBEATS) && !self.source.is_empty())
     }
 
+    /// The name of the topic's copy in the target.
     pub fn remote(&self, topic: &str) -> String {
-        match self.has_prefix(topic) {
-            true => format!("{}{}{topic}", self.source, self.separator),
-            false => topic.to_owned(),
+        if self.gets_prefix(topic) {
+            format!("{}{}{topic}", self.source, self.separator)
+        } else {
+            topic.to_owned()
         }
     }
 
+    /// The name of the checkpoints topic.
     pub fn checkpoints(&self) -> String {
         format!("{}{1}checkpoints{1}internal", self.source, self.internal_separator)
     }
 
-    /// `other` is the cluster that does not hold the topic.
+    /// The name of the offset-syncs topic. `other` is the alias of the cluster that does not hold this topic.
     pub fn offset_syncs(&self, other: &str) -> String {
         format!("mm2-offset-syncs{0}{other}{0}internal", self.internal_separator)
     }
 
     /// Whether the flow copies a topic of its source.
     pub fn copies(&self, topic: &str) -> bool {
-        let is_wanted = self.topics.admits(topic) || (self.copies_heartbeats && self.is_heartbeats(topic));
-        is_wanted && !self.is_internal(topic) && !self.came_through_target(topic)
+        let is_selected = self.topics.admits(topic) || (self.copies_heartbeats && self.is_heartbeats(topic));
+        is_selected && !self.is_internal(topic) && !self.came_through_target(topic)
     }
 
     pub fn is_heartbeats(&self, topic: &str) -> bool {
@@ -78,8 +93,9 @@ impl Names {
             || topic.ends_with(&format!("{separator}checkpoints{separator}internal"))
     }
 
+    /// Whether a prefix of the name, as in `c.b.orders`, shows that the topic was mirrored from the target.
     fn came_through_target(&self, topic: &str) -> bool {
         let mut clusters = topic.rsplit(self.separator.as_str()).skip(1);
-        self.has_prefix(topic) && !self.separator.is_empty() && clusters.any(|cluster| cluster == self.target)
+        self.gets_prefix(topic) && !self.separator.is_empty() && clusters.any(|cluster| cluster == self.target)
     }
 }

@@ -1,4 +1,4 @@
-//! Lets a worker change the records of a connector, and the topics that they go to.
+//! Applies a Connect worker's converters and transforms, which may change a record, drop it, or choose its topic.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -8,131 +8,190 @@ use kt_formats::TopicPartition;
 use kt_formats::record::{Batch, BatchOptions, RecordBatchBuilder};
 use kt_ops::storage::Topic;
 
-use super::survey::Mirrored;
+use super::survey::MirroredTopic;
 use super::{Flow, Hooks};
 use crate::cluster::prepare::{DEFAULT_MAX_BYTES, MAX_BYTES};
 use crate::cluster::survey;
 use crate::error::{Result, refused};
 use crate::transfer::source::Load;
 
-/// Looking up so many topics again is better than keeping those of every day.
-const MAX_ROUTES: usize = 10_000;
+/// The cache of topics is cleared at this size, because a transform may choose new topics forever, such as one per day.
+const MAX_CACHED_TOPICS: usize = 10_000;
 
-/// What has become of a load: parts that follow each other, each for one topic. Records keep their offsets.
+/// Collects the transformed records of one fetch of one partition. The records keep their source offsets.
 #[derive(Debug)]
 pub struct Rewritten {
+    /// Consecutive ranges of source offsets, each with the topic that its records go to. This is never empty.
     parts: Vec<(Arc<str>, Load)>,
-    /// The batch that is being built for the last part, and the offset that would follow in it.
-    open: Option<(RecordBatchBuilder, i64)>,
-    /// That of the record at hand.
-    offset: i64,
+    /// The batch that is being built for the last part.
+    open_batch: Option<OpenBatch>,
+    /// The source offset of the record that is being transformed.
+    current_offset: i64,
+}
+
+#[derive(Debug)]
+struct OpenBatch {
+    builder: RecordBatchBuilder,
+    /// The offset that the builder gives to the next record.
+    next_offset: i64,
 }
 
 impl Rewritten {
-    /// Returns at least one part.
-    pub(super) fn of(hooks: &dyn Hooks, to: &TopicPartition, load: &Load) -> Result<Vec<(Arc<str>, Load)>> {
-        let empty = Load {
+    /// Transforms the records of a load whose copy is `remote`. Returns at least one part, even if all are dropped.
+    pub(super) fn of(hooks: &dyn Hooks, remote: &TopicPartition, load: &Load) -> Result<Vec<(Arc<str>, Load)>> {
+        let first_part = Load {
             partition: load.partition.clone(),
             topic_id: load.topic_id,
             offsets: load.offsets.clone(),
             batches: Vec::new(),
         };
-        let mut all = Self {
-            parts: vec![(to.topic.clone(), empty)],
-            open: None,
-            offset: 0,
+        let mut rewritten = Self {
+            parts: vec![(remote.topic.clone(), first_part)],
+            open_batch: None,
+            current_offset: 0,
         };
+
         for bytes in &load.batches {
             let batch = Batch::parse(bytes)?.ok_or_else(|| refused("a batch is truncated"))?;
             let mut records = batch.records()?;
             while let Some(record) = records.next() {
                 let record = record?;
                 if load.offsets.contains(&record.offset) {
-                    all.offset = record.offset;
-                    hooks.rewrite(to, &record, &mut all)?;
+                    rewritten.current_offset = record.offset;
+                    hooks.rewrite(remote, &record, &mut rewritten)?;
                 }
             }
         }
-        all.close();
-        Ok(all.parts)
+
+        rewritten.close_batch();
+        Ok(rewritten.parts)
     }
 
-    fn close(&mut self) {
-        if let Some(((builder, _), (_, load))) = self.open.take().zip(self.parts.last_mut()) {
-            load.batches.push(builder.build());
-        }
-    }
-
-    /// The batch to which the record at hand must be appended, once, to go to a topic.
+    /// Returns the batch that takes the current record to `topic`. The caller must append exactly one record to it.
     pub fn batch_for(&mut self, topic: &Arc<str>) -> &mut RecordBatchBuilder {
-        let (base_offset, last) = (self.offset, self.parts.len() - 1);
-        let turns = self.parts[last].0 != *topic;
-        if turns || self.open.as_ref().is_some_and(|(_, next)| *next != base_offset) {
-            self.close();
+        let offset = self.current_offset;
+        let last = self.parts.len() - 1;
+
+        // A batch has a single topic and consecutive offsets.
+        let changes_topic = self.parts[last].0 != *topic;
+        let skips_offsets = self
+            .open_batch
+            .as_ref()
+            .is_some_and(|batch| batch.next_offset != offset);
+        if changes_topic || skips_offsets {
+            self.close_batch();
         }
-        let (name, load) = &mut self.parts[last];
-        if turns && load.batches.is_empty() {
-            *name = topic.clone();
-        } else if turns {
-            let rest = Load {
-                partition: load.partition.clone(),
-                topic_id: load.topic_id,
-                offsets: base_offset..std::mem::replace(&mut load.offsets.end, base_offset),
-                batches: Vec::new(),
-            };
-            self.parts.push((topic.clone(), rest));
+
+        if changes_topic {
+            let (last_topic, last_load) = &mut self.parts[last];
+            if last_load.batches.is_empty() {
+                *last_topic = topic.clone();
+            } else {
+                // The last part ends at this record, and a new part takes over the rest of its offsets.
+                let rest = Load {
+                    partition: last_load.partition.clone(),
+                    topic_id: last_load.topic_id,
+                    offsets: offset..last_load.offsets.end,
+                    batches: Vec::new(),
+                };
+                last_load.offsets.end = offset;
+                self.parts.push((topic.clone(), rest));
+            }
         }
+
         let options = BatchOptions {
-            base_offset,
+            base_offset: offset,
             ..BatchOptions::default()
         };
-        let (builder, next) = self.open.get_or_insert_with(|| (RecordBatchBuilder::new(options), 0));
-        *next = base_offset + 1;
-        builder
+        let batch = self.open_batch.get_or_insert_with(|| OpenBatch {
+            builder: RecordBatchBuilder::new(options),
+            next_offset: offset,
+        });
+        batch.next_offset = offset + 1;
+        &mut batch.builder
+    }
+
+    fn close_batch(&mut self) {
+        if let Some(batch) = self.open_batch.take()
+            && let Some((_, load)) = self.parts.last_mut()
+        {
+            load.batches.push(batch.builder.build());
+        }
     }
 }
 
-/// The topics that transforms have chosen, each with the number of its partitions and the largest batch that it takes.
+/// A cache of the target's topics that transforms have chosen.
 #[derive(Default)]
-pub(super) struct Detours(HashMap<Arc<str>, (usize, usize)>);
+pub(super) struct TransformTargets(HashMap<Arc<str>, TopicLimits>);
 
-impl Detours {
-    /// Creates the topic if it is missing. Returns the size of the largest batch that it takes.
+struct TopicLimits {
+    partition_count: usize,
+    max_batch_bytes: usize,
+}
+
+impl TransformTargets {
+    /// Creates the topic of `destination` if it is missing. Returns the size of the largest batch that it accepts.
     pub async fn prepare(
         &mut self,
-        (flow, hooks, target): (&Flow, &dyn Hooks, &Admin),
-        from: &Mirrored,
-        to: &TopicPartition,
+        flow: &Flow,
+        hooks: &dyn Hooks,
+        target: &Admin,
+        source_topic: &MirroredTopic,
+        destination: &TopicPartition,
     ) -> Result<usize> {
-        let has_it = |count: usize| usize::try_from(to.partition).is_ok_and(|number| number < count);
-        if let Some((_, limit)) = self.0.get(&to.topic).filter(|(count, _)| has_it(*count)) {
-            return Ok(*limit);
+        let has_destination = |count: usize| usize::try_from(destination.partition).is_ok_and(|number| number < count);
+        if let Some(cached) = self.0.get(&destination.topic)
+            && has_destination(cached.partition_count)
+        {
+            return Ok(cached.max_batch_bytes);
         }
-        let larger = (from.limit > DEFAULT_MAX_BYTES).then(|| (MAX_BYTES.to_owned(), from.limit.to_string()));
-        let topic = hooks.new_topic(&to.topic)?.unwrap_or_else(|| Topic {
-            name: to.topic.to_string(),
-            partitions: from.partitions,
-            replication_factor: flow.replication_factor,
-            factor_key: "replication.factor".into(),
-            configs: Vec::from_iter(larger),
-        });
+
+        let topic = match hooks.new_topic(&destination.topic)? {
+            Some(configured) => configured,
+            None => default_topic(flow, source_topic, &destination.topic),
+        };
         topic.ensure(target).await?;
-        let count = topic.count_partitions(target).await?;
-        if !has_it(count) {
+
+        let partition_count = topic.count_partitions(target).await?;
+        if !has_destination(partition_count) {
             return Err(refused(format!(
-                "a transform sends records of {} to partition {to}, which does not exist; give that topic {} partitions",
-                from.name, from.partitions
+                "a transform sends records of {} to partition {destination}, which does not exist; give that topic {} \
+                 partitions",
+                source_topic.name, source_topic.partitions
             )));
         }
-        // Whoever may write to a topic may not see its configs.
-        let configs = survey::configs(target, ResourceType::Topic, &[topic.name]).await;
-        let configs = configs.into_iter().flatten().next().unwrap_or_default();
-        let limit = survey::setting(&configs, MAX_BYTES).and_then(|bytes| bytes.parse().ok());
-        if self.0.len() >= MAX_ROUTES {
+
+        // Errors are ignored, because a user who may write to a topic may lack the permission to read its configs.
+        let results = survey::configs(target, ResourceType::Topic, &[topic.name]).await;
+        let configs = results.into_iter().flatten().next().unwrap_or_default();
+        let max_batch_bytes = survey::setting(&configs, MAX_BYTES)
+            .and_then(|bytes| bytes.parse().ok())
+            .unwrap_or(source_topic.max_batch_bytes);
+
+        if self.0.len() >= MAX_CACHED_TOPICS {
             self.0.clear();
         }
-        let limit = limit.unwrap_or(from.limit);
-        self.0.insert(to.topic.clone(), (count, limit));
-        Ok(limit)
+        let limits = TopicLimits {
+            partition_count,
+            max_batch_bytes,
+        };
+        self.0.insert(destination.topic.clone(), limits);
+        Ok(max_batch_bytes)
+    }
+}
+
+/// Describes a topic that can take the partitions and the batches of `source_topic`.
+fn default_topic(flow: &Flow, source_topic: &MirroredTopic, name: &str) -> Topic {
+    let mut configs = Vec::new();
+    if source_topic.max_batch_bytes > DEFAULT_MAX_BYTES {
+        configs.push((MAX_BYTES.to_owned(), source_topic.max_batch_bytes.to_string()));
+    }
+
+    Topic {
+        name: name.to_owned(),
+        partitions: source_topic.partitions,
+        replication_factor: flow.replication_factor,
+        factor_key: "replication.factor".into(),
+        configs,
     }
 }

@@ -1,16 +1,18 @@
-//! The search for one offset of a group among the offset syncs of its partition.
+//! Translates one committed offset of a group, by scanning the offset syncs of its partition in order.
 
-use super::trail::{Place, Trail};
+use super::trail::{TargetOffset, Trail};
 
 #[derive(Debug, Default)]
 pub(super) struct Search {
-    /// The one that the group has committed in the source.
-    pub offset: i64,
+    /// The offset that the group has committed in the source.
+    pub source_offset: i64,
+    /// The metadata of that commit.
     pub metadata: String,
-    pub place: Option<Place>,
-    /// The syncs before this one have nothing more to say about the offset, nor about higher ones.
+    /// The best translation so far.
+    pub result: Option<TargetOffset>,
+    /// Where to resume reading the offset-syncs topic. Earlier syncs add nothing for this source offset or higher ones.
     pub cursor: i64,
-    /// Whether later syncs cannot improve the place.
+    /// Whether later syncs cannot improve the result.
     is_settled: bool,
 }
 
@@ -19,40 +21,51 @@ impl Search {
         !self.is_settled
     }
 
-    pub fn move_to(&mut self, offset: i64) {
-        if offset < self.offset {
+    /// Follows the group to a new committed offset.
+    pub fn move_to(&mut self, source_offset: i64) {
+        if source_offset < self.source_offset {
+            // The sync for a lower offset may lie before the cursor, so the search starts over.
             *self = Self::default();
-        } else if offset > self.offset {
-            self.place = self.place.map(|place| Place::AtLeast(place.offset()));
+        } else if source_offset > self.source_offset {
+            self.result = self.result.map(|previous| TargetOffset::AtLeast(previous.offset()));
             self.is_settled = false;
         }
-        self.offset = offset;
+        self.source_offset = source_offset;
     }
 
-    /// Takes in the trail of the sync at offset `at`. Of a record that was copied twice, the first copy counts.
-    pub fn consider(&mut self, at: i64, trail: &Trail) {
-        if self.is_settled || at < self.cursor {
+    /// Updates the result from the trail of the sync that has `sync_offset` in the offset-syncs topic.
+    ///
+    /// The first exact translation settles the search. So if a record was copied twice, its first copy counts.
+    pub fn consider(&mut self, sync_offset: i64, trail: &Trail) {
+        if self.is_settled || sync_offset < self.cursor {
             return;
         }
-        // Without a place, the trail starts after the offset: the syncs in between are missing.
-        let place = trail.translate(self.offset);
-        self.is_settled = !matches!(place, Some(Place::AtLeast(_)));
-        (self.place, self.cursor) = (place.or(self.place), at);
+
+        let translated = trail.translate(self.source_offset);
+        self.is_settled = match translated {
+            Some(TargetOffset::Exact(_)) => true,
+            // The trail ends before the offset, so a later sync may cover it.
+            Some(TargetOffset::AtLeast(_)) => false,
+            // The trail starts after the offset, so the sync that covers it is missing.
+            None => true,
+        };
+        self.result = translated.or(self.result);
+        self.cursor = sync_offset;
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Place::{AtLeast, Exact};
+    use super::TargetOffset::{AtLeast, Exact};
     use super::*;
 
-    fn place(search: &mut Search, offset: i64, syncs: &[&str]) -> Option<Place> {
+    fn place(search: &mut Search, offset: i64, syncs: &[&str]) -> Option<TargetOffset> {
         let nil = uuid::Uuid::nil();
         search.move_to(offset);
         for (at, sync) in (0..).zip(syncs) {
             search.consider(at, &Trail::parse(&format!("1 {nil} {nil} {sync}")).unwrap());
         }
-        search.place
+        search.result
     }
 
     #[test]

@@ -1,4 +1,6 @@
-//! What the tasks of a connector divide among them: the source's partitions, or its groups.
+//! Finds the work that a connector divides among its tasks, and describes the share of one task.
+//!
+//! The items of work are the source's partitions for the source connector, and its groups for the checkpoint connector.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -11,27 +13,29 @@ use kt_formats::{TopicPartition, boxed};
 use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 
 use super::due::Due;
-use super::survey::Survey;
+use super::survey::TopicSurvey;
 use super::trouble::{self, Warnings};
 use super::{Flow, Host, Role, checkpoints};
 use crate::error::{Result, refused};
 
-/// How often the partitions of known topics are counted.
-const RECOUNT: Duration = Duration::from_secs(5);
+/// How often the partitions of the known topics are counted again.
+const RECOUNT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The work of one task.
 #[derive(Clone, Debug)]
 pub struct Share {
-    /// The first task also does what is done once for the whole connector.
+    /// Only the first task syncs the ACLs, which is done once for the whole connector.
     pub(super) is_first: bool,
-    /// Partitions as `TOPIC-NUMBER`, or groups, with commas between them.
+    /// The items as one string, with a comma before and after each. See [`Self::has_group`].
     list: String,
+    /// Partitions as `TOPIC-NUMBER`, or group ids.
     items: BTreeSet<String>,
-    /// The items of all tasks when the connector started, if they are known. Any other has come about since.
+    /// The items of all tasks when the connector started, if they are known. Any other item has appeared since.
     at_start: Option<Arc<BTreeSet<String>>>,
 }
 
 impl Share {
+    /// `task` is the number of the task, and `list` has its items, separated by commas.
     pub fn new(task: usize, list: &str, at_start: Option<Arc<BTreeSet<String>>>) -> Self {
         Self {
             is_first: task == 0,
@@ -41,7 +45,7 @@ impl Share {
         }
     }
 
-    /// Whether it is all that the connector has started with.
+    /// Whether this task has exactly the items that the whole connector had when it started.
     pub(super) fn is_whole(&self) -> bool {
         self.at_start.as_deref() == Some(&self.items)
     }
@@ -57,22 +61,23 @@ impl Share {
         self.items.contains(&partition.to_string())
     }
 
+    /// Whether the partition has appeared since the connector started.
     pub(super) fn is_new(&self, partition: &TopicPartition) -> bool {
         self.at_start
             .as_ref()
-            .is_some_and(|old| !old.contains(&partition.to_string()))
+            .is_some_and(|items| !items.contains(&partition.to_string()))
     }
 
-    /// The name of a group may have commas itself.
+    /// A group id that contains commas is split into several items, so it is looked up in the unsplit list.
     pub(super) fn has_group(&self, name: &str) -> bool {
         self.items.contains(name) || (name.contains(',') && self.list.contains(&format!(",{name},")))
     }
 }
 
-/// Tells `found` again and again what there is to divide, in the order that Kafka's connector has.
+/// Calls `found` periodically with the items to divide among the tasks, in the same order as Kafka's connector.
 ///
 /// # Errors
-/// The config is invalid, or the first look fails in a way that does not go away.
+/// The config is invalid, or the first poll fails with an error that is not retriable.
 #[boxed(?Send)]
 pub async fn watch_work<'a>(
     role: Role,
@@ -85,99 +90,117 @@ pub async fn watch_work<'a>(
         found(Vec::new());
         return std::future::pending().await;
     }
-    let (source, target) = (flow.source.admin().await?, flow.target.admin().await?);
-    let pulse = async {
-        trouble::watch(flow, &flow.source.alias, &source).await;
+
+    let source = flow.source.admin().await?;
+    let target = flow.target.admin().await?;
+    let monitoring = async {
+        trouble::log_outages(flow, &flow.source.alias, &source).await;
         std::future::pending().await
     };
     tokio::select! {
-        end = keep_looking(role, flow, (&source, &target), found) => Ok(end?),
-        never = pulse => never,
+        result = poll_items(role, flow, &source, &target, found) => Ok(result?),
+        never = monitoring => never,
     }
 }
 
-async fn keep_looking(
+/// Only the first poll can fail. Later errors become warnings.
+async fn poll_items(
     role: Role,
     flow: &Flow,
-    (source, target): (&Admin, &Admin),
+    source: &Admin,
+    target: &Admin,
     found: &dyn Fn(Vec<String>),
 ) -> Result<Infallible> {
-    let interval = match role {
-        Role::Source => flow.refresh_topics.map(|every| every.min(RECOUNT)),
+    let poll_interval = match role {
+        Role::Source => flow.refresh_topics.map(|interval| interval.min(RECOUNT_INTERVAL)),
         _ => Some(flow.checkpoint_interval()),
     };
-    let (mut refresh, mut names) = (Due::new(flow.refresh_topics), None);
-    let (mut warnings, mut backoff, mut is_first) = (Warnings::default(), source.backoff(), true);
+    let mut refresh_due = Due::new(flow.refresh_topics);
+    let mut cached_names = None;
+    let mut warnings = Warnings::default();
+    let mut backoff = source.backoff();
+    let mut is_first_poll = true;
+
     loop {
-        if refresh.take() {
-            names = None;
+        if refresh_due.take() {
+            cached_names = None;
         }
-        let mut survey = Survey::new(flow, source, target);
-        let items = match role {
-            Role::Source => partitions(&mut survey, &mut names).await,
-            _ => groups(flow, source).await,
+
+        let mut survey = TopicSurvey::new(flow, source, target);
+        let result = match role {
+            Role::Source => list_partitions(&mut survey, &mut cached_names).await,
+            _ => list_groups(flow, source).await,
         };
-        let items = match items {
-            Ok(items) if is_first && items.is_empty() && !survey.problems.is_empty() => {
+        let items = match result {
+            Ok(items) if is_first_poll && items.is_empty() && !survey.problems.is_empty() => {
                 return Err(refused(survey.problems.remove(0)));
             }
             Ok(items) => items,
-            Err(e) if is_first && !e.is_retriable() => return Err(e),
+            Err(e) if is_first_poll && !e.is_retriable() => return Err(e),
             Err(e) => {
                 warnings.set(flow, [format!("cannot determine the tasks' partitions: {e}")]);
                 backoff.wait().await;
                 continue;
             }
         };
+
         if items.is_empty() && role == Role::Source {
             survey.note_no_match();
         }
         found(items.clone());
         warnings.set(flow, survey.problems);
         backoff.reset();
-        is_first = false;
-        match interval {
+        is_first_poll = false;
+
+        match poll_interval {
             Some(interval) => tokio::time::sleep(interval).await,
-            // The worker may have failed to act on it.
+            // Refreshing is disabled. The same items are still repeated, in case the worker has failed to act on them.
             None => loop {
-                tokio::time::sleep(RECOUNT).await;
+                tokio::time::sleep(RECOUNT_INTERVAL).await;
                 found(items.clone());
             },
         }
     }
 }
 
-/// Lists the topics first, unless their `names` are known.
-async fn partitions(survey: &mut Survey<'_>, names: &mut Option<Vec<String>>) -> Result<Vec<String>> {
-    let names = match names {
+/// Lists the partitions of the mirrored topics. It only lists the topics themselves if `cached_names` is `None`.
+async fn list_partitions(survey: &mut TopicSurvey<'_>, cached_names: &mut Option<Vec<String>>) -> Result<Vec<String>> {
+    let names = match cached_names {
         Some(names) => names,
-        None => names.insert(survey.names().await?),
+        None => cached_names.insert(survey.names().await?),
     };
+
+    // Kafka's connector has the topics in the iteration order of Java's hash maps.
+    let pairs = survey.pairs(names).await?;
+    let pairs = hash_map_order(pairs, |pair| pair.source.name.as_str());
+    let pairs = hash_map_order_with_capacity(pairs.len(), pairs, |pair| pair.source.name.as_str());
+
     let mut items = Vec::new();
-    let listed = hash_map_order(survey.pairs(names).await?, |(topic, _)| topic.name.as_str());
-    for (topic, _) in hash_map_order_with_capacity(listed.len(), listed, |(topic, _)| topic.name.as_str()) {
+    for pair in pairs {
+        let topic = pair.source;
         items.extend((0..topic.partitions.len()).map(|number| format!("{}-{number}", topic.name)));
     }
     Ok(items)
 }
 
-/// Those with an offset in a mirrored topic. One that does not tell its offsets may have one.
-async fn groups(flow: &Flow, source: &Admin) -> Result<Vec<String>> {
-    let asked = Vec::from_iter(
-        checkpoints::chosen_groups(flow, source)
-            .await?
-            .into_iter()
-            .map(|name| (name, None)),
-    );
+/// Lists the selected groups that have an offset in a mirrored topic, and those whose offsets cannot be read.
+async fn list_groups(flow: &Flow, source: &Admin) -> Result<Vec<String>> {
+    let groups = checkpoints::selected_groups(flow, source).await?;
+    let requests: Vec<_> = groups.into_iter().map(|name| (name, None)).collect();
+
     let mut names = Vec::new();
-    for (group, offsets) in source.list_group_offsets(&asked, false).await {
-        if offsets.map_or(true, |all| {
-            all.into_iter()
-                .any(|(partition, _)| flow.names.copies(&partition.topic))
-        }) {
+    for (group, result) in source.list_group_offsets(&requests, false).await {
+        let may_read_mirrored_topic = match result {
+            Ok(offsets) => offsets
+                .into_iter()
+                .any(|(partition, _)| flow.names.copies(&partition.topic)),
+            Err(_) => true,
+        };
+        if may_read_mirrored_topic {
             names.push(group);
         }
     }
+
     names.sort();
     Ok(hash_map_order(names, String::as_str))
 }

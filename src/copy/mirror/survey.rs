@@ -1,4 +1,7 @@
-//! Finds the topics of a flow, and gives the target their partitions, configs and ACLs.
+//! Finds the source topics that a flow copies, and gives the target the same topics, partitions, configs and ACLs.
+//!
+//! A flow repeats this *survey* periodically. A topic that fails with a permanent error is skipped and reported as a
+//! problem, so that it does not block the other topics.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -12,26 +15,31 @@ use kt_formats::wire::ErrorCode;
 use kt_ops::identity::{Identity, Kinship};
 
 use super::Flow;
-use super::trail::Ids;
+use super::trail::TopicIds;
 use super::trouble::{self, Warnings};
 use crate::cluster::prepare::{DEFAULT_MAX_BYTES, MAX_BYTES};
 use crate::cluster::survey::{self, setting};
 use crate::error::{Error, Result, refused};
 
-/// Topics of old clusters have these, but Kafka 4 refuses them.
-const GONE_CONFIGS: [&str; 2] = ["message.format.version", "message.downconversion.enable"];
-/// One request may make a controller write 10,000 records at most.
-const TOPICS_PER_REQUEST: usize = 50;
+/// Topics of old clusters have these configs, but Kafka 4 rejects them.
+const REMOVED_CONFIGS: [&str; 2] = ["message.format.version", "message.downconversion.enable"];
 
-/// A topic that is ready on both sides.
+// Large changes are split, because one request may make the controller write at most 10,000 metadata records.
+const NEW_TOPICS_PER_REQUEST: usize = 50;
+const ALTERED_TOPICS_PER_REQUEST: usize = 500;
+const ACLS_PER_REQUEST: usize = 1000;
+
+/// A topic that exists on both sides, and is ready to be copied.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Mirrored {
+pub(super) struct MirroredTopic {
     pub name: Arc<str>,
+    /// The name of the copy in the target.
     pub remote: Arc<str>,
+    /// The number of partitions that both sides have.
     pub partitions: i32,
-    pub ids: Ids,
-    /// The size of the largest batch that the target takes.
-    pub limit: usize,
+    pub ids: TopicIds,
+    /// The copy's `max.message.bytes`.
+    pub max_batch_bytes: usize,
 }
 
 /// A topic that a flow would copy.
@@ -44,104 +52,124 @@ pub struct Listed {
     pub remote_partitions: Option<usize>,
 }
 
-/// One round.
-pub(super) struct Survey<'a> {
+/// One pass over the topics of a flow.
+pub(super) struct TopicSurvey<'a> {
     pub flow: &'a Flow,
     pub source: &'a Admin,
     pub target: &'a Admin,
-    /// A sentence for each topic, config or ACL that is left out.
+    /// A message for each topic or config change that was skipped.
     pub problems: Vec<String>,
 }
 
-/// A topic of the source, and its copy if there is one.
-type Pair = (TopicDescription, Option<TopicDescription>);
+/// A topic of the source, and its copy in the target if that exists.
+pub(super) struct TopicPair {
+    pub source: TopicDescription,
+    pub remote: Option<TopicDescription>,
+}
 
+/// A topic whose copy exists, but whose configs may not be synced yet.
+struct ExistingTopic {
+    name: String,
+    /// The number of partitions that both sides have.
+    partitions: usize,
+    ids: TopicIds,
+}
+
+/// Lists the topics that a flow would copy, and fails where the start of the flow would. Its clients are read-only.
 pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
-    let (source, target) = (
-        flow.source.admin().await?.read_only(),
-        flow.target.admin().await?.read_only(),
-    );
+    let source = flow.source.admin().await?.read_only();
+    let target = flow.target.admin().await?.read_only();
     for (side, admin) in [(&flow.source, &source), (&flow.target, &target)] {
-        let pulse = trouble::pulse(admin).await;
-        pulse.map_err(|e| {
-            refused(format!(
-                "cluster {} does not respond: {}",
-                side.alias,
-                wording::obstacle(&e)
-            ))
-        })?;
+        if let Err(e) = trouble::ping(admin).await {
+            let why = wording::obstacle(&e);
+            return Err(refused(format!("cluster {} does not respond: {why}", side.alias)));
+        }
     }
-    let mut survey = Survey::new(flow, &source, &target);
+
+    let mut survey = TopicSurvey::new(flow, &source, &target);
     let names = survey.names().await?;
     let pairs = survey.pairs(&names).await?;
+
     if !flow.offsets.topic().dry_run(&target).await? {
         flow.offsets.check_compaction(&target).await?;
     }
     survey.dry_run(&pairs).await?;
     Warnings::default().set(flow, survey.problems);
-    let listed = |(topic, remote): Pair| Listed {
-        partitions: topic.partitions.len(),
-        remote_name: flow.names.remote(&topic.name),
-        remote_partitions: remote.map(|remote| remote.partitions.len()),
-        name: topic.name,
-    };
-    Ok(pairs.into_iter().map(listed).collect())
+
+    let listed = pairs.into_iter().map(|pair| Listed {
+        partitions: pair.source.partitions.len(),
+        remote_name: flow.names.remote(&pair.source.name),
+        remote_partitions: pair.remote.map(|remote| remote.partitions.len()),
+        name: pair.source.name,
+    });
+    Ok(listed.collect())
 }
 
-impl<'a> Survey<'a> {
+/// The source topics that have no copy yet.
+fn without_copy(pairs: &[TopicPair]) -> impl Iterator<Item = &TopicDescription> {
+    pairs
+        .iter()
+        .filter(|pair| pair.remote.is_none())
+        .map(|pair| &pair.source)
+}
+
+impl<'a> TopicSurvey<'a> {
     pub fn new(flow: &'a Flow, source: &'a Admin, target: &'a Admin) -> Self {
-        let problems = Vec::new();
         Self {
             flow,
             source,
             target,
-            problems,
+            problems: Vec::new(),
         }
     }
 
-    /// Keeps what has succeeded, and notes the rest. A retriable error ends the round.
-    fn sort<T>(&mut self, what: &str, items: Items<String, T>) -> Result<HashMap<String, T>> {
-        let mut done = HashMap::new();
-        for (name, result) in items {
+    /// Returns the successful results by topic, and records each permanent error as a problem with `action`.
+    /// A retriable error fails the whole survey.
+    fn keep_successes<T>(&mut self, action: &str, results: Items<String, T>) -> Result<HashMap<String, T>> {
+        const EXPECTED: [ErrorCode; 2] = [ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, ErrorCode::TOPIC_ALREADY_EXISTS];
+
+        let mut successes = HashMap::new();
+        for (name, result) in results {
             match result {
-                Ok(value) => drop(done.insert(name, value)),
-                Err(e)
-                    if [ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, ErrorCode::TOPIC_ALREADY_EXISTS].contains(&e.code) => {}
+                Ok(value) => {
+                    successes.insert(name, value);
+                }
+                Err(e) if EXPECTED.contains(&e.code) => {}
                 Err(e) if e.is_retriable() => return Err(e.into()),
                 Err(e) => {
-                    let advice =
-                        (e.code == ErrorCode::INVALID_REPLICATION_FACTOR).then_some("; lower replication.factor");
-                    let why = e.full_text();
-                    self.problems
-                        .push(format!("cannot {what} {name}: {why}{}", advice.unwrap_or_default()));
+                    let mut problem = format!("cannot {action} {name}: {}", e.full_text());
+                    if e.code == ErrorCode::INVALID_REPLICATION_FACTOR {
+                        problem += "; lower replication.factor";
+                    }
+                    self.problems.push(problem);
                 }
             }
         }
-        Ok(done)
+        Ok(successes)
     }
 
-    /// The topics of the source that are to be copied, sorted.
+    /// Returns the sorted names of the source topics to copy.
     pub async fn names(&mut self) -> Result<Vec<String>> {
-        let all = self
-            .source
-            .list_topics(false)
-            .await?
+        let listed = self.source.list_topics(false).await?;
+        let (circular, mut names): (Vec<_>, Vec<_>) = listed
             .into_iter()
-            .map(|topic| topic.name);
-        let wanted = all.filter(|name| self.flow.names.copies(name));
-        let (circular, mut names): (Vec<_>, Vec<_>) = wanted.partition(|name| self.flow.is_circular(name));
-        self.problems.extend(circular.iter().map(|name| {
-            format!(
+            .map(|topic| topic.name)
+            .filter(|name| self.flow.names.copies(name))
+            .partition(|name| self.flow.is_circular(name));
+
+        for name in circular {
+            self.problems.push(format!(
                 "skipping topic {name}: another flow would bring its records back, to be copied again; exclude it there"
-            )
-        }));
-        if self.is_one_cluster().await? {
-            self.leave_out_own_copies(&mut names)?;
+            ));
         }
-        if let Some(share) = &self.flow.own_partitions {
-            let own = share.topics();
-            names.retain(|name| own.contains(name.as_str()));
+        if self.is_same_cluster().await? {
+            self.skip_copies_made_by_flow(&mut names)?;
         }
+        if let Some(share) = &self.flow.task_partitions {
+            let task_topics = share.topics();
+            names.retain(|name| task_topics.contains(name.as_str()));
+        }
+
         names.sort();
         Ok(names)
     }
@@ -152,294 +180,383 @@ impl<'a> Survey<'a> {
             .push(format!("no topic of cluster {alias} matches 'topics' yet"));
     }
 
-    async fn is_one_cluster(&self) -> Result<bool> {
+    async fn is_same_cluster(&self) -> Result<bool> {
         if self.source.cluster().await?.cluster_id != self.target.cluster().await?.cluster_id {
             return Ok(false);
         }
-        let (source, target) = (
-            Identity::read_all(self.source).await?,
-            Identity::read_all(self.target).await?,
-        );
+
+        // Two different clusters can have the same cluster id.
+        let source = Identity::read_all(self.source).await?;
+        let target = Identity::read_all(self.target).await?;
         Ok(source.kinship(&target) == Kinship::Same)
     }
 
-    /// Within one cluster, a copy would be copied again without end.
-    fn leave_out_own_copies(&self, names: &mut Vec<String>) -> Result {
+    /// If the source and the target are the same cluster, the flow would otherwise copy its own copies endlessly.
+    fn skip_copies_made_by_flow(&self, names: &mut Vec<String>) -> Result {
         let flow = self.flow;
-        let what = format!("{} and {} are the same cluster", flow.source.alias, flow.target.alias);
-        // A transform may send the records elsewhere.
+
+        // A transform may send the records to another topic, so then it is not an error to keep the names.
         if flow.names.keeps_names && !flow.host.as_ref().is_some_and(|host| host.hooks.rewrites()) {
             return Err(refused(format!(
-                "{what}, so each topic would be appended to itself; check their bootstrap.servers"
+                "{} and {} are the same cluster, so each topic would be appended to itself; check their \
+                 bootstrap.servers",
+                flow.source.alias, flow.target.alias
             )));
         }
+
         let prefix = format!("{}{}", flow.names.source, flow.names.separator);
-        names.retain(|name| !(flow.names.has_prefix(name) && name.starts_with(&prefix)));
+        names.retain(|name| !(flow.names.gets_prefix(name) && name.starts_with(&prefix)));
         Ok(())
     }
 
-    /// Fails like a first round that can make no topic ready.
-    async fn dry_run(&mut self, pairs: &[Pair]) -> Result {
-        let missing = pairs.iter().filter(|(_, remote)| remote.is_none());
-        let missing = Vec::from_iter(missing.map(|(topic, _)| NewTopic {
-            name: self.flow.names.remote(&topic.name),
-            partitions: topic.partitions.len().try_into().ok(),
-            replication_factor: Some(self.flow.replication_factor),
-            ..NewTopic::default()
-        }));
-        let mut ready = pairs.len() - missing.len();
-        for topics in missing.chunks(TOPICS_PER_REQUEST) {
+    /// Validates the creation of the missing topics. Like a flow's first survey, it fails if no topic would be ready.
+    async fn dry_run(&mut self, pairs: &[TopicPair]) -> Result {
+        let missing: Vec<_> = without_copy(pairs)
+            .map(|topic| NewTopic {
+                name: self.flow.names.remote(&topic.name),
+                partitions: topic.partitions.len().try_into().ok(),
+                replication_factor: Some(self.flow.replication_factor),
+                ..NewTopic::default()
+            })
+            .collect();
+
+        let mut ready_count = pairs.len() - missing.len();
+        for topics in missing.chunks(NEW_TOPICS_PER_REQUEST) {
             let results = self.target.create_topics(topics, true).await;
-            ready += self.sort("create topic", results)?.len();
+            ready_count += self.keep_successes("create topic", results)?.len();
         }
-        match self.problems.first().filter(|_| ready == 0) {
-            Some(problem) => Err(refused(problem)),
-            None => Ok(()),
+
+        match self.problems.first() {
+            Some(problem) if ready_count == 0 => Err(refused(problem)),
+            _ => Ok(()),
         }
     }
 
-    pub async fn pairs(&mut self, names: &[String]) -> Result<Vec<Pair>> {
-        let remotes = Vec::from_iter(names.iter().map(|name| self.flow.names.remote(name)));
-        let (here, there) = tokio::join!(
+    /// Describes the topics and their copies. It skips a topic that the source does not describe.
+    pub async fn pairs(&mut self, names: &[String]) -> Result<Vec<TopicPair>> {
+        let remote_names = self.remote_names(names);
+        let (in_source, in_target) = tokio::join!(
             self.source.describe_topics(names, false),
-            self.target.describe_topics(&remotes, false)
+            self.target.describe_topics(&remote_names, false)
         );
-        let (mut here, mut there) = (self.sort("describe topic", here)?, self.sort("describe topic", there)?);
-        let pair = |(name, remote)| Some((here.remove(name)?, there.remove(remote)));
-        Ok(names.iter().zip(&remotes).filter_map(pair).collect())
+        let mut in_source = self.keep_successes("describe topic", in_source)?;
+        let mut in_target = self.keep_successes("describe topic", in_target)?;
+
+        let mut pairs = Vec::new();
+        for (name, remote_name) in names.iter().zip(&remote_names) {
+            if let Some(source) = in_source.remove(name) {
+                let remote = in_target.remove(remote_name);
+                pairs.push(TopicPair { source, remote });
+            }
+        }
+        Ok(pairs)
     }
 
-    /// The topics that have a copy already.
-    pub async fn copied(&mut self) -> Result<Vec<Mirrored>> {
+    fn remote_names(&self, names: &[String]) -> Vec<String> {
+        names.iter().map(|name| self.flow.names.remote(name)).collect()
+    }
+
+    /// Returns the topics that already have a copy. It creates nothing, and does not read their configs.
+    pub async fn already_copied(&mut self) -> Result<Vec<MirroredTopic>> {
         let names = self.names().await?;
-        let mirrored = |(topic, remote): Pair| {
+        let pairs = self.pairs(&names).await?;
+
+        let topics = pairs.into_iter().filter_map(|TopicPair { source, remote }| {
             let remote = remote?;
-            Some(Mirrored {
-                partitions: topic.partitions.len().min(remote.partitions.len()).try_into().ok()?,
-                ids: Ids {
-                    source: topic.topic_id,
+            Some(MirroredTopic {
+                partitions: source.partitions.len().min(remote.partitions.len()).try_into().ok()?,
+                ids: TopicIds {
+                    source: source.topic_id,
                     target: remote.topic_id,
                 },
-                name: topic.name.into(),
+                name: source.name.into(),
                 remote: remote.name.into(),
-                limit: DEFAULT_MAX_BYTES,
+                max_batch_bytes: DEFAULT_MAX_BYTES,
             })
+        });
+        Ok(topics.collect())
+    }
+
+    /// Makes the topics ready to be copied: creates their copies, adds partitions, and syncs configs.
+    ///
+    /// It skips the configs of a topic that is in `already_synced` with the same topic ids.
+    pub async fn prepare(&mut self, names: &[String], already_synced: &[MirroredTopic]) -> Result<Vec<MirroredTopic>> {
+        let pairs = self.pairs(names).await?;
+        let topics = self.create_missing(pairs).await?;
+
+        let known_limits: HashMap<_, _> = already_synced
+            .iter()
+            .map(|topic| ((&*topic.name, topic.ids), topic.max_batch_bytes))
+            .collect();
+        let known_limit = |topic: &ExistingTopic| known_limits.get(&(topic.name.as_str(), topic.ids)).copied();
+
+        let unsynced = topics.iter().filter(|topic| known_limit(topic).is_none());
+        let unsynced_names = unsynced.map(|topic| topic.name.clone()).collect();
+        let new_limits = self.sync_configs(unsynced_names).await?;
+
+        let mirrored = topics.into_iter().map(|topic| MirroredTopic {
+            remote: self.flow.names.remote(&topic.name).into(),
+            partitions: i32::try_from(topic.partitions).unwrap_or(i32::MAX),
+            ids: topic.ids,
+            max_batch_bytes: known_limit(&topic).unwrap_or_else(|| new_limits[&topic.name]),
+            name: topic.name.into(),
+        });
+        Ok(mirrored.collect())
+    }
+
+    /// Creates the topics and partitions that the target lacks. Returns the topics that have a copy afterwards.
+    async fn create_missing(&mut self, pairs: Vec<TopicPair>) -> Result<Vec<ExistingTopic>> {
+        let new_topics = self.plan_new_topics(&pairs).await?;
+        let created = self.create_topics(&new_topics).await?;
+        let grown = self.add_partitions(&pairs).await?;
+
+        let described = survey::describe_new(self.target, &created).await?;
+        let created_ids: HashMap<_, _> = described
+            .into_iter()
+            .map(|topic| (topic.name, topic.topic_id))
+            .collect();
+
+        let mut topics = Vec::new();
+        for TopicPair { source, remote } in pairs {
+            let remote_name = self.flow.names.remote(&source.name);
+            let mut partitions = source.partitions.len();
+
+            let target_id = if let Some(remote) = remote {
+                // If partitions could not be added, the flow still copies those that the target has.
+                if !grown.contains(&remote_name) {
+                    partitions = partitions.min(remote.partitions.len());
+                }
+                remote.topic_id
+            } else if let Some(id) = created_ids.get(&remote_name) {
+                *id
+            } else {
+                continue;
+            };
+
+            topics.push(ExistingTopic {
+                name: source.name,
+                partitions,
+                ids: TopicIds {
+                    source: source.topic_id,
+                    target: target_id,
+                },
+            });
+        }
+        Ok(topics)
+    }
+
+    /// Describes the copies to create. It skips a topic whose configs cannot be read.
+    async fn plan_new_topics(&mut self, pairs: &[TopicPair]) -> Result<Vec<NewTopic>> {
+        let names = without_copy(pairs).map(|topic| topic.name.clone()).collect();
+        let source_configs = self.read_configs(self.source, names).await?;
+
+        // A copy only gets the configs that the target's brokers know, if their names can be found out.
+        let supported_configs = match without_copy(pairs).next() {
+            Some(topic) => survey::config_names(self.target, &self.flow.names.remote(&topic.name)).await,
+            None => None,
         };
-        Ok(self.pairs(&names).await?.into_iter().filter_map(mirrored).collect())
+        let is_supported = |key: &str| supported_configs.as_ref().is_none_or(|names| names.contains(key));
+
+        let mut new_topics = Vec::new();
+        for topic in without_copy(pairs) {
+            let Some(configs) = source_configs.get(&topic.name) else {
+                continue;
+            };
+            new_topics.push(NewTopic {
+                name: self.flow.names.remote(&topic.name),
+                partitions: Some(i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX)),
+                replication_factor: Some(self.flow.replication_factor),
+                configs: self
+                    .desired_configs(configs)
+                    .filter(|(key, _)| is_supported(key))
+                    .filter_map(|(key, value)| Some((key.into(), value?.into())))
+                    .collect(),
+                ..NewTopic::default()
+            });
+        }
+        Ok(new_topics)
     }
 
-    async fn configs(&mut self, admin: &Admin, names: Vec<String>) -> Result<HashMap<String, Vec<ConfigEntry>>> {
-        let all = survey::configs(admin, ResourceType::Topic, &names).await;
-        self.sort("read the configs of topic", names.into_iter().zip(all).collect())
+    /// Returns the names of the topics that exist afterwards, including those that another process has just created.
+    async fn create_topics(&mut self, new_topics: &[NewTopic]) -> Result<Vec<String>> {
+        let already_exists = |e: &ApiError| e.code == ErrorCode::TOPIC_ALREADY_EXISTS;
+
+        let mut names = Vec::new();
+        for topics in new_topics.chunks(NEW_TOPICS_PER_REQUEST) {
+            let mut results = self.target.create_topics(topics, false).await;
+
+            let existing = results.extract_if(.., |(_, result)| result.as_ref().is_err_and(already_exists));
+            names.extend(existing.map(|(name, _)| name));
+            names.extend(self.keep_successes("create topic", results)?.into_keys());
+        }
+        Ok(names)
     }
 
-    /// The configs of a topic that its copy gets. `None` stands for the target's own default.
-    fn wanted<'c>(&self, configs: &'c [ConfigEntry]) -> impl Iterator<Item = (&'c str, Option<&'c str>)> + use<'a, 'c> {
+    /// Grows the copies that have fewer partitions than their source. Returns the names of those that have grown.
+    async fn add_partitions(&mut self, pairs: &[TopicPair]) -> Result<Vec<String>> {
+        let mut requests = Vec::new();
+        for TopicPair { source, remote } in pairs {
+            if let Some(remote) = remote
+                && remote.partitions.len() < source.partitions.len()
+            {
+                let new_partitions = NewPartitions {
+                    total_count: i32::try_from(source.partitions.len()).unwrap_or(i32::MAX),
+                    ..NewPartitions::default()
+                };
+                requests.push((self.flow.names.remote(&source.name), new_partitions));
+            }
+        }
+        if requests.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let mut results = self.target.create_partitions(&requests, false).await;
+        for (_, result) in &mut results {
+            // This error means that another process has already added the partitions.
+            if result.as_ref().is_err_and(|e| e.code == ErrorCode::INVALID_PARTITIONS) {
+                *result = Ok(());
+            }
+        }
+        Ok(self
+            .keep_successes("add partitions to topic", results)?
+            .into_keys()
+            .collect())
+    }
+
+    async fn read_configs(&mut self, admin: &Admin, names: Vec<String>) -> Result<HashMap<String, Vec<ConfigEntry>>> {
+        let results = survey::configs(admin, ResourceType::Topic, &names).await;
+        self.keep_successes("read the configs of topic", names.into_iter().zip(results).collect())
+    }
+
+    /// Selects the configs of a source topic that its copy gets. The value `None` stands for the target's default.
+    fn desired_configs<'c>(
+        &self,
+        configs: &'c [ConfigEntry],
+    ) -> impl Iterator<Item = (&'c str, Option<&'c str>)> + use<'a, 'c> {
         let filter = &self.flow.configs;
         let is_copied = move |entry: &&ConfigEntry| {
             let is_fixed = entry.is_read_only || entry.is_sensitive || entry.source == ConfigSource::StaticBrokerConfig;
-            !is_fixed && !GONE_CONFIGS.contains(&entry.name.as_str()) && filter.admits(&entry.name)
+            !is_fixed && !REMOVED_CONFIGS.contains(&entry.name.as_str()) && filter.admits(&entry.name)
         };
-        let entries = configs.iter().filter(is_copied);
-        entries.map(|entry| {
-            (
-                entry.name.as_str(),
-                entry.value.as_deref().filter(|_| !entry.is_default()),
-            )
+
+        configs.iter().filter(is_copied).map(|entry| {
+            let value = if entry.is_default() {
+                None
+            } else {
+                entry.value.as_deref()
+            };
+            (entry.name.as_str(), value)
         })
     }
 
-    /// Creates the topics and partitions that the target lacks. Returns the topics that it has in full.
-    async fn complete(&mut self, pairs: Vec<Pair>) -> Result<Vec<(TopicDescription, uuid::Uuid)>> {
-        let missing = pairs.iter().filter(|(_, remote)| remote.is_none());
-        let configs = self
-            .configs(self.source, missing.map(|(topic, _)| topic.name.clone()).collect())
-            .await?;
-        let known = match pairs.iter().find(|(_, remote)| remote.is_none()) {
-            Some((topic, _)) => survey::config_names(self.target, &self.flow.names.remote(&topic.name)).await,
-            None => None,
-        };
-        let is_known = |key: &str| known.as_ref().is_none_or(|known| known.contains(key));
-        let (mut created, mut grown) = (Vec::new(), Vec::new());
-        for (topic, remote) in &pairs {
-            let (name, count) = (self.flow.names.remote(&topic.name), topic.partitions.len());
-            let total_count = i32::try_from(count).unwrap_or(i32::MAX);
-            match (remote, configs.get(&topic.name)) {
-                (Some(remote), _) if remote.partitions.len() < count => {
-                    grown.push((
-                        name,
-                        NewPartitions {
-                            total_count,
-                            ..NewPartitions::default()
-                        },
-                    ));
-                }
-                (None, Some(configs)) => created.push(NewTopic {
-                    name,
-                    partitions: Some(total_count),
-                    replication_factor: Some(self.flow.replication_factor),
-                    configs: self
-                        .wanted(configs)
-                        .filter(|(key, _)| is_known(key))
-                        .filter_map(|(key, value)| Some((key.into(), value?.into())))
-                        .collect(),
-                    ..NewTopic::default()
-                }),
-                _ => {}
-            }
-        }
-        let mut awaited = Vec::new();
-        for topics in created.chunks(TOPICS_PER_REQUEST) {
-            let mut results = self.target.create_topics(topics, false).await;
-            let is_there = |e: &ApiError| e.code == ErrorCode::TOPIC_ALREADY_EXISTS;
-            awaited.extend(
-                results
-                    .extract_if(.., |(_, done)| done.as_ref().is_err_and(is_there))
-                    .map(|(name, _)| name),
-            );
-            awaited.extend(self.sort("create topic", results)?.into_keys());
-        }
-        if !grown.is_empty() {
-            let mut results = self.target.create_partitions(&grown, false).await;
-            // Another process was faster.
-            let is_there = |e: &ApiError| e.code == ErrorCode::INVALID_PARTITIONS;
-            results
-                .iter_mut()
-                .filter(|(_, done)| done.as_ref().is_err_and(is_there))
-                .for_each(|(_, done)| *done = Ok(()));
-            let done = self.sort("add partitions to topic", results)?;
-            grown.retain(|(name, _)| done.contains_key(name));
-        }
-        let new = survey::describe_new(self.target, &awaited).await?;
-        let new: HashMap<_, _> = new.into_iter().map(|topic| (topic.name, topic.topic_id)).collect();
-        let whole = |(mut topic, remote): Pair| {
-            let name = self.flow.names.remote(&topic.name);
-            let Some(remote) = remote else {
-                return Some((topic, *new.get(&name)?));
-            };
-            if !grown.iter().any(|(grown, _)| *grown == name) {
-                topic.partitions.truncate(remote.partitions.len());
-            }
-            Some((topic, remote.topic_id))
-        };
-        Ok(pairs.into_iter().filter_map(whole).collect())
-    }
-
-    /// Brings the configs of copies up to date, if the flow does that. Returns the limit of each.
-    async fn limits(&mut self, names: Vec<String>) -> Result<HashMap<String, usize>> {
-        let remotes = Vec::from_iter(names.iter().map(|name| self.flow.names.remote(name)));
-        let there = self.configs(self.target, remotes.clone()).await?;
-        let here = match self.flow.sync_configs {
-            Some(_) => self.configs(self.source, names.clone()).await?,
+    /// Updates the configs of the topics' copies, if the flow syncs configs. In either case, it returns the
+    /// `max.message.bytes` of each copy, by the name of the source topic.
+    async fn sync_configs(&mut self, names: Vec<String>) -> Result<HashMap<String, usize>> {
+        let remote_names = self.remote_names(&names);
+        let target_configs = self.read_configs(self.target, remote_names.clone()).await?;
+        let source_configs = match self.flow.sync_configs {
+            Some(_) => self.read_configs(self.source, names.clone()).await?,
             None => HashMap::new(),
         };
+
         let mut changes = Vec::new();
-        for (name, remote) in names.iter().zip(&remotes) {
-            let (Some(here), Some(there)) = (here.get(name), there.get(remote)) else {
-                continue;
-            };
-            let own = there
-                .iter()
-                .filter(|entry| entry.source == ConfigSource::DynamicTopicConfig);
-            let own: BTreeMap<_, _> = own.map(|entry| (entry.name.as_str(), entry.value.as_deref())).collect();
-            let differing = self
-                .wanted(here)
-                .filter(|(key, _)| there.iter().any(|entry| entry.name == *key))
-                .filter(|(key, value)| own.get(key).copied().flatten() != *value);
-            let ops = Vec::from_iter(differing.map(|(key, value)| match value {
+        for (name, remote_name) in names.iter().zip(&remote_names) {
+            if let Some(in_source) = source_configs.get(name)
+                && let Some(in_target) = target_configs.get(remote_name)
+            {
+                let ops = self.config_changes(in_source, in_target);
+                if !ops.is_empty() {
+                    changes.push((ConfigResource::new(ResourceType::Topic, remote_name), ops));
+                }
+            }
+        }
+
+        let mut results = Vec::new();
+        for changes in changes.chunks(ALTERED_TOPICS_PER_REQUEST) {
+            let response = self.target.incremental_alter_configs(changes, false).await;
+            results.extend(response.into_iter().map(|(resource, result)| (resource.name, result)));
+        }
+        let altered = self.keep_successes("change the configs of topic", results)?;
+
+        let mut limits = HashMap::new();
+        for (name, remote_name) in names.into_iter().zip(remote_names) {
+            let mut max_bytes = target_configs
+                .get(&remote_name)
+                .and_then(|configs| setting(configs, MAX_BYTES));
+
+            // The brokers may not show a change yet, so the limit of an altered copy is taken from the source.
+            if altered.contains_key(&remote_name)
+                && let Some(in_source) = source_configs.get(&name)
+                && let Some((_, desired)) = self.desired_configs(in_source).find(|(key, _)| *key == MAX_BYTES)
+            {
+                max_bytes = desired;
+            }
+
+            let limit = max_bytes.and_then(|bytes| bytes.parse().ok());
+            limits.insert(name, limit.unwrap_or(DEFAULT_MAX_BYTES));
+        }
+        Ok(limits)
+    }
+
+    /// Returns the operations that give a copy the configs of its source. It skips configs that the target lacks.
+    fn config_changes(&self, in_source: &[ConfigEntry], in_target: &[ConfigEntry]) -> Vec<AlterConfigOp> {
+        let overrides: BTreeMap<_, _> = in_target
+            .iter()
+            .filter(|entry| entry.source == ConfigSource::DynamicTopicConfig)
+            .map(|entry| (entry.name.as_str(), entry.value.as_deref()))
+            .collect();
+
+        self.desired_configs(in_source)
+            .filter(|(key, _)| in_target.iter().any(|entry| entry.name == *key))
+            .filter(|(key, desired)| overrides.get(key).copied().flatten() != *desired)
+            .map(|(key, desired)| match desired {
                 Some(value) => AlterConfigOp::set(key, value),
                 None => AlterConfigOp::delete(key),
-            }));
-            changes.extend((!ops.is_empty()).then(|| (ConfigResource::new(ResourceType::Topic, remote), ops)));
-        }
-        let mut altered = Vec::new();
-        for changes in changes.chunks(500) {
-            let results = self.target.incremental_alter_configs(changes, false).await.into_iter();
-            altered.extend(results.map(|(resource, done)| (resource.name, done)));
-        }
-        let altered = self.sort("change the configs of topic", altered)?;
-        let limit = |(name, remote): (String, String)| {
-            // The brokers may not show the change yet.
-            let is_copied = altered.contains_key(&remote);
-            let wanted = here
-                .get(&name)
-                .filter(|_| is_copied)
-                .and_then(|configs| self.wanted(configs).find(|(key, _)| *key == MAX_BYTES));
-            let bytes = match wanted {
-                Some((_, value)) => value,
-                None => there.get(&remote).and_then(|configs| setting(configs, MAX_BYTES)),
-            };
-            (
-                name,
-                bytes.and_then(|bytes| bytes.parse().ok()).unwrap_or(DEFAULT_MAX_BYTES),
-            )
-        };
-        Ok(names.into_iter().zip(remotes).map(limit).collect())
+            })
+            .collect()
     }
 
-    /// Makes topics ready. Those that are as `known` keep their configs.
-    pub async fn prepare(&mut self, names: &[String], known: &[Mirrored]) -> Result<Vec<Mirrored>> {
-        let pairs = self.pairs(names).await?;
-        let known: HashMap<_, _> = known
-            .iter()
-            .map(|topic| ((&*topic.name, topic.ids), topic.limit))
-            .collect();
-        let topics = self.complete(pairs).await?.into_iter().map(|(topic, target)| {
-            let source = topic.topic_id;
-            let ids = Ids { source, target };
-            let limit = known.get(&(topic.name.as_str(), ids)).copied();
-            (topic.name, topic.partitions.len(), ids, limit)
-        });
-        let topics = Vec::from_iter(topics);
-        let new = topics.iter().filter(|(.., limit)| limit.is_none());
-        let limits = self.limits(new.map(|(name, ..)| name.clone()).collect()).await?;
-        let mirrored = |(name, partitions, ids, limit): (String, usize, Ids, Option<usize>)| Mirrored {
-            remote: self.flow.names.remote(&name).into(),
-            partitions: i32::try_from(partitions).unwrap_or(i32::MAX),
-            ids,
-            limit: limit.unwrap_or_else(|| limits[&name]),
-            name: name.into(),
-        };
-        Ok(topics.into_iter().map(mirrored).collect())
-    }
-
-    /// Adds the ACLs of topics to their copies, but allows nobody to write there. Removes none.
+    /// Adds the ACLs of the topics to their copies, and never removes any. A cluster without an authorizer is no error.
     pub async fn sync_acls(&self) -> Result {
         match self.add_acls().await {
             Err(Error::Kafka(e)) if e.code == ErrorCode::SECURITY_DISABLED => Ok(()),
-            end => end,
+            result => result,
         }
     }
 
     async fn add_acls(&self) -> Result {
-        let flow = self.flow;
-        let copy = |mut acl: AclBinding| {
-            let (pattern, entry) = (&mut acl.pattern, &mut acl.entry);
-            let is_of_topic =
-                (pattern.resource_type, pattern.pattern_type) == (AclResourceType::Topic, PatternType::Literal);
-            match (entry.permission, entry.operation) {
-                _ if !is_of_topic || !flow.names.copies(&pattern.name) || flow.is_circular(&pattern.name) => {
-                    return None;
-                }
-                (AclPermission::Allow, AclOperation::Write) => return None,
-                (AclPermission::Allow, AclOperation::All) => entry.operation = AclOperation::Read,
-                _ => {}
-            }
-            pattern.name = flow.names.remote(&pattern.name);
-            Some(acl)
-        };
-        let mut acls = Vec::from_iter(survey::acls(self.source).await?.into_iter().filter_map(copy));
-        if !acls.is_empty() {
-            let there = survey::acls(self.target).await?;
-            acls.retain(|acl| !there.contains(acl));
+        let in_source = survey::acls(self.source).await?;
+        let mut missing: Vec<_> = in_source.into_iter().filter_map(|acl| self.acl_for_copy(acl)).collect();
+        if !missing.is_empty() {
+            let in_target = survey::acls(self.target).await?;
+            missing.retain(|acl| !in_target.contains(acl));
         }
-        for acls in acls.chunks(1000) {
-            self.target
-                .create_acls(acls)
-                .await?
-                .into_iter()
-                .try_for_each(|(_, done)| done)?;
+
+        for acls in missing.chunks(ACLS_PER_REQUEST) {
+            for (_, result) in self.target.create_acls(acls).await? {
+                result?;
+            }
         }
         Ok(())
+    }
+
+    /// Translates a literal ACL of a mirrored topic into the ACL of its copy. No ACL allows writing to a copy.
+    fn acl_for_copy(&self, mut acl: AclBinding) -> Option<AclBinding> {
+        let flow = self.flow;
+        let pattern = &mut acl.pattern;
+
+        let names_one_topic =
+            pattern.resource_type == AclResourceType::Topic && pattern.pattern_type == PatternType::Literal;
+        if !names_one_topic || !flow.names.copies(&pattern.name) || flow.is_circular(&pattern.name) {
+            return None;
+        }
+
+        match (acl.entry.permission, acl.entry.operation) {
+            (AclPermission::Allow, AclOperation::Write) => return None,
+            (AclPermission::Allow, AclOperation::All) => acl.entry.operation = AclOperation::Read,
+            _ => {}
+        }
+        pattern.name = flow.names.remote(&pattern.name);
+        Some(acl)
     }
 }

@@ -1,9 +1,10 @@
-//! Which offset each record of the source has got in the target.
+//! A *trail* maps the offsets of copied records in the source to their offsets in the target.
 //!
-//! An offset sync of MirrorMaker 2 tells that for one record, so a group between two syncs goes back to the earlier one.
-//! A trail tells it for all records since the last sync.
+//! An offset sync of MirrorMaker 2 maps only one record, so a group whose offset lies between two syncs is translated
+//! to the earlier one, and reads records again. kt adds a trail to each sync, which maps every record since the
+//! previous sync.
 //!
-//! As text: `1 SOURCE_TOPIC_ID TARGET_TOPIC_ID FROM SOURCE:TARGET:COUNT ...`. The 1 is the version of the format.
+//! The text form is `1 SOURCE_TOPIC_ID TARGET_TOPIC_ID FROM SOURCE:TARGET:COUNT ...`, where 1 is the format's version.
 
 use std::fmt;
 use std::ops::Range;
@@ -13,7 +14,7 @@ use uuid::Uuid;
 
 const VERSION: &str = "1";
 
-/// Records that follow each other on both sides.
+/// `count` records with consecutive offsets on both sides, starting at the offsets `source` and `target`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Run {
     pub source: i64,
@@ -33,35 +34,37 @@ impl Run {
 
 /// The ids of the topic in the source and in the target. They are nil before Kafka 2.8.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Ids {
+pub(super) struct TopicIds {
     pub source: Uuid,
     pub target: Uuid,
 }
 
-impl Ids {
-    pub fn fit(self, other: Self) -> bool {
+impl TopicIds {
+    /// Whether both may describe the same two topics. A nil id matches any id.
+    pub fn matches(self, other: Self) -> bool {
         !is_other(self.source, other.source) && !is_other(self.target, other.target)
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Trail {
-    pub ids: Ids,
-    /// From this offset of the source to the end of the last run, no other record was copied.
+    pub ids: TopicIds,
+    /// The source offset at which the trail starts. From there to the end of the last run, the runs list every record
+    /// that was copied.
     pub from: i64,
     pub runs: Vec<Run>,
 }
 
-/// Where a group goes on in the target.
+/// The offset at which a group resumes in the target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Place {
-    /// The copy of the very record that it would read next.
+pub(super) enum TargetOffset {
+    /// The offset of the copy of the record that the group would read next.
     Exact(i64),
-    /// It has read all records before this one, and maybe more.
+    /// A lower bound: the group has read all records before this offset, and maybe more.
     AtLeast(i64),
 }
 
-impl Place {
+impl TargetOffset {
     pub fn offset(self) -> i64 {
         let (Self::Exact(offset) | Self::AtLeast(offset)) = self;
         offset
@@ -69,17 +72,17 @@ impl Place {
 }
 
 impl Trail {
-    pub fn new(ids: Ids, from: i64) -> Self {
+    pub fn new(ids: TopicIds, from: i64) -> Self {
         let runs = Vec::new();
         Self { ids, from, runs }
     }
 
-    /// Notes that the records of a batch have arrived at `target`.
+    /// Adds a batch whose records have the offsets `sources` in the source, and start at `target` in the target.
     pub fn extend(&mut self, sources: &[Range<i64>], mut target: i64) {
         for source in sources {
             let count = source.end - source.start;
             match self.runs.last_mut() {
-                Some(last) if (last.source_end(), last.target_end()) == (source.start, target) => last.count += count,
+                Some(last) if last.source_end() == source.start && last.target_end() == target => last.count += count,
                 _ => self.runs.push(Run {
                     source: source.start,
                     target,
@@ -90,72 +93,86 @@ impl Trail {
         }
     }
 
-    /// The part with these runs.
-    pub fn part(&self, runs: Range<usize>) -> Self {
-        let before = runs.start.checked_sub(1).map(|n| self.runs[n].source_end());
+    /// Returns the trail of the runs with these indexes. It starts where the preceding run ends.
+    pub fn part(&self, indexes: Range<usize>) -> Self {
+        let from = match indexes.start {
+            0 => self.from,
+            first => self.runs[first - 1].source_end(),
+        };
         Self {
             ids: self.ids,
-            from: before.unwrap_or(self.from),
-            runs: self.runs[runs].to_vec(),
+            from,
+            runs: self.runs[indexes].to_vec(),
         }
     }
 
-    /// The part with the last runs.
+    /// Returns the trail of the last `count` runs.
     pub fn tail(&self, count: usize) -> Self {
         self.part(self.runs.len().saturating_sub(count)..self.runs.len())
     }
 
-    /// Returns `None` for an offset before the trail.
-    pub fn translate(&self, offset: i64) -> Option<Place> {
+    /// Translates a source offset. Returns `None` if it lies before the trail, or if the trail has no runs.
+    pub fn translate(&self, offset: i64) -> Option<TargetOffset> {
         if offset < self.from {
             return None;
         }
-        match self
-            .runs
-            .get(self.runs.partition_point(|run| run.source_end() <= offset))
-        {
-            Some(run) => Some(Place::Exact(run.target + (offset - run.source).max(0))),
-            None => Some(Place::AtLeast(self.runs.last()?.target_end())),
+
+        // An offset in a gap between two runs is translated to the start of the later run.
+        let index = self.runs.partition_point(|run| run.source_end() <= offset);
+        match self.runs.get(index) {
+            Some(run) => Some(TargetOffset::Exact(run.target + (offset - run.source).max(0))),
+            None => Some(TargetOffset::AtLeast(self.runs.last()?.target_end())),
         }
     }
 
-    /// Returns `None` for another version, or for text that is no trail.
+    /// Parses the text form. Returns `None` for invalid text, and for another version of the format.
     pub fn parse(text: &str) -> Option<Self> {
-        // Sums of such numbers do not overflow.
-        let number = |word: &str| word.parse().ok().filter(|n| (0..i64::MAX / 2).contains(n));
-        let run = |word: &str| {
-            let mut numbers = word.split(':').map(number);
-            Some(Run {
-                source: numbers.next()??,
-                target: numbers.next()??,
-                count: numbers.next()??,
-            })
-        };
         let mut words = text.split(' ');
-        words.next().filter(|version| *version == VERSION)?;
+        if words.next()? != VERSION {
+            return None;
+        }
+
         Some(Self {
-            ids: Ids {
+            ids: TopicIds {
                 source: words.next()?.parse().ok()?,
                 target: words.next()?.parse().ok()?,
             },
-            from: number(words.next()?)?,
-            runs: words.map(run).collect::<Option<_>>()?,
+            from: parse_number(words.next()?)?,
+            runs: words.map(parse_run).collect::<Option<_>>()?,
         })
     }
 }
 
+fn parse_run(word: &str) -> Option<Run> {
+    let mut numbers = word.split(':');
+    Some(Run {
+        source: parse_number(numbers.next()?)?,
+        target: parse_number(numbers.next()?)?,
+        count: parse_number(numbers.next()?)?,
+    })
+}
+
+/// Accepts only numbers so small that the sum of two cannot overflow.
+fn parse_number(word: &str) -> Option<i64> {
+    word.parse().ok().filter(|number| (0..i64::MAX / 2).contains(number))
+}
+
 impl fmt::Display for Trail {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (source, target) = (self.ids.source.simple(), self.ids.target.simple());
+        let source = self.ids.source.simple();
+        let target = self.ids.target.simple();
         write!(f, "{VERSION} {source} {target} {}", self.from)?;
-        let mut runs = self.runs.iter();
-        runs.try_for_each(|run| write!(f, " {}:{}:{}", run.source, run.target, run.count))
+
+        for run in &self.runs {
+            write!(f, " {}:{}:{}", run.source, run.target, run.count)?;
+        }
+        Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Place::{AtLeast, Exact};
+    use super::TargetOffset::{AtLeast, Exact};
     use super::*;
 
     const TEXT: &str = "1 00000000000000000000000000000001 00000000000000000000000000000002 5 10:0:5 20:5:2 22:8:1";
@@ -163,7 +180,7 @@ mod tests {
     #[test]
     fn records_that_follow_each_other_make_one_run() {
         let (source, target) = (Uuid::from_u128(1), Uuid::from_u128(2));
-        let mut trail = Trail::new(Ids { source, target }, 5);
+        let mut trail = Trail::new(TopicIds { source, target }, 5);
         trail.extend(&[10..12, 12..13], 0);
         trail.extend(&[13..15, 20..22], 3);
         trail.extend(std::slice::from_ref(&(22..23)), 8);

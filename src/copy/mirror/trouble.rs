@@ -1,4 +1,4 @@
-//! Logs each problem of a flow once.
+//! Logs a flow's problems when they appear, without repeating them on every retry.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,20 +8,21 @@ use kt_client::{ApiError, wording};
 
 use super::Flow;
 
-/// How often a cluster is asked whether it is there, and how long it has to answer.
-const PULSE: Duration = Duration::from_secs(5);
-/// Longer than it takes Kafka to replace a dead leader.
+/// How often a cluster is pinged, and also the timeout of a ping.
+const PING_INTERVAL: Duration = Duration::from_secs(5);
+/// A write that takes this long is logged. Kafka needs less time to replace a dead leader.
 const SLOW_WRITE: Duration = Duration::from_secs(15);
 
-/// The problems of work that is repeated.
+/// The problems that the last round of some periodic work had.
 #[derive(Debug, Default)]
 pub(super) struct Warnings(BTreeSet<String>);
 
 impl Warnings {
-    /// Logs those that the last round did not have.
+    /// Replaces the problems, and logs those that are new. The gauge counts all of them as errors.
     pub fn set(&mut self, flow: &Flow, problems: impl IntoIterator<Item = String>) {
-        let problems = BTreeSet::from_iter(problems);
+        let problems: BTreeSet<_> = problems.into_iter().collect();
         flow.gauge.count_errors(problems.len());
+
         for problem in problems.difference(&self.0) {
             tracing::warn!("{flow}: {problem}");
         }
@@ -29,36 +30,43 @@ impl Warnings {
     }
 }
 
-/// Waits for a write, and logs if that takes long. Its error would only come after a minute.
-pub(super) async fn patiently<T>(flow: &Flow, partitions: impl Fn() -> String, write: impl Future<Output = T>) -> T {
+/// Waits for a write, and logs a warning if it is slow. The write itself would only fail after a minute.
+pub(super) async fn warn_if_slow<T>(
+    flow: &Flow,
+    list_partitions: impl Fn() -> String,
+    write: impl Future<Output = T>,
+) -> T {
     tokio::pin!(write);
-    if let Ok(done) = tokio::time::timeout(SLOW_WRITE, &mut write).await {
-        return done;
+    if let Ok(result) = tokio::time::timeout(SLOW_WRITE, &mut write).await {
+        return result;
     }
-    tracing::warn!("{flow}: waiting for the target to accept records of {}", partitions());
+
+    tracing::warn!(
+        "{flow}: waiting for the target to accept records of {}",
+        list_partitions()
+    );
     write.await
 }
 
-/// Asks a cluster whether it is there.
-pub(super) async fn pulse(admin: &Admin) -> Result<(), ApiError> {
-    let admin = admin.with_timeout(PULSE);
-    admin
-        .describe_cluster(DescribeClusterOptions::default())
-        .await
-        .map(drop)
+/// Checks that a cluster responds.
+pub(super) async fn ping(admin: &Admin) -> Result<(), ApiError> {
+    let admin = admin.with_timeout(PING_INTERVAL);
+    admin.describe_cluster(DescribeClusterOptions::default()).await?;
+    Ok(())
 }
 
-/// Logs when a cluster goes away and comes back. Readers wait for it in silence.
-pub(super) async fn watch(flow: &Flow, alias: &str, admin: &Admin) {
-    let mut was_away = false;
+/// Logs when a cluster becomes unreachable, and when it responds again. The consumers wait for it without logging.
+pub(super) async fn log_outages(flow: &Flow, alias: &str, admin: &Admin) {
+    let mut was_down = false;
     loop {
-        let away = pulse(admin).await.err().filter(ApiError::is_retriable);
-        match (&away, was_away) {
-            (Some(e), false) => tracing::warn!("{flow}: waiting for cluster {alias}: {}", wording::obstacle(e)),
-            (None, true) => tracing::info!("{flow}: cluster {alias} responds again"),
+        let outage = ping(admin).await.err().filter(ApiError::is_retriable);
+        match &outage {
+            Some(e) if !was_down => tracing::warn!("{flow}: waiting for cluster {alias}: {}", wording::obstacle(e)),
+            None if was_down => tracing::info!("{flow}: cluster {alias} responds again"),
             _ => {}
         }
-        was_away = away.is_some();
-        tokio::time::sleep(PULSE).await;
+
+        was_down = outage.is_some();
+        tokio::time::sleep(PING_INTERVAL).await;
     }
 }

@@ -1,7 +1,8 @@
-//! Writes the records of some partitions with one producer, then their positions, then their offset syncs.
+//! Writes the records of some partitions to the target with one producer.
 //!
-//! With exactly-once, records and positions are one transaction. Without, a process that is killed in between copies
-//! those records again.
+//! The order is always the same: first the records, then their positions, then their offset syncs. With exactly-once,
+//! the records and the positions are in one transaction. Without it, a process that is killed between the two steps
+//! copies those records again when it restarts.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::time::Duration;
@@ -14,8 +15,8 @@ use kt_formats::TopicPartition;
 use tokio::sync::{SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
-use super::formats::{Entry, Position, Sync};
-use super::shift::Assigned;
+use super::formats::{Entry, OffsetSync, Position};
+use super::shift::AssignedPartition;
 use super::trail::Trail;
 use super::{Flow, internal, trouble};
 use crate::accounting::account::Epoch;
@@ -23,60 +24,64 @@ use crate::error::Result;
 use crate::transfer::read_loop::Count;
 use crate::transfer::shape::{Piece, count};
 
-/// The time from a write to the commit of its position. Readers of committed records wait that long for a transaction.
+/// The time from a write to the commit of its position. With exactly-once, `read_committed` consumers of the target see
+/// the records this much later.
 const COMMIT_DELAY: Duration = Duration::from_millis(200);
+/// A trail with more runs is split across several offset syncs.
 const RUNS_PER_SYNC: usize = 4000;
-/// A position repeats the last runs, in case their syncs are never written.
+/// A position repeats this many of the trail's last runs, in case their offset syncs are never written.
 const RUNS_PER_POSITION: usize = 64;
 
-/// What one response has for a partition.
-pub(super) struct Parcel<'a> {
-    /// Its index among those of the writer.
-    pub partition: usize,
-    /// The offset in the source at which it starts.
-    pub from: i64,
-    /// The partition's copy, unless a transform has chosen another topic.
-    pub to: TopicPartition,
+/// The records that one fetch response had for one partition, ready to be written.
+pub(super) struct Fetched<'a> {
+    /// The index of the partition in the writer's list.
+    pub partition_index: usize,
+    /// The source offset at which the records start.
+    pub start_offset: i64,
+    /// The partition's copy in the target, unless a transform has chosen another topic.
+    pub destination: TopicPartition,
     pub pieces: Vec<Piece>,
-    /// Those of its records.
+    /// The leader epochs of the records in the source.
     pub epochs: Vec<Epoch>,
-    /// Its share of the memory.
-    pub room: Option<SemaphorePermit<'a>>,
+    /// Counts the records against the shift's memory limit until they are written.
+    pub memory_permit: Option<SemaphorePermit<'a>>,
 }
 
-/// A piece, with what its parcel says.
-struct Queued {
-    partition: usize,
-    from: i64,
-    to: TopicPartition,
+/// One piece of a [`Fetched`], with a copy of its other fields.
+struct QueuedPiece {
+    partition_index: usize,
+    start_offset: i64,
+    destination: TopicPartition,
     piece: Piece,
     epochs: Vec<Epoch>,
 }
 
 /// How far a partition has been copied.
 pub(super) struct Progress<'a> {
-    pub of: &'a Assigned<'a>,
-    /// The first offset of the source that is not done, once it is known.
+    pub assigned: &'a AssignedPartition<'a>,
+    /// The next source offset to copy. It is `None` for a partition without a position, until the first fetch.
     pub next: Option<i64>,
-    /// The runs that have no sync yet, after the last one that has. `None` until the start is known.
+    /// The last run that has an offset sync, followed by the runs that have none yet. It is `None` for a partition
+    /// that starts at its latest offset, until that offset is known.
     pub trail: Option<Trail>,
-    /// That of the last record that was copied.
+    /// The leader epoch of the last record that was copied.
     pub epoch: Option<Epoch>,
-    /// Whether its position has to be stored again, because that does not tell its topic.
-    pub lacks_ids: bool,
+    /// Whether the stored position lacks the topic ids, and must be stored again to add them.
+    pub lacks_topic_ids: bool,
 }
 
 impl<'a> Progress<'a> {
-    pub fn new(of: &'a Assigned<'a>, next: Option<i64>, trail: Option<Trail>) -> Self {
+    pub fn new(assigned: &'a AssignedPartition<'a>, next: Option<i64>, trail: Option<Trail>) -> Self {
         Self {
-            of,
+            assigned,
             next,
             trail,
             epoch: None,
-            lacks_ids: false,
+            lacks_topic_ids: false,
         }
     }
 
+    /// Where the consumer starts to read the partition.
     pub fn start(&self) -> Start {
         match (self.next, &self.trail) {
             (Some(offset), _) => Start::Offset(offset),
@@ -85,58 +90,82 @@ impl<'a> Progress<'a> {
         }
     }
 
-    /// Notes a piece of a parcel that starts at `from`. `offset` is where its records have arrived.
-    fn advance(&mut self, from: i64, piece: &Piece, offset: Option<i64>) {
-        let ids = self.of.topic.ids;
-        if self
-            .next
-            .is_some_and(|next| piece.next < next || piece.runs.first().is_some_and(|run| run.start < next))
+    /// Moves past a piece that is done. `fetch_start` is the source offset at which its fetch started, and
+    /// `target_offset` is the offset that its first record got in the copy, if known.
+    fn advance(&mut self, fetch_start: i64, piece: &Piece, target_offset: Option<i64>) {
+        let ids = self.assigned.topic.ids;
+        let first_record = piece.runs.first().map(|run| run.start);
+
+        if let Some(next) = self.next
+            && (piece.next < next || first_record.is_some_and(|first| first < next))
         {
-            // The source was truncated, and uses these offsets again.
+            // The source was truncated and now reuses these offsets, so the trail no longer describes them.
             self.trail = None;
         }
-        let trail = self.trail.get_or_insert_with(|| Trail::new(ids, from));
-        if let Some(offset) = offset {
+
+        let trail = self.trail.get_or_insert_with(|| Trail::new(ids, fetch_start));
+        if let Some(offset) = target_offset {
             if trail.runs.last().is_some_and(|last| offset < last.target_end()) {
-                let remote = &self.of.remote;
+                let remote = &self.assigned.remote;
                 tracing::warn!(
                     "partition {remote} has lost records that were copied: it has gone back to offset {offset}"
                 );
-                *trail = Trail::new(ids, piece.runs.first().map_or(from, |run| run.start));
+                *trail = Trail::new(ids, first_record.unwrap_or(fetch_start));
             }
             trail.extend(&piece.runs, offset);
         }
         self.next = Some(piece.next);
     }
 
-    /// A worker shows its positions to users, so there they are only Connect's, and the trail is in a header.
-    fn position(&self, is_hosted: bool) -> Option<Entry> {
+    /// Builds the record that stores the position, if there is a position to store.
+    fn position_entry(&self, is_connector: bool) -> Option<Entry> {
+        let next = self.next?;
+        let key = &self.assigned.position_key;
         let trail = self
             .trail
             .as_ref()
             .map(|trail| trail.tail(RUNS_PER_POSITION).to_string());
-        let epoch = self.epoch.filter(|_| !is_hosted);
+
+        if !is_connector {
+            let position = Position {
+                offset: next - 1,
+                trail,
+                epoch: self.epoch.map(|epoch| epoch.number),
+                epoch_end: self.epoch.map(|epoch| epoch.end),
+            };
+            return Some(position.entry(key));
+        }
+
+        // A Connect worker shows positions to its users. So a connector stores only what Kafka's connector would: an
+        // offset that is not negative, and no fields of kt's. The trail goes into a header.
+        if next <= 0 {
+            return None;
+        }
         let position = Position {
-            epoch: epoch.map(|epoch| epoch.number),
-            epoch_end: epoch.map(|epoch| epoch.end),
-            offset: self.next.filter(|next| *next > 0 || !is_hosted)? - 1,
-            trail: trail.clone().filter(|_| !is_hosted),
+            offset: next - 1,
+            trail: None,
+            epoch: None,
+            epoch_end: None,
         };
         Some(Entry {
-            trail: trail.filter(|_| is_hosted),
-            ..position.entry(&self.of.key)
+            trail,
+            ..position.entry(key)
         })
     }
 
+    /// Turns the trail into offset syncs, and keeps only its last run.
     fn take_syncs(&mut self) -> Vec<Entry> {
         let Some(trail) = &mut self.trail else {
             return Vec::new();
         };
-        let count = trail.runs.len();
-        let parts = (0..count)
+
+        let run_count = trail.runs.len();
+        let syncs = (0..run_count)
             .step_by(RUNS_PER_SYNC)
-            .map(|n| trail.part(n..count.min(n + RUNS_PER_SYNC)));
-        let syncs = parts.filter_map(|part| Sync::of(&self.of.partition, &part)).collect();
+            .map(|first| trail.part(first..run_count.min(first + RUNS_PER_SYNC)))
+            .filter_map(|part| OffsetSync::entry(&self.assigned.partition, &part))
+            .collect();
+
         *trail = trail.tail(1);
         syncs
     }
@@ -146,9 +175,11 @@ pub(super) struct Writer<'a> {
     flow: &'a Flow,
     producer: Producer,
     partitions: Vec<Progress<'a>>,
-    /// The partitions that have moved since the last commit, and when the next is due.
-    moved: BTreeSet<usize>,
-    due: Option<Instant>,
+    /// The indexes of the partitions whose positions the next commit must store.
+    uncommitted: BTreeSet<usize>,
+    /// When the next commit is due. It is `None` while there is nothing to commit.
+    commit_due: Option<Instant>,
+    /// Passes the offset syncs of each commit to the shift, which writes them in the background.
     syncs: mpsc::Sender<Vec<Entry>>,
 }
 
@@ -159,60 +190,72 @@ impl<'a> Writer<'a> {
         partitions: Vec<Progress<'a>>,
         syncs: mpsc::Sender<Vec<Entry>>,
     ) -> Self {
-        let moved = BTreeSet::from_iter((0..partitions.len()).filter(|n| partitions[*n].lacks_ids));
-        let due = (!moved.is_empty()).then(Instant::now);
+        let uncommitted: BTreeSet<_> = (0..partitions.len())
+            .filter(|index| partitions[*index].lacks_topic_ids)
+            .collect();
+        let commit_due = (!uncommitted.is_empty()).then(Instant::now);
+
         Self {
             flow,
             producer,
             partitions,
-            moved,
-            due,
+            uncommitted,
+            commit_due,
             syncs,
         }
     }
 
-    /// Ends when all parcels are written and their positions stored.
-    pub async fn run(mut self, mut incoming: mpsc::UnboundedReceiver<Parcel<'_>>) -> Result {
-        // The last owner may have ended between its positions and their syncs.
+    /// Runs until `incoming` is closed, all its records are written, and their positions are stored.
+    pub async fn run(mut self, mut incoming: mpsc::UnboundedReceiver<Fetched<'_>>) -> Result {
+        // The previous owner may have died after it stored its positions, but before it wrote their offset syncs.
         self.send_syncs(0..self.partitions.len());
-        let mut parcels = Vec::new();
+
+        let mut fetches = Vec::new();
         loop {
-            let more = incoming.recv_many(&mut parcels, usize::MAX);
-            let count = match self.due {
-                Some(due) => tokio::time::timeout_at(due, more).await.ok(),
-                None => Some(more.await),
+            let receive = incoming.recv_many(&mut fetches, usize::MAX);
+            let received_count = match self.commit_due {
+                Some(due) => tokio::time::timeout_at(due, receive).await.ok(),
+                None => Some(receive.await),
             };
-            if let Err(e) = self.write(std::mem::take(&mut parcels)).await {
+            let is_closed = received_count == Some(0);
+
+            if let Err(e) = self.write(std::mem::take(&mut fetches)).await {
                 if !self.producer.is_transactional() {
-                    // What has arrived need not be copied again. The first error is the one to tell.
+                    // Storing the positions keeps the records that did arrive from being copied again. If that fails
+                    // too, the first error is the one to report.
                     let _ = self.commit().await;
                 }
                 return Err(e);
             }
-            if count == Some(0) {
+            if is_closed {
                 return self.commit().await;
             }
         }
     }
 
-    async fn write(&mut self, parcels: Vec<Parcel<'_>>) -> Result {
-        let (mut queues, mut rooms) = (BTreeMap::<usize, VecDeque<Queued>>::new(), Vec::new());
-        for parcel in parcels {
-            let pieces = parcel.pieces.into_iter().map(|piece| Queued {
-                partition: parcel.partition,
-                from: parcel.from,
-                to: parcel.to.clone(),
-                epochs: parcel.epochs.clone(),
+    /// Writes the records in rounds of one piece per partition, and commits between rounds if a commit is due.
+    async fn write(&mut self, fetches: Vec<Fetched<'_>>) -> Result {
+        let mut queues = BTreeMap::<usize, VecDeque<QueuedPiece>>::new();
+        // The permits are held until this function returns.
+        let mut memory_permits = Vec::new();
+        for fetched in fetches {
+            let pieces = fetched.pieces.into_iter().map(|piece| QueuedPiece {
+                partition_index: fetched.partition_index,
+                start_offset: fetched.start_offset,
+                destination: fetched.destination.clone(),
+                epochs: fetched.epochs.clone(),
                 piece,
             });
-            queues.entry(parcel.partition).or_default().extend(pieces);
-            rooms.push(parcel.room);
+            queues.entry(fetched.partition_index).or_default().extend(pieces);
+            memory_permits.push(fetched.memory_permit);
         }
+
         loop {
-            let round = Vec::from_iter(queues.values_mut().filter_map(VecDeque::pop_front));
+            let round = queues.values_mut().filter_map(VecDeque::pop_front).collect();
             queues.retain(|_, queue| !queue.is_empty());
             self.write_round(round).await?;
-            if self.due.is_some_and(|due| due <= Instant::now()) {
+
+            if self.commit_due.is_some_and(|due| due <= Instant::now()) {
                 self.commit().await?;
             }
             if queues.is_empty() {
@@ -221,81 +264,93 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Writes one piece of each of some partitions.
-    async fn write_round(&mut self, round: Vec<Queued>) -> Result {
-        let mut sent = HashMap::new();
+    /// Writes pieces of different partitions. If some fail, it still records the others, and returns the first error.
+    async fn write_round(&mut self, round: Vec<QueuedPiece>) -> Result {
+        let mut in_flight = HashMap::new();
         for queued in round {
             match queued.piece.batch.clone() {
-                Some(batch) => drop(sent.insert(self.producer.push(&queued.to, batch), queued)),
+                Some(batch) => {
+                    let batch_id = self.producer.push(&queued.destination, batch);
+                    in_flight.insert(batch_id, queued);
+                }
+                // A piece without a batch only moves the position.
                 None => self.advance(&queued, &queued.piece, None),
             }
         }
-        let partitions = || {
-            let sorted = BTreeSet::from_iter(sent.values().map(|queued| &queued.to));
-            wording::list("partition", &Vec::from_iter(sorted))
+
+        let list_partitions = || {
+            let sorted: BTreeSet<_> = in_flight.values().map(|queued| &queued.destination).collect();
+            wording::list("partition", &sorted.into_iter().collect::<Vec<_>>())
         };
-        let mut end = Ok(());
-        for outcome in trouble::patiently(self.flow, partitions, self.producer.flush()).await {
-            let queued = &sent[&outcome.part.batch];
+        let outcomes = trouble::warn_if_slow(self.flow, list_partitions, self.producer.flush()).await;
+
+        let mut result = Ok(());
+        for outcome in outcomes {
+            let queued = &in_flight[&outcome.part.batch];
             match outcome.result {
                 Ok(written) => self.advance(queued, &queued.piece.part(&outcome.part), written.known_offset()),
-                Err(e) => end = end.and(Err(e.into())),
+                Err(e) => result = result.and(Err(e.into())),
             }
         }
-        end
+        result
     }
 
-    /// Notes that a piece, or a part of it, is done. `offset` is where its records have arrived.
-    fn advance(&mut self, queued: &Queued, done: &Piece, offset: Option<i64>) {
-        let progress = &mut self.partitions[queued.partition];
-        // Offsets in another topic say nothing about where a group goes on in the copy.
-        let offset = offset.filter(|_| queued.to == progress.of.remote);
-        progress.advance(queued.from, done, offset);
+    /// Records that `done` is written. It is the queued piece, or a part of it if the producer has split the batch.
+    fn advance(&mut self, queued: &QueuedPiece, done: &Piece, target_offset: Option<i64>) {
+        let progress = &mut self.partitions[queued.partition_index];
+
+        // If a transform has chosen another topic, the offset there is of no use for translating group offsets.
+        let is_in_copy = queued.destination == progress.assigned.remote;
+        let offset_in_copy = if is_in_copy { target_offset } else { None };
+        progress.advance(queued.start_offset, done, offset_in_copy);
+
         if let Some(end) = done.runs.last().map(|run| run.end) {
-            progress.epoch = queued
-                .epochs
-                .iter()
-                .find(|epoch| epoch.end >= end)
-                .map(|epoch| Epoch { end, ..*epoch });
+            let epoch_of_last_record = queued.epochs.iter().find(|epoch| epoch.end >= end);
+            progress.epoch = epoch_of_last_record.map(|epoch| Epoch { end, ..*epoch });
         }
+
         let written = Count {
             records: count(&done.runs),
             bytes: done.size() as u64,
         };
-        self.flow
-            .gauge
-            .advance(&progress.of.partition, done.next, written, done.timestamp());
-        self.moved.insert(queued.partition);
-        self.due.get_or_insert_with(|| Instant::now() + COMMIT_DELAY);
+        let partition = &progress.assigned.partition;
+        self.flow.gauge.advance(partition, done.next, written, done.timestamp());
+
+        self.uncommitted.insert(queued.partition_index);
+        self.commit_due.get_or_insert_with(|| Instant::now() + COMMIT_DELAY);
     }
 
+    /// Stores the positions that have moved, commits the transaction if there is one, and queues the offset syncs.
     async fn commit(&mut self) -> Result {
-        self.due = None;
-        let moved = std::mem::take(&mut self.moved);
-        let mut slots = BTreeMap::<i32, Vec<Entry>>::new();
-        for partition in moved.iter().map(|partition| &self.partitions[*partition]) {
-            slots
-                .entry(partition.of.slot)
-                .or_default()
-                .extend(partition.position(self.flow.host.is_some()));
+        self.commit_due = None;
+        let indexes = std::mem::take(&mut self.uncommitted);
+        let is_connector = self.flow.host.is_some();
+
+        let mut positions_by_slot = BTreeMap::<i32, Vec<Entry>>::new();
+        for index in &indexes {
+            let progress = &self.partitions[*index];
+            let positions = positions_by_slot.entry(progress.assigned.slot).or_default();
+            positions.extend(progress.position_entry(is_connector));
         }
-        for (slot, entries) in slots {
-            internal::push(&mut self.producer, &self.flow.offsets.partition(slot), &entries);
+        for (slot, positions) in positions_by_slot {
+            internal::push(&mut self.producer, &self.flow.offsets.partition(slot), &positions);
         }
+
         internal::flush(&mut self.producer).await?;
         self.producer.commit().await?;
-        self.send_syncs(moved);
+        self.send_syncs(indexes);
         Ok(())
     }
 
-    fn send_syncs(&mut self, partitions: impl IntoIterator<Item = usize>) {
-        let syncs = Vec::from_iter(
-            partitions
-                .into_iter()
-                .flat_map(|partition| self.partitions[partition].take_syncs()),
-        );
+    fn send_syncs(&mut self, partition_indexes: impl IntoIterator<Item = usize>) {
+        let syncs: Vec<_> = partition_indexes
+            .into_iter()
+            .flat_map(|index| self.partitions[index].take_syncs())
+            .collect();
+
         if !syncs.is_empty() {
-            // If there is no room, the reason has been logged. If nobody listens, the flow has no syncs.
+            // A full channel means that the syncs cannot be written, which the shift logs. A closed channel means that
+            // the flow has offset syncs disabled.
             let _ = self.syncs.try_send(syncs);
         }
     }

@@ -1,4 +1,4 @@
-//! The settings of a flow's clients.
+//! Builds the settings of the admin client, the producer and the consumer for each of a flow's two clusters.
 
 use kt_client::admin::Admin;
 use kt_client::config_def::{self, Client};
@@ -10,10 +10,10 @@ use super::keys::Keys;
 use crate::Result;
 use crate::mirror::hosted::Host;
 
-/// The size of a response without `fetch.max.bytes`. A reader holds about three.
-const RESPONSE_BYTES: usize = 4 << 20;
+/// The default of `fetch.max.bytes`. A consumer holds about three responses in memory.
+const DEFAULT_FETCH_BYTES: usize = 4 << 20;
 
-/// The clients of one end of a flow.
+/// The client settings for the source or the target of a flow.
 #[derive(Debug)]
 pub(in crate::mirror) struct Side {
     pub alias: String,
@@ -22,35 +22,45 @@ pub(in crate::mirror) struct Side {
     pub consumer: Properties,
 }
 
+/// Whether a client setting exists only in kt.
+fn is_kt_key(key: &str) -> bool {
+    config_def::OWN_KEYS.contains(&key)
+}
+
+/// Whether a client setting without any prefix applies to the clients of all clusters.
+fn is_shared_key(key: &str) -> bool {
+    ["bootstrap.servers", "security.protocol"].contains(&key)
+        || key.starts_with("ssl.")
+        || key.starts_with("sasl.")
+        || is_kt_key(key)
+}
+
+/// Merges the settings of one client. `role` is `admin`, `producer` or `consumer`. See [`Side::new`] for the rest.
+fn client_properties(keys: &Keys, flow_prefix: &str, side: &str, alias: &str, role: &str) -> Properties {
+    // A later prefix overrides an earlier one.
+    let mut prefixes = vec![
+        format!("{alias}."),
+        format!("{flow_prefix}{side}.cluster."),
+        format!("{flow_prefix}{role}."),
+        format!("{alias}.{role}."),
+        format!("{flow_prefix}{side}.{role}."),
+    ];
+    if side == "target" && role == "producer" {
+        prefixes.push(format!("{flow_prefix}producer.override."));
+    }
+
+    let mut props = keys.with_prefix("", is_shared_key);
+    for prefix in prefixes {
+        props.override_with(&keys.with_prefix(&prefix, |key| config_def::is_defined(key) || is_kt_key(key)));
+    }
+    props.set_default("client.id", flow_prefix.trim_end_matches('.'));
+    props
+}
+
 impl Side {
-    /// `flow` is a prefix such as `a->b.`, and `end` is `source` or `target`.
-    pub(super) fn new(keys: &Keys, flow: &str, end: &str, alias: &str) -> Self {
-        let is_own = |key: &str| config_def::OWN_KEYS.contains(&key);
-        let is_shared = |key: &str| {
-            ["bootstrap.servers", "security.protocol"].contains(&key)
-                || key.starts_with("ssl.")
-                || key.starts_with("sasl.")
-                || is_own(key)
-        };
-        let client = |role: &str| {
-            // Later ones win.
-            let mut prefixes = vec![
-                format!("{alias}."),
-                format!("{flow}{end}.cluster."),
-                format!("{flow}{role}."),
-                format!("{alias}.{role}."),
-                format!("{flow}{end}.{role}."),
-            ];
-            if (end, role) == ("target", "producer") {
-                prefixes.push(format!("{flow}producer.override."));
-            }
-            let mut props = keys.all("", is_shared);
-            for prefix in prefixes {
-                props.override_with(&keys.all(&prefix, |key| config_def::is_defined(key) || is_own(key)));
-            }
-            props.set_default("client.id", flow.trim_end_matches('.'));
-            props
-        };
+    /// `flow_prefix` has the form `a->b.`, `side` is `source` or `target`, and `alias` is the name of that cluster.
+    pub(super) fn new(keys: &Keys, flow_prefix: &str, side: &str, alias: &str) -> Self {
+        let client = |role: &str| client_properties(keys, flow_prefix, side, alias, role);
         Self {
             alias: alias.to_owned(),
             admin: client("admin"),
@@ -79,9 +89,10 @@ impl Side {
         Ok(())
     }
 
-    /// Takes the clients of a worker. Topics are created with the connector's own, if it has one.
-    pub(super) fn adopt(&mut self, host: &Host) {
-        (self.producer, self.consumer) = (host.producer.clone(), host.consumer.clone());
+    /// Switches to the client settings of a Connect worker. The connector's admin settings stay if they name servers.
+    pub(super) fn use_worker_clients(&mut self, host: &Host) {
+        self.producer = host.producer.clone();
+        self.consumer = host.consumer.clone();
         if !self.admin.contains_key("bootstrap.servers") {
             self.admin = host.admin.clone();
         }
@@ -91,7 +102,7 @@ impl Side {
         Admin::connect(&ConnectConfig::of_client(&self.admin)).await
     }
 
-    /// A client with the producer's settings.
+    /// Connects with the producer's settings. A `Producer` sends its requests through the returned client.
     pub async fn producer(&self) -> Result<Admin> {
         Admin::connect(&ConnectConfig::of_client(&self.producer)).await
     }
@@ -102,7 +113,7 @@ impl Side {
         if is_exactly_once || !props.contains_key("isolation.level") {
             props.set("isolation.level", "read_committed");
         }
-        props.set_default("fetch.max.bytes", RESPONSE_BYTES.to_string());
+        props.set_default("fetch.max.bytes", DEFAULT_FETCH_BYTES.to_string());
         props
             .get("auto.offset.reset")
             .is_some_and(|reset| reset.eq_ignore_ascii_case("latest"))

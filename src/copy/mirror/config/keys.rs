@@ -1,4 +1,6 @@
-//! Looks up and parses the values of a file, and remembers which keys were asked for.
+//! Looks up and parses the values of an `mm2.properties` file.
+//!
+//! Every lookup is recorded, so that the keys which were never read can be reported as having no effect.
 
 use std::cell::RefCell;
 use std::collections::HashSet;
@@ -10,12 +12,12 @@ use kt_client::props::Properties;
 use kt_client::{config_def, java_class};
 use kt_java::regex::JavaRegex;
 
-use super::{DEFAULT_POLICY, Every, IDENTITY_POLICY};
+use super::{DEFAULT_POLICY, IDENTITY_POLICY, Interval};
 use crate::Result;
 
-const BYTES: &[&str] = &["org.apache.kafka.connect.converters.ByteArrayConverter"];
+const BYTE_CONVERTER: &[&str] = &["org.apache.kafka.connect.converters.ByteArrayConverter"];
 
-/// The keys that name Java code, with the values that are built in.
+/// The keys that name Java classes, each with the classes whose behaviour kt has built in.
 #[rustfmt::skip] // one per line
 const CLASSES: &[(&str, &[&str])] = &[
     ("replication.policy.class", &[DEFAULT_POLICY, IDENTITY_POLICY]),
@@ -24,15 +26,15 @@ const CLASSES: &[(&str, &[&str])] = &[
     ("config.property.filter.class", &["org.apache.kafka.connect.mirror.DefaultConfigPropertyFilter"]),
     ("forwarding.admin.class", &["org.apache.kafka.clients.admin.ForwardingAdmin"]),
     ("metric.reporters", &["org.apache.kafka.common.metrics.JmxReporter"]),
-    ("key.converter", BYTES),
-    ("value.converter", BYTES),
-    ("header.converter", BYTES),
+    ("key.converter", BYTE_CONVERTER),
+    ("value.converter", BYTE_CONVERTER),
+    ("header.converter", BYTE_CONVERTER),
     ("interceptor.classes", &[]),
     ("rest.extension.classes", &[]),
 ];
 
-/// Keys of most files that only size or serve MirrorMaker 2's own workers. They are not worth a warning.
-const NEEDLESS: &[&str] = &[
+/// Common keys that only matter to MirrorMaker 2's own workers. kt ignores them without a warning.
+const SILENTLY_IGNORED: &[&str] = &[
     "config.storage.replication.factor",
     "config.storage.topic",
     "dedicated.mode.enable.internal.rest",
@@ -48,14 +50,14 @@ const NEEDLESS: &[&str] = &[
 ];
 
 /// Whether `key` is `name`, with or without a prefix.
-fn is(key: &str, name: &str) -> bool {
+fn is_key(key: &str, name: &str) -> bool {
     key.strip_suffix(name)
         .is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
 }
 
-/// Whether a key of a connector is one that its worker acts on.
+/// Whether a key in a connector's config is meant for the worker, not for the connector.
 pub(super) fn is_for_workers(key: &str) -> bool {
-    let starts = [
+    let prefixes = [
         "key.converter",
         "value.converter",
         "header.converter",
@@ -63,33 +65,34 @@ pub(super) fn is_for_workers(key: &str) -> bool {
         "predicates",
         "config.providers",
     ];
-    starts.iter().any(|start| key.starts_with(start)) || key.contains(".override.")
+    prefixes.iter().any(|prefix| key.starts_with(prefix)) || key.contains(".override.")
 }
 
 pub(super) struct Keys {
     props: Properties,
-    asked: RefCell<HashSet<String>>,
+    looked_up: RefCell<HashSet<String>>,
 }
 
 impl Keys {
     pub fn new(props: Properties) -> Self {
-        let asked = RefCell::default();
-        Self { props, asked }
+        let looked_up = RefCell::default();
+        Self { props, looked_up }
     }
 
+    /// Returns the value of a key, and marks the key as used.
     pub fn get(&self, key: &str) -> Option<&str> {
-        self.asked.borrow_mut().insert(key.to_owned());
+        self.looked_up.borrow_mut().insert(key.to_owned());
         self.props.get(key)
     }
 
-    /// The keys that have a prefix, without it, as far as they pass a test.
-    pub fn all(&self, prefix: &str, test: impl Fn(&str) -> bool) -> Properties {
+    /// Returns the entries whose keys start with `prefix`, with the prefix removed, if `accepts` the rest of the key.
+    pub fn with_prefix(&self, prefix: &str, accepts: impl Fn(&str) -> bool) -> Properties {
         let names = self.props.iter().filter_map(|(key, _)| key.strip_prefix(prefix));
         let entry = |name| Some((name, self.get(&format!("{prefix}{name}"))?));
-        names.filter(|name| test(name)).filter_map(entry).collect()
+        names.filter(|name| accepts(name)).filter_map(entry).collect()
     }
 
-    /// The first prefix wins.
+    /// Returns a view that looks up each name under these prefixes. The first prefix that has the name wins.
     pub fn within(&self, prefixes: impl Into<Vec<String>>) -> Scope<'_> {
         Scope {
             keys: self,
@@ -97,7 +100,7 @@ impl Keys {
         }
     }
 
-    /// The names in keys such as `a->b.enabled`.
+    /// The clusters that are named in entries such as `a->b.enabled = true`.
     pub fn clusters_of_flows(&self) -> impl Iterator<Item = &str> {
         let switched_on = self
             .props
@@ -106,59 +109,67 @@ impl Keys {
         let flows = switched_on.filter_map(|(key, _)| key.strip_suffix(".enabled")?.split_once("->"));
         flows
             .filter(|(_, target)| !target.contains('.'))
-            .flat_map(<[&str; 2]>::from)
+            .flat_map(|(source, target)| [source, target])
     }
 
+    /// Fails if the file needs Java code: a transform, or a class that kt does not have built in.
     pub fn refuse_classes(&self) -> Result {
         const ADVICE: &str = "Remove the setting, or use Apache Kafka's own script.";
         for (key, value) in self.props.iter() {
-            if is(key, "transforms") && !value.is_empty() {
+            if is_key(key, "transforms") && !value.is_empty() {
                 let why = format!("kt mirrors records as they are, and runs no transforms. {ADVICE}");
                 return Err(config_def::invalid(key, value, &why));
             }
-            let Some((_, built_in)) = CLASSES.iter().find(|(name, _)| is(key, name)) else {
+            let Some((_, built_in)) = CLASSES.iter().find(|(name, _)| is_key(key, name)) else {
                 continue;
             };
+            // The lookup marks the key as used.
             self.get(key);
-            let is_foreign = |class: &String| !class.is_empty() && !built_in.contains(&class.as_str());
-            if let Some(class) = config_def::list(value).into_iter().find(is_foreign) {
+
+            let is_unsupported = |class: &String| !class.is_empty() && !built_in.contains(&class.as_str());
+            if let Some(class) = config_def::list(value).into_iter().find(is_unsupported) {
                 return Err(java_class::in_setting(key, &class, ADVICE));
             }
         }
         Ok(())
     }
 
+    /// Returns the keys that were never looked up, and that deserve a warning.
     pub fn ignored(&self) -> Vec<String> {
-        let asked = self.asked.borrow();
-        let is_fine = |key: &str| {
-            asked.contains(key) || key.starts_with("config.providers") || NEEDLESS.iter().any(|name| is(key, name))
+        let looked_up = self.looked_up.borrow();
+        let needs_no_warning = |key: &str| {
+            looked_up.contains(key)
+                || key.starts_with("config.providers")
+                || SILENTLY_IGNORED.iter().any(|name| is_key(key, name))
         };
         let keys = self.props.iter().map(|(key, _)| key);
-        keys.filter(|key| !is_fine(key)).map(str::to_owned).collect()
+        keys.filter(|key| !needs_no_warning(key)).map(str::to_owned).collect()
     }
 }
 
+/// Compiles a comma-separated list of regular expressions. `key` is for the error message.
 pub(super) fn patterns(key: &str, list: &str) -> Result<Arc<[JavaRegex]>> {
     let compile = |text: String| JavaRegex::new(&text).map_err(|why| config_def::invalid(key, &text, &why));
     config_def::list(list).into_iter().map(compile).collect()
 }
 
+/// Typed access to the keys under some prefixes. See [`Keys::within`].
 pub(super) struct Scope<'a> {
     keys: &'a Keys,
     prefixes: Vec<String>,
 }
 
 impl Scope<'_> {
-    /// The key as the file has it, and its value.
+    /// Returns the full key, with the prefix that it has in the file, and its value.
     fn find(&self, name: &str) -> Option<(String, &str)> {
         let entry = |prefix| {
             let key = format!("{prefix}{name}");
             self.keys.get(&key).map(|value| (key, value))
         };
-        // All are asked for, since a key that another overrides is no mistake.
-        Vec::from_iter(self.prefixes.iter().filter_map(entry))
-            .into_iter()
-            .next()
+
+        // Every prefix is looked up, so that a key which another key overrides is not reported as ignored.
+        let entries: Vec<_> = self.prefixes.iter().filter_map(entry).collect();
+        entries.into_iter().next()
     }
 
     fn parse<T>(&self, name: &str, default: T, expected: &str, parse: impl Fn(&str) -> Option<T>) -> Result<T> {
@@ -177,7 +188,7 @@ impl Scope<'_> {
         self.parse(name, default, "Expected value to be either true or false", parse)
     }
 
-    /// The first choice is the default.
+    /// Parses one of `choices`, ignoring case. The first choice is the default.
     pub fn choice(&self, name: &str, choices: &[&'static str]) -> Result<&'static str> {
         let parse = |value: &str| {
             choices
@@ -189,9 +200,14 @@ impl Scope<'_> {
         self.parse(name, choices[0], &expected, parse)
     }
 
-    /// A number of partitions or replicas.
+    /// Parses a number of partitions or replicas.
     pub fn count<T: FromStr + Into<i32> + Copy>(&self, name: &str, default: T) -> Result<T> {
-        let parse = |value: &str| value.parse().ok().filter(|n: &T| matches!((*n).into(), -1 | 1..));
+        let parse = |value: &str| {
+            value
+                .parse()
+                .ok()
+                .filter(|count: &T| matches!((*count).into(), -1 | 1..))
+        };
         self.parse(
             name,
             default,
@@ -200,15 +216,19 @@ impl Scope<'_> {
         )
     }
 
-    /// Reads `NAME.enabled` and `NAME.interval.seconds`. A negative interval switches it off, too.
-    pub fn every(&self, name: &str, is_on: bool, seconds: i64) -> Result<Every> {
+    /// Reads `NAME.enabled` and `NAME.interval.seconds`. A negative interval also disables the work.
+    pub fn every(&self, name: &str, enabled_by_default: bool, default_seconds: i64) -> Result<Interval> {
         let parse = |value: &str| value.parse().ok().filter(|seconds| *seconds != 0);
         let expected = "Expected a number of seconds other than 0";
-        let seconds = self.parse(&format!("{name}.interval.seconds"), seconds, expected, parse)?;
-        let is_on = self.switch(&format!("{name}.enabled"), is_on)?;
-        // Clocks overflow at some point, and nobody waits for a century.
+        let seconds = self.parse(&format!("{name}.interval.seconds"), default_seconds, expected, parse)?;
+
+        if !self.switch(&format!("{name}.enabled"), enabled_by_default)? {
+            return Ok(None);
+        }
+
+        // The cap of over a century keeps an `Instant` from overflowing when the interval is added to it.
         let seconds = u64::try_from(seconds.min(u32::MAX.into())).ok();
-        Ok(seconds.filter(|_| is_on).map(Duration::from_secs))
+        Ok(seconds.map(Duration::from_secs))
     }
 
     pub fn patterns(&self, name: &str, default: &str) -> Result<Arc<[JavaRegex]>> {

@@ -1,4 +1,7 @@
-//! Reads an `mm2.properties` (Kafka: `MirrorMakerConfig`, and the configs of the three connectors).
+//! Parses an `mm2.properties` file into flows, like Kafka's `MirrorMakerConfig` and the configs of its connectors.
+//!
+//! This file maps the keys to the fields of a [`Flow`]. `keys` looks up and parses single values, `clients` builds the
+//! settings of the Kafka clients, and `connector` builds a flow from a connector's config instead of a file.
 
 mod clients;
 mod connector;
@@ -14,7 +17,7 @@ use kt_client::{ApiError, config_def};
 use kt_formats::record::Compression;
 
 pub(super) use self::clients::Side;
-use self::keys::Keys;
+use self::keys::{Keys, Scope};
 use super::hosted::Host;
 use super::names::{Filter, Names};
 use super::share::Share;
@@ -28,9 +31,10 @@ const EXCLUDED_CONFIGS: &str = "follower.replication.throttled.replicas, leader.
     message.timestamp.difference.max.ms, log.message.timestamp.before.max.ms, log.message.timestamp.after.max.ms, \
     message.timestamp.type, unclean.leader.election.enable, min.insync.replicas";
 
+/// A parsed `mm2.properties` file.
 #[derive(Debug)]
 pub struct Config {
-    /// Those that are enabled or have heartbeats.
+    /// The flows that are enabled, or that at least write heartbeats.
     pub flows: Vec<Flow>,
     /// The keys of the file that have no effect.
     pub ignored: Vec<String>,
@@ -38,20 +42,22 @@ pub struct Config {
 
 /// A compacted topic that a flow creates for itself.
 #[derive(Clone, Debug)]
-pub(super) struct Internal {
+pub(super) struct InternalTopic {
     pub name: String,
     pub partitions: i32,
     pub replication_factor: i16,
-    /// The key that sets it.
+    /// The config key that sets the replication factor, for error messages.
     pub factor_key: String,
-    /// Whether old records are of use, so that compaction should not be hastened.
+    /// Whether superseded records are still useful. If not, the topic gets small segments, to be compacted sooner.
     pub keeps_history: bool,
 }
 
-/// How often something is done. `None` is never.
-pub(super) type Every = Option<Duration>;
+/// How often some periodic work is done. `None` means that it is disabled.
+pub(super) type Interval = Option<Duration>;
 
-/// A flow, between the clusters as the file calls them. `names` may have other aliases.
+/// An enabled flow, as an edge in the graph of clusters that [`Flow::is_circular`] searches.
+///
+/// `from` and `to` are the names in the `clusters` list. The aliases in `names` may differ from them.
 #[derive(Clone, Debug)]
 struct Link {
     from: String,
@@ -59,81 +65,83 @@ struct Link {
     names: Names,
 }
 
-/// From one cluster to another.
+/// The settings for mirroring from one cluster to another.
 #[derive(Debug)]
 pub struct Flow {
-    /// Otherwise it only writes heartbeats.
+    /// Whether the flow copies topics. A flow that is not enabled only writes heartbeats.
     pub is_enabled: bool,
-    /// The worker, if it is a connector.
+    /// The Connect worker, if the flow runs as a connector.
     pub(super) host: Option<Host>,
-    /// What a task is limited to.
-    pub(super) own_partitions: Option<Share>,
-    pub(super) own_groups: Option<Share>,
+    /// The partitions to copy, if the flow is one task of a source connector.
+    pub(super) task_partitions: Option<Share>,
+    /// The groups to translate, if the flow is one task of a checkpoint connector.
+    pub(super) task_groups: Option<Share>,
     pub(super) names: Names,
     /// All enabled flows of the file.
     links: Vec<Link>,
-    /// Stands for the keys that choose and name its topics. Processes that share a group must have the same.
-    pub(super) choice: u32,
+    /// A hash of the settings that select and name the topics. All processes in a group must have the same hash.
+    pub(super) topics_hash: u32,
     #[doc(hidden)]
     pub gauge: Gauge,
     pub(super) source: Side,
     pub(super) target: Side,
+    /// The consumer group in the target, through which the processes of the flow divide the slots.
     pub(super) group_id: String,
 
     pub(super) is_exactly_once: bool,
+    /// Whether a partition without a position starts at its end (`auto.offset.reset=latest`).
     pub(super) starts_at_end: bool,
     pub(super) codec: Option<Compression>,
     pub(super) replication_factor: i16,
+    /// Selects the groups whose offsets are translated.
     pub(super) groups: Filter,
+    /// Selects the topic configs that are copied.
     pub(super) configs: Filter,
-    pub(super) offsets: Internal,
-    pub(super) checkpoints: Internal,
-    pub(super) heartbeats: Internal,
-    pub(super) syncs: Option<Internal>,
+
+    /// The topic that stores the positions.
+    pub(super) offsets: InternalTopic,
+    pub(super) checkpoints: InternalTopic,
+    pub(super) heartbeats: InternalTopic,
+    /// The offset-syncs topic, unless offset syncs are disabled.
+    pub(super) syncs: Option<InternalTopic>,
     pub(super) has_syncs_in_target: bool,
-    pub(super) refresh_topics: Every,
-    pub(super) sync_configs: Every,
-    pub(super) sync_acls: Every,
-    pub(super) emit_heartbeats: Every,
-    pub(super) emit_checkpoints: Every,
-    pub(super) sync_groups: Every,
+
+    pub(super) refresh_topics: Interval,
+    pub(super) sync_configs: Interval,
+    pub(super) sync_acls: Interval,
+    pub(super) emit_heartbeats: Interval,
+    pub(super) emit_checkpoints: Interval,
+    pub(super) sync_groups: Interval,
 }
 
 impl Config {
-    /// With `targets`, it only has the flows to those clusters.
+    /// Parses the properties. If `targets` is not empty, only the flows to those clusters are kept.
     ///
     /// # Errors
     /// A value is invalid or names a Java class, a cluster is unknown or has no servers, or there is nothing to do.
     pub fn new(props: &Properties, targets: &[String]) -> Result<Self> {
         let keys = Keys::new(config_def::effective(props)?);
-        let mut aliases = config_def::list(keys.get("clusters").unwrap_or_default());
-        let mut seen = HashSet::new();
-        aliases.retain(|alias| !alias.is_empty() && seen.insert(alias.clone()));
-        if aliases.len() < 2 {
-            return Err(ApiError::kafka(
-                "mirroring needs at least two clusters, for example: clusters = a, b",
-            ));
-        }
-        let named = keys.clusters_of_flows().chain(targets.iter().map(String::as_str));
-        if let Some(unknown) = named.into_iter().find(|alias| !seen.contains(*alias)) {
-            let known = aliases.join(", ");
-            return Err(ApiError::kafka(format!(
-                "'{unknown}' is not among the clusters: {known}"
-            )));
-        }
+        let aliases = cluster_aliases(&keys, targets)?;
         keys.refuse_classes()?;
+
         let mut flows = Vec::new();
         for source in &aliases {
             for target in aliases.iter().filter(|target| *target != source) {
                 flows.push(Flow::new(&keys, source, target)?);
             }
         }
-        let link = |flow: &Flow| Link {
-            from: flow.source.alias.clone(),
-            to: flow.target.alias.clone(),
-            names: flow.names.clone(),
-        };
-        let links = Vec::from_iter(flows.iter().filter(|flow| flow.is_enabled).map(link));
+
+        // The links also include the flows that `targets` excludes, because another process may run them.
+        let links: Vec<_> = flows
+            .iter()
+            .filter(|flow| flow.is_enabled)
+            .map(|flow| Link {
+                from: flow.source.alias.clone(),
+                to: flow.target.alias.clone(),
+                names: flow.names.clone(),
+            })
+            .collect();
+
         flows.retain(|flow| flow.is_enabled || flow.emit_heartbeats.is_some());
         flows.retain(|flow| targets.is_empty() || targets.contains(&flow.target.alias));
         for flow in &mut flows {
@@ -143,10 +151,12 @@ impl Config {
                 flow.source.validate()?;
             }
         }
+
         if flows.is_empty() {
-            let (a, b) = (&aliases[0], &aliases[1]);
+            let source = &aliases[0];
+            let target = &aliases[1];
             return Err(ApiError::kafka(format!(
-                "no flow is enabled; for example: {a}->{b}.enabled = true"
+                "no flow is enabled; for example: {source}->{target}.enabled = true"
             )));
         }
         let ignored = keys.ignored();
@@ -154,170 +164,211 @@ impl Config {
     }
 }
 
+/// Returns the distinct names in `clusters`. Fails if an enabled flow or `targets` names any other cluster.
+fn cluster_aliases(keys: &Keys, targets: &[String]) -> Result<Vec<String>> {
+    let mut aliases = config_def::list(keys.get("clusters").unwrap_or_default());
+    let mut seen = HashSet::new();
+    aliases.retain(|alias| !alias.is_empty() && seen.insert(alias.clone()));
+    if aliases.len() < 2 {
+        return Err(ApiError::kafka(
+            "mirroring needs at least two clusters, for example: clusters = a, b",
+        ));
+    }
+
+    let mut mentioned = keys.clusters_of_flows().chain(targets.iter().map(String::as_str));
+    if let Some(unknown) = mentioned.find(|alias| !seen.contains(*alias)) {
+        let known = aliases.join(", ");
+        return Err(ApiError::kafka(format!(
+            "'{unknown}' is not among the clusters: {known}"
+        )));
+    }
+    Ok(aliases)
+}
+
+/// Hashes the settings that select and name the topics. The order within a list does not matter.
+fn topics_hash(flow_keys: &Scope<'_>, names: &Names) -> u32 {
+    let lists = [
+        flow_keys.text("topics", ".*"),
+        flow_keys.text("topics.exclude", ""),
+        names.remote("*"),
+    ];
+    let sets: [BTreeSet<_>; 3] = lists.map(|list| config_def::list(&list).into_iter().collect());
+    crc32c::crc32c(serde_json::json!(sets).to_string().as_bytes())
+}
+
+/// Describes an internal topic with one partition. `kind` starts the key of its replication factor.
+fn internal_topic(flow_keys: &Scope<'_>, name: String, kind: &str) -> Result<InternalTopic> {
+    let factor_key = format!("{kind}.topic.replication.factor");
+    Ok(InternalTopic {
+        name,
+        partitions: 1,
+        replication_factor: flow_keys.count(&factor_key, 3)?,
+        factor_key,
+        keeps_history: false,
+    })
+}
+
 impl Flow {
     fn new(keys: &Keys, source: &str, target: &str) -> Result<Self> {
         let prefix = format!("{source}->{target}.");
-        let own = keys.within([prefix.clone(), String::new()]);
-        // These belong to the target. Only for the storage topics, MirrorMaker 2 prefers a key without a cluster.
-        let worker = keys.within([format!("{target}."), String::new()]);
-        let storage = keys.within([String::new(), format!("{target}.")]);
-        // They rename topics and positions, but not what belongs to the workers: their group and their storage.
-        let aliases = [
-            own.text("source.cluster.alias", source),
-            own.text("target.cluster.alias", target),
-        ];
-        let names = Self::names(&own, &aliases[0], &aliases[1])?;
-        let choice = [
-            own.text("topics", ".*"),
-            own.text("topics.exclude", ""),
-            names.remote("*"),
-        ];
-        let choice = choice.map(|list| BTreeSet::from_iter(config_def::list(&list)));
-        let internal = |name: String, key: &str| -> Result<_> {
-            let factor_key = format!("{key}.topic.replication.factor");
-            Ok(Internal {
-                name,
-                partitions: 1,
-                replication_factor: own.count(&factor_key, 3)?,
-                factor_key,
-                keeps_history: false,
-            })
-        };
-        let has_syncs_in_target = own.choice("offset-syncs.topic.location", &["source", "target"])? == "target";
-        let syncs = names.offset_syncs(if has_syncs_in_target {
-            &names.source
+        let flow_keys = keys.within([prefix.clone(), String::new()]);
+        // The settings of MirrorMaker 2's workers belong to the target. A key with the target's prefix wins, except for
+        // the storage topics, where MirrorMaker 2 prefers the key without a prefix.
+        let worker_keys = keys.within([format!("{target}."), String::new()]);
+        let storage_keys = keys.within([String::new(), format!("{target}.")]);
+
+        // These aliases appear in topic names and positions. They do not rename the group or the offsets topic.
+        let source_alias = flow_keys.text("source.cluster.alias", source);
+        let target_alias = flow_keys.text("target.cluster.alias", target);
+        let names = Self::names(&flow_keys, &source_alias, &target_alias)?;
+        let topics_hash = topics_hash(&flow_keys, &names);
+
+        let has_syncs_in_target = flow_keys.choice("offset-syncs.topic.location", &["source", "target"])? == "target";
+        let syncs_name = if has_syncs_in_target {
+            names.offset_syncs(&names.source)
         } else {
-            &names.target
-        });
-        let syncs = Internal {
-            keeps_history: true,
-            ..internal(syncs, "offset-syncs")?
+            names.offset_syncs(&names.target)
         };
-        let has_syncs = own.switch("emit.offset-syncs.enabled", true)?;
-        let support = worker.choice("exactly.once.source.support", &["disabled", "preparing", "enabled"])?;
-        let (mut from, to) = (
-            Side::new(keys, &prefix, "source", source),
-            Side::new(keys, &prefix, "target", target),
-        );
-        let group_id = worker.text("group.id", &format!("{source}-mm2"));
-        let emit_checkpoints = own.every("emit.checkpoints", true, 60)?;
-        let sync_groups = own.every("sync.group.offsets", false, 60)?;
+        let syncs = InternalTopic {
+            keeps_history: true,
+            ..internal_topic(&flow_keys, syncs_name, "offset-syncs")?
+        };
+        let has_syncs = flow_keys.switch("emit.offset-syncs.enabled", true)?;
+
+        let support = worker_keys.choice("exactly.once.source.support", &["disabled", "preparing", "enabled"])?;
+        let is_exactly_once = support == "enabled";
+        let mut source_side = Side::new(keys, &prefix, "source", source);
+        let target_side = Side::new(keys, &prefix, "target", target);
+        let group_id = worker_keys.text("group.id", &format!("{source}-mm2"));
+
+        let emit_checkpoints = flow_keys.every("emit.checkpoints", true, 60)?;
+        let sync_groups = flow_keys.every("sync.group.offsets", false, 60)?;
         if !has_syncs && sync_groups.is_some() {
             return Err(ApiError::kafka(format!(
                 "{prefix}sync.group.offsets.enabled needs emit.offset-syncs.enabled"
             )));
         }
+
         Ok(Self {
             is_enabled: keys.within([prefix]).switch("enabled", false)?,
             host: None,
-            own_partitions: None,
-            own_groups: None,
+            task_partitions: None,
+            task_groups: None,
             links: Vec::new(),
-            choice: crc32c::crc32c(serde_json::json!(choice).to_string().as_bytes()),
+            topics_hash,
             gauge: Gauge::default(),
             group_id,
-            is_exactly_once: support == "enabled",
-            starts_at_end: from.prepare_reading(support == "enabled"),
-            codec: to.codec(),
-            source: from,
-            target: to,
-            replication_factor: own.count("replication.factor", 2)?,
+            is_exactly_once,
+            starts_at_end: source_side.prepare_reading(is_exactly_once),
+            codec: target_side.codec(),
+            source: source_side,
+            target: target_side,
+            replication_factor: flow_keys.count("replication.factor", 2)?,
             groups: Filter {
-                include: own.patterns("groups", ".*")?,
-                exclude: own.patterns("groups.exclude", "console-consumer-.*, connect-.*, __.*")?,
+                include: flow_keys.patterns("groups", ".*")?,
+                exclude: flow_keys.patterns("groups.exclude", "console-consumer-.*, connect-.*, __.*")?,
             },
             configs: Filter {
                 include: keys::patterns("", ".*")?,
-                exclude: own.patterns("config.properties.exclude", EXCLUDED_CONFIGS)?,
+                exclude: flow_keys.patterns("config.properties.exclude", EXCLUDED_CONFIGS)?,
             },
-            offsets: Internal {
-                name: storage.text("offset.storage.topic", &format!("mm2-offsets.{source}.internal")),
-                partitions: storage.count("offset.storage.partitions", 25)?,
-                replication_factor: storage.count(OFFSETS_FACTOR, 3)?,
+            offsets: InternalTopic {
+                name: storage_keys.text("offset.storage.topic", &format!("mm2-offsets.{source}.internal")),
+                partitions: storage_keys.count("offset.storage.partitions", 25)?,
+                replication_factor: storage_keys.count(OFFSETS_FACTOR, 3)?,
                 factor_key: OFFSETS_FACTOR.to_owned(),
                 keeps_history: false,
             },
-            checkpoints: internal(names.checkpoints(), "checkpoints")?,
-            heartbeats: internal(super::names::HEARTBEATS.to_owned(), "heartbeats")?,
+            checkpoints: internal_topic(&flow_keys, names.checkpoints(), "checkpoints")?,
+            heartbeats: internal_topic(&flow_keys, super::names::HEARTBEATS.to_owned(), "heartbeats")?,
             syncs: has_syncs.then_some(syncs),
             has_syncs_in_target,
-            refresh_topics: own.every("refresh.topics", true, 600)?,
-            sync_configs: own.every("sync.topic.configs", true, 600)?,
-            sync_acls: own.every("sync.topic.acls", true, 600)?,
-            emit_heartbeats: own.every("emit.heartbeats", true, 1)?,
+            refresh_topics: flow_keys.every("refresh.topics", true, 600)?,
+            sync_configs: flow_keys.every("sync.topic.configs", true, 600)?,
+            sync_acls: flow_keys.every("sync.topic.acls", true, 600)?,
+            emit_heartbeats: flow_keys.every("emit.heartbeats", true, 1)?,
             emit_checkpoints,
             sync_groups,
             names,
         })
     }
 
-    fn names(own: &keys::Scope<'_>, source: &str, target: &str) -> Result<Names> {
-        let separator = own.text("replication.policy.separator", ".");
-        // With neither, names stay as they are.
-        let is_bare = source.is_empty() && separator.is_empty();
+    fn names(flow_keys: &Scope<'_>, source: &str, target: &str) -> Result<Names> {
+        let separator = flow_keys.text("replication.policy.separator", ".");
+        // With an empty alias and an empty separator, the prefix is empty, so the copies keep their names.
+        let has_empty_prefix = source.is_empty() && separator.is_empty();
         if !separator.is_empty() && source.contains(&separator) {
             return Err(ApiError::kafka(format!(
                 "the name of cluster '{source}' must not contain replication.policy.separator ('{separator}'), \
                  or records could be copied in a loop"
             )));
         }
-        let is_everywhere = own.switch("replication.policy.internal.topic.separator.enabled", true)?;
+
+        let applies_to_internal_topics =
+            flow_keys.switch("replication.policy.internal.topic.separator.enabled", true)?;
         Ok(Names {
             source: source.to_owned(),
             target: target.to_owned(),
-            internal_separator: if is_everywhere { &separator } else { "." }.to_owned(),
-            separator: if is_bare { ".".to_owned() } else { separator },
-            keeps_names: is_bare || own.text("replication.policy.class", DEFAULT_POLICY) == IDENTITY_POLICY,
+            internal_separator: if applies_to_internal_topics { &separator } else { "." }.to_owned(),
+            separator: if has_empty_prefix { ".".to_owned() } else { separator },
+            keeps_names: has_empty_prefix
+                || flow_keys.text("replication.policy.class", DEFAULT_POLICY) == IDENTITY_POLICY,
             topics: Filter {
-                include: own.patterns("topics", ".*")?,
-                exclude: own.patterns("topics.exclude", r"mm2.*\.internal, .*\.replica, __.*")?,
+                include: flow_keys.patterns("topics", ".*")?,
+                exclude: flow_keys.patterns("topics.exclude", r"mm2.*\.internal, .*\.replica, __.*")?,
             },
-            copies_heartbeats: own.switch("heartbeats.replication.enabled", true)?,
+            copies_heartbeats: flow_keys.switch("heartbeats.replication.enabled", true)?,
         })
     }
 
-    /// Whether the file's flows would bring the records of a topic back to the source, for this flow to copy them again. That
-    /// happens if names are kept, or if aliases hide where a topic comes from.
+    /// Whether other flows would bring the records of a topic back to the source, where this flow would copy them
+    /// again. That can happen if the copies keep their names, or if aliases hide where a topic comes from.
     pub(super) fn is_circular(&self, topic: &str) -> bool {
-        let mut reached = HashSet::from([&self.target.alias]);
-        let mut open = vec![(&self.target.alias, self.names.remote(topic))];
-        while let Some((cluster, name)) = open.pop() {
-            for link in self
-                .links
-                .iter()
-                .filter(|link| link.from == *cluster && link.names.copies(&name))
-            {
-                let name = link.names.remote(&name);
-                if link.to != self.source.alias {
-                    open.extend(reached.insert(&link.to).then_some((&link.to, name)));
-                } else if self.names.copies(&name) {
-                    return true;
+        // The search follows the topic from cluster to cluster, with the name that it has in each.
+        let mut visited = HashSet::from([&self.target.alias]);
+        let mut pending = vec![(&self.target.alias, self.names.remote(topic))];
+
+        while let Some((cluster, name)) = pending.pop() {
+            for link in &self.links {
+                if link.from != *cluster || !link.names.copies(&name) {
+                    continue;
+                }
+
+                let next_name = link.names.remote(&name);
+                if link.to == self.source.alias {
+                    if self.names.copies(&next_name) {
+                        return true;
+                    }
+                } else if visited.insert(&link.to) {
+                    pending.push((&link.to, next_name));
                 }
             }
         }
         false
     }
 
-    /// The connector that the positions are stored for.
+    /// The name of the connector in the keys of the positions.
     pub(super) fn connector(&self) -> &str {
         self.host
             .as_ref()
             .map_or("MirrorSourceConnector", |host| &host.connector)
     }
 
-    /// Tells the worker about a topic that is written to.
-    pub(super) fn uses(&self, topic: &str) {
-        self.host.iter().for_each(|host| host.hooks.uses(topic));
+    /// Tells the worker, if there is one, that the flow writes to a topic.
+    pub(super) fn report_topic_use(&self, topic: &str) {
+        if let Some(host) = &self.host {
+            host.hooks.uses(topic);
+        }
     }
 
-    /// Tells the worker about a heartbeat or a checkpoint that is written.
-    pub(super) fn has_written(&self, partition: serde_json::Value) {
+    /// Tells the worker, if there is one, that the flow has written a heartbeat or a checkpoint.
+    pub(super) fn report_written(&self, partition: serde_json::Value) {
         if let Some(host) = &self.host {
             host.hooks.has_written(partition);
         }
     }
 
-    /// How often a connector for checkpoints looks for new topics and groups.
+    /// How often a checkpoint connector polls for new topics and groups.
     pub(super) fn checkpoint_interval(&self) -> Duration {
         const LONGEST: Duration = Duration::from_secs(60);
         [self.emit_checkpoints, self.sync_groups]
@@ -328,13 +379,15 @@ impl Flow {
 
     /// The cluster that has the offset syncs.
     pub(super) fn side_of_syncs(&self) -> &Side {
-        match self.has_syncs_in_target {
-            true => &self.target,
-            false => &self.source,
+        if self.has_syncs_in_target {
+            &self.target
+        } else {
+            &self.source
         }
     }
 
-    pub(super) fn blame(&self, e: &crate::Error) -> ApiError {
+    /// Prefixes an error with the name of the flow.
+    pub(super) fn with_name(&self, e: &crate::Error) -> ApiError {
         ApiError::kafka(format!("{self}: {e}"))
     }
 }
