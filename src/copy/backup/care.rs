@@ -1,4 +1,4 @@
-//! Looks after a backup without a cluster: what it holds, whether its files are intact, and what is too old.
+//! Maintains a backup without a cluster: describes what it holds, checks its files, and prunes old files.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -10,16 +10,17 @@ use kt_formats::TopicPartition;
 use kt_java::lang::now_ms;
 
 use super::claim::Claim;
-use super::manifest::{Manifest, Stored, View};
+use super::manifest::{Manifest, PartitionView, StoredTopic};
+use super::packing::Keys;
 use super::read::{Backup, Damage, READERS};
-use super::segment::{Contents, Segment};
-use super::store::{Revision, Store, aside};
+use super::segment::{Contents, Flaw, Segment};
+use super::store::{Revision, Store, run_blocking};
 use super::unlisted;
 use crate::accounting::shortfall::Shortfall;
 use crate::error::{Error, Result};
 use crate::transfer::read_loop::Watcher;
 
-/// What a backup has of a partition. Files of version 1 do not tell their records and times.
+/// What a backup holds of a partition. The record count and the timestamps are unknown for files of format version 1.
 #[derive(Debug)]
 pub struct Holding {
     pub partition: TopicPartition,
@@ -29,68 +30,76 @@ pub struct Holding {
     pub newest_ms: Option<i64>,
     pub files: usize,
     pub bytes: u64,
-    /// What was lost, is known to be damaged, or was not reached.
+    /// The offsets that were lost in the source, are in files known to be damaged, or were not reached by the last run.
     pub holes: Vec<Range<i64>>,
     /// When the last complete run began.
     pub complete_ms: Option<i64>,
-    /// Whether it has files, and all are.
+    /// Whether the partition has files, and all of them are encrypted.
     pub is_encrypted: bool,
-    /// What went along with its topic, as `--with` names it.
+    /// What was backed up besides the topic's records, by the names that `--with` uses.
     pub with: Vec<&'static str>,
 }
 
-/// A partition whose files were read.
+/// The result of reading all files of a partition.
 #[derive(Debug)]
 pub struct Checked {
     pub partition: TopicPartition,
     pub files: usize,
-    /// Those of the intact files. `None` if one is encrypted, and there is no key.
+    /// The number of records in the intact files. `None` if a file is encrypted, and no key was given.
     pub records: Option<i64>,
+    /// The names of the damaged files.
     pub damaged: Vec<String>,
-    /// All that a restore would lack.
+    /// Everything that a restore would lack.
     pub gaps: Vec<Shortfall>,
 }
 
-/// What pruning takes from a partition.
+/// The files that pruning removes from a partition.
 #[derive(Debug)]
 pub struct Pruned {
     pub partition: TopicPartition,
     pub files: Vec<String>,
     pub records: i64,
     pub bytes: u64,
-    /// Where it starts afterwards.
+    /// The offset at which the partition starts afterwards.
     pub start: i64,
 }
 
-/// A plan to prune.
+/// A plan to prune a backup. Nothing changes until it is applied.
 #[derive(Debug)]
 pub struct Pruning {
     pub partitions: Vec<Pruned>,
-    /// Topics whose old records may be the current ones of their keys.
+    /// The topics that are not pruned, because an old record may still be the latest value of its key.
     pub spared: Vec<String>,
     store: Arc<dyn Store>,
+    /// The manifest as it will be after pruning.
     manifest: Manifest,
     revision: Revision,
 }
 
-fn holding(view: View<'_>, stored: &Stored) -> Holding {
-    let (segments, topic) = (&view.partition.segments, &stored.source);
+fn holding(view: PartitionView<'_>, stored: &StoredTopic) -> Holding {
+    let segments = &view.partition.segments;
+    // This is `None` if any file lacks a summary.
     let contents: Option<Vec<Contents>> = segments.iter().map(|segment| segment.contents).collect();
     let total = contents.iter().flatten().copied().reduce(Contents::and);
+
     let mut holes = view.partition.account.lost.clone();
-    let damaged = view
-        .files()
-        .filter(|(segment, _)| segment.is_damaged)
-        .map(|(_, offsets)| offsets);
-    damaged
-        .chain(view.unreached())
-        .for_each(|offsets| holes.insert(offsets));
+    for (segment, offsets) in view.files() {
+        if segment.is_damaged {
+            holes.insert(offsets);
+        }
+    }
+    if let Some(offsets) = view.unreached() {
+        holes.insert(offsets);
+    }
+
+    let topic = &stored.source;
     let parts = [
         ("configs", topic.configs.is_some()),
         ("acls", topic.acls.is_some()),
         ("groups", topic.groups.is_some()),
         ("schemas", topic.schemas.is_some()),
     ];
+
     Holding {
         records: contents.map(|_| total.map_or(0, |total| total.records)),
         oldest_ms: total.map(|total| total.oldest_ms).filter(|ms| *ms >= 0),
@@ -110,23 +119,23 @@ fn holding(view: View<'_>, stored: &Stored) -> Holding {
 }
 
 impl Backup {
-    /// Only reads the manifest.
+    /// Describes each partition of the topics. It only reads the manifest.
     ///
     /// # Errors
-    /// It has no such topic.
+    /// The backup lacks one of the topics.
     pub fn holdings(&self, topics: &[String]) -> Result<Vec<Holding>> {
-        let mut all = Vec::new();
+        let mut holdings = Vec::new();
         for topic in topics {
             let stored = self.stored(topic)?;
-            all.extend(self.manifest.views(topic).map(|view| holding(view, stored)));
+            holdings.extend(self.manifest.views(topic).map(|view| holding(view, stored)));
         }
-        Ok(all)
+        Ok(holdings)
     }
 
     /// Reads every file of some partitions. `watcher` counts the files.
     ///
     /// # Errors
-    /// The store does not answer, or a file is encrypted to other keys than the given ones.
+    /// The store does not respond, or a file is encrypted to other keys than the given ones.
     pub async fn check(&self, partitions: Vec<TopicPartition>, watcher: &dyn Watcher) -> Result<Vec<Checked>> {
         let views = partitions
             .into_iter()
@@ -138,7 +147,7 @@ impl Backup {
             .await
     }
 
-    async fn check_partition(&self, view: View<'_>, watcher: &dyn Watcher) -> Result<Checked> {
+    async fn check_partition(&self, view: PartitionView<'_>, watcher: &dyn Watcher) -> Result<Checked> {
         let mut checked = Checked {
             partition: view.name.clone(),
             files: view.partition.segments.len(),
@@ -146,19 +155,16 @@ impl Backup {
             damaged: Vec::new(),
             gaps: self.gaps(&view.name, 0),
         };
-        let mut archived = 0;
+        let mut archived_count = 0;
 
         for (segment, offsets) in view.files() {
-            let (Self { store, keys, .. }, partition, own) = (self.clone(), view.name.clone(), segment.clone());
-            let read = aside(move || match own.open(&*store, &partition)? {
-                Ok(_) if own.encoding.is_encrypted() && keys.is_empty() => Ok(Ok(None)),
-                Ok(file) => file.contents(&keys).map(Ok),
-                Err(flaw) => Ok(Err(flaw)),
-            });
-            match read.await {
-                Err(Error::Archived(_)) => archived += 1,
-                Err(e) => return Err(e),
-                Ok(Ok(contents)) => checked.records = checked.records.zip(contents).map(|(sum, own)| sum + own.records),
+            match self.check_file(&view.name, segment).await {
+                Ok(Ok(contents)) => {
+                    checked.records = match (checked.records, contents) {
+                        (Some(sum), Some(contents)) => Some(sum + contents.records),
+                        _ => None,
+                    };
+                }
                 Ok(Err(flaw)) => {
                     let name = segment.name(&view.name);
                     let damage = Damage {
@@ -170,23 +176,48 @@ impl Backup {
                     checked.gaps.push(Shortfall::DamagedSource(damage));
                     checked.damaged.push(name);
                 }
+                Err(Error::Archived(_)) => archived_count += 1,
+                Err(e) => return Err(e),
             }
             watcher.advance(1);
         }
 
-        if archived > 0 {
-            checked.gaps.push(Shortfall::Archived(archived, view.name));
+        if archived_count > 0 {
+            checked.gaps.push(Shortfall::Archived(archived_count, view.name));
         }
         Ok(checked)
     }
 
-    /// Finds the files whose records are all older than a time. Without `named` topics, it takes all that expire in
-    /// their cluster, too.
+    /// Verifies a file's checksum, and summarizes its records unless it is encrypted and no key was given.
+    /// The two levels of errors are those of [`Segment::open`].
+    async fn check_file(
+        &self,
+        partition: &TopicPartition,
+        segment: &Segment,
+    ) -> Result<Result<Option<Contents>, Flaw>> {
+        let store = self.store.clone();
+        let keys = self.keys.clone();
+        let partition = partition.clone();
+        let segment = segment.clone();
+
+        run_blocking(move || match segment.open(&*store, &partition)? {
+            Ok(_) if segment.encoding.is_encrypted() && keys.is_empty() => Ok(Ok(None)),
+            Ok(file) => file.contents(&keys).map(Ok),
+            Err(flaw) => Ok(Err(flaw)),
+        })
+        .await
+    }
+
+    /// Plans to remove the files whose records are all older than `before_ms`.
+    ///
+    /// It prunes the `named` topics, or by default all topics whose records also expire in their cluster.
     ///
     /// # Errors
-    /// It has no such topic, another process writes to it, or the store does not answer.
+    /// The backup lacks a named topic, another process is writing to it, or the store does not respond.
     pub async fn plan_pruning(self, named: Vec<String>, before_ms: i64) -> Result<Pruning> {
-        named.iter().try_for_each(|topic| self.stored(topic).map(drop))?;
+        for topic in &named {
+            self.stored(topic)?;
+        }
         let Self {
             store,
             manifest,
@@ -194,31 +225,22 @@ impl Backup {
             keys,
             ..
         } = self;
-        aside(move || {
+
+        run_blocking(move || {
             store.check_writable()?;
-            let (mut manifest, mut partitions, mut spared) = (Arc::unwrap_or_clone(manifest), Vec::new(), Vec::new());
-            for (name, stored) in manifest
-                .topics
-                .iter_mut()
-                .filter(|(name, _)| named.is_empty() || named.contains(name))
-            {
+            let mut manifest = Arc::unwrap_or_clone(manifest);
+            let mut partitions = Vec::new();
+            let mut spared = Vec::new();
+
+            for (name, stored) in &mut manifest.topics {
                 if named.is_empty() && !stored.facts.expires() {
                     spared.push(name.clone());
-                    continue;
+                } else if named.is_empty() || named.contains(name) {
+                    stored.fill_in_contents(name, &*store, &keys)?;
+                    partitions.extend(stored.prune(name, before_ms));
                 }
-                for (n, partition) in (0..).zip(&mut stored.partitions) {
-                    for segment in partition
-                        .segments
-                        .iter_mut()
-                        .filter(|segment| segment.contents.is_none())
-                    {
-                        if let Ok(file) = segment.open(&*store, &TopicPartition::new(name.as_str(), n))? {
-                            segment.contents = file.contents(&keys)?;
-                        }
-                    }
-                }
-                partitions.extend(stored.prune(name, before_ms));
             }
+
             Ok(Pruning {
                 partitions,
                 spared,
@@ -232,69 +254,99 @@ impl Backup {
 }
 
 impl Pruning {
-    /// Replaces the manifest first, so that the backup is valid at any time.
+    /// Replaces the manifest, and only then deletes the files, so that the backup is valid at any time.
     ///
     /// # Errors
     /// The backup has changed since the plan, or a file cannot be deleted.
     pub async fn apply(mut self) -> Result {
-        aside(move || {
+        run_blocking(move || {
             if self.partitions.is_empty() {
                 return Ok(());
             }
 
-            // That includes what an earlier pruning has not got to. Newer unlisted files may be the only copy of their records.
-            let starts: HashMap<_, _> = self
-                .partitions
-                .iter()
-                .map(|pruned| (&pruned.partition, pruned.start))
-                .collect();
-            let mut files = unlisted::find(&self.manifest, self.store.list()?);
-            files.retain(|file| {
-                starts
-                    .get(&file.partition)
-                    .is_some_and(|start| file.base_offset < *start)
-            });
-
-            let names: Vec<_> = files.into_iter().map(|file| file.name).collect();
-            Claim::take(self.store, &mut self.manifest, Some(&self.revision))?.delete(&names)
+            let files = self.files_to_delete()?;
+            let claim = Claim::take(self.store, &mut self.manifest, Some(&self.revision))?;
+            claim.delete(&files)
         })
         .await
     }
+
+    /// Returns the files before the new start of each pruned partition, including those that an earlier pruning has
+    /// failed to delete. Unlisted files after the start stay, because they may hold the only copy of their records.
+    fn files_to_delete(&self) -> Result<Vec<String>> {
+        let starts: HashMap<_, _> = self
+            .partitions
+            .iter()
+            .map(|pruned| (&pruned.partition, pruned.start))
+            .collect();
+
+        let names = unlisted::find(&self.manifest, self.store.list()?)
+            .into_iter()
+            .filter(|file| {
+                starts
+                    .get(&file.partition)
+                    .is_some_and(|start| file.base_offset < *start)
+            })
+            .map(|file| file.name);
+        Ok(names.collect())
+    }
 }
 
-impl Stored {
-    /// Prunes the topic, if its records also expire in its cluster.
+impl StoredTopic {
+    /// Reads the files of format version 1, whose timestamps the manifest lacks. It skips damaged files.
+    fn fill_in_contents(&mut self, name: &str, store: &dyn Store, keys: &Keys) -> Result {
+        for (number, partition) in (0..).zip(&mut self.partitions) {
+            for segment in &mut partition.segments {
+                if segment.contents.is_none()
+                    && let Ok(file) = segment.open(store, &TopicPartition::new(name, number))?
+                {
+                    segment.contents = file.contents(keys)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Prunes the files that are older than `keep`, if the topic's records also expire in its cluster.
     pub fn expire(&mut self, name: &str, keep: Duration) -> Vec<Pruned> {
         if !self.facts.expires() {
             return Vec::new();
         }
-        self.prune(
-            name,
-            now_ms().saturating_sub(i64::try_from(keep.as_millis()).unwrap_or(i64::MAX)),
-        )
+
+        let keep_ms = i64::try_from(keep.as_millis()).unwrap_or(i64::MAX);
+        self.prune(name, now_ms().saturating_sub(keep_ms))
     }
 
-    /// Takes files off the start of each partition, so that no hole comes about. Records without a time stay.
+    /// Removes the files that are older than `before_ms` from the manifest, without deleting them.
+    ///
+    /// To leave no hole, it stops at the first file of a partition that is newer or has no timestamps.
     pub fn prune(&mut self, name: &str, before_ms: i64) -> Vec<Pruned> {
-        let mut all = Vec::new();
-        for ((n, own), offsets) in (0..).zip(&mut self.partitions).zip(&mut self.source.partitions) {
-            let if_old = |segment: &Segment| segment.contents.filter(|own| (0..before_ms).contains(&own.newest_ms));
-            let old = Vec::from_iter(own.segments.iter().map_while(if_old));
-            let gone = Vec::from_iter(own.segments.drain(..old.len()));
-            let Some(total) = old.into_iter().reduce(Contents::and) else {
+        let mut pruned = Vec::new();
+
+        for ((number, stored), offsets) in (0..).zip(&mut self.partitions).zip(&mut self.source.partitions) {
+            let old_contents: Vec<_> = stored
+                .segments
+                .iter()
+                .map_while(|segment| segment.contents)
+                .take_while(|contents| (0..before_ms).contains(&contents.newest_ms))
+                .collect();
+            let removed: Vec<_> = stored.segments.drain(..old_contents.len()).collect();
+            let Some(total) = old_contents.into_iter().reduce(Contents::and) else {
                 continue;
             };
+
             offsets.start = total.end;
-            own.account.lost = own.account.lost.within(&(total.end..i64::MAX));
-            let partition = TopicPartition::new(name, n);
-            all.push(Pruned {
-                files: gone.iter().map(|segment| segment.name(&partition)).collect(),
+            stored.account.lost = stored.account.lost.within(&(total.end..i64::MAX));
+
+            let partition = TopicPartition::new(name, number);
+            pruned.push(Pruned {
+                files: removed.iter().map(|segment| segment.name(&partition)).collect(),
                 records: total.records,
-                bytes: gone.iter().map(|segment| segment.bytes).sum(),
+                bytes: removed.iter().map(|segment| segment.bytes).sum(),
                 start: total.end,
                 partition,
             });
         }
-        all
+        pruned
     }
 }

@@ -1,7 +1,8 @@
-//! The right to change a backup.
+//! Ensures that only one writer at a time can change a backup.
 //!
-//! In a directory, a lock keeps a second writer out. In a bucket, the second one takes over: it replaces the manifest, after
-//! which the first cannot. So a writer that was killed leaves nothing to wait for.
+//! In a directory, a file lock keeps a second writer out. A bucket has no locks, so there the second writer takes over:
+//! it replaces the manifest, and from then on the first writer's conditional writes of the manifest fail. In both
+//! cases, nobody has to wait for a writer that was killed.
 
 use std::fs::File;
 use std::sync::Arc;
@@ -13,15 +14,20 @@ use super::manifest::Manifest;
 use super::store::{MANIFEST, Revision, Store};
 use crate::error::{Error, Result, about, refused};
 
+/// The right to change a backup.
 #[derive(Debug)]
 pub(super) struct Claim {
     pub store: Arc<dyn Store>,
+    /// The revision of the manifest that this writer has stored last.
     revision: Mutex<Revision>,
+    /// `None` in a bucket.
     lock: Option<File>,
 }
 
 impl Claim {
-    /// Stores the manifest under a new number. The unlisted files that were found before this call can be deleted after it.
+    /// Stores the manifest with a new run number, on the condition that it still has the revision `before`.
+    ///
+    /// An earlier writer can then no longer commit, so unlisted files that were found before this call can be deleted.
     pub fn take(store: Arc<dyn Store>, manifest: &mut Manifest, before: Option<&Revision>) -> Result<Self> {
         let lock = store.lock()?;
         let mut replace = || {
@@ -30,14 +36,17 @@ impl Claim {
             store.replace_manifest(bytes, before)
         };
         let revision = Mutex::new(replace()?);
+
+        // Without a lock, safety depends on conditional writes, so this tests them. `before` is outdated now, and the
+        // server must reject a second write with it.
         if lock.is_none() {
             match replace() {
                 Err(Error::Overtaken(_)) => {}
                 Err(e) => return Err(e),
                 Ok(_) => {
                     return Err(refused(format!(
-                        "{}: the server ignores conditions on writes, so two writers could damage the backup; upgrade it, or \
-                         back up to a directory and upload that",
+                        "{}: the server ignores conditions on writes, so two writers could damage the backup; upgrade \
+                         it, or back up to a directory and upload that",
                         store.path(MANIFEST).display()
                     )));
                 }
@@ -46,11 +55,12 @@ impl Claim {
         Ok(Self { store, revision, lock })
     }
 
-    /// Whether no other writer can be at work.
+    /// Whether a lock guarantees that no other writer is running.
     pub fn is_exclusive(&self) -> bool {
         self.lock.is_some()
     }
 
+    /// Replaces the manifest. Fails with [`Error::Overtaken`] if another writer has taken over.
     pub fn commit(&self, manifest: Bytes) -> Result {
         let mut revision = self.revision.lock();
         *revision = self.store.replace_manifest(manifest, Some(&revision))?;

@@ -1,4 +1,4 @@
-//! The format of `manifest.json`.
+//! The format of `manifest.json`, which lists a backup's topics, partitions and files.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -18,27 +18,28 @@ use crate::accounting::account::Account;
 use crate::error::{Error, Result, about};
 use crate::inventory::{Facts, Topic};
 
-/// The checksum covers the fields of these types, so a new field takes a new version.
+/// The newest format version. The checksum is computed from the parsed types, so an older kt that drops an unknown
+/// field would see a mismatch. A new field therefore needs a new version.
 const VERSION: u64 = 3;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Manifest {
-    /// The id of the cluster that it comes from.
+    /// The id of the source cluster.
     pub origin: String,
-    /// The ranges, filters and masks that it was made with.
+    /// The ranges, filters and masks that the backup was made with.
     pub settings: String,
-    /// A random number of the run that has written it.
+    /// A random number that identifies the run which wrote this manifest.
     #[serde(default)]
     pub run: u32,
     #[serde(default)]
     pub packing: Packing,
-    /// By their names in the backup.
-    pub topics: BTreeMap<String, Stored>,
+    /// The topics, by their names in the backup.
+    pub topics: BTreeMap<String, StoredTopic>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Stored {
-    /// With its name in the cluster, and the offsets that have been read.
+pub(super) struct StoredTopic {
+    /// The topic under its name in the source cluster. Its partitions have the offsets that have been backed up.
     pub source: Topic,
     #[serde(default)]
     pub facts: Facts,
@@ -47,13 +48,15 @@ pub(super) struct Stored {
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Partition {
-    /// The end that the last run set out for.
+    /// The end offset that the last run intended to reach.
     pub goal: i64,
+    /// The files, in the order of their offsets.
     pub segments: Vec<Segment>,
     #[serde(flatten)]
     pub account: Account,
 }
 
+/// The top level of the JSON file. `backup` is the [`Manifest`], and `crc32c` is its checksum.
 #[derive(Serialize, Deserialize)]
 struct Envelope<T> {
     version: u64,
@@ -61,21 +64,21 @@ struct Envelope<T> {
     backup: Option<T>,
 }
 
-/// A partition, with what its topic says about it.
-pub(super) struct View<'a> {
+/// A partition together with its name and its offsets, which the manifest stores with the topic.
+pub(super) struct PartitionView<'a> {
     pub name: TopicPartition,
     pub offsets: Range<i64>,
     pub partition: &'a Partition,
 }
 
-/// Independent of white space.
+/// The checksum of the compact JSON, so that reformatting the file does not invalidate it.
 fn checksum(content: &impl Serialize) -> serde_json::Result<u32> {
     let mut sum = crc32c::Crc32cWriter::new(std::io::sink());
     serde_json::to_writer(std::io::BufWriter::new(&mut sum), content)?;
     Ok(sum.crc32c())
 }
 
-/// Version 1 sorts the keys, for which the whole manifest has to be a tree in memory.
+/// The checksum of format version 1. It sorts the keys, which needs the whole manifest as a JSON tree in memory.
 fn sorted_checksum(json: &str) -> serde_json::Result<u32> {
     let mut content: Value = serde_json::from_str(json)?;
     content.sort_all_objects();
@@ -83,7 +86,7 @@ fn sorted_checksum(json: &str) -> serde_json::Result<u32> {
 }
 
 impl Manifest {
-    /// `None` if the store has none.
+    /// Reads and validates the manifest. Returns `None` if the store has no manifest.
     pub fn read(store: &dyn Store) -> Result<Option<(Self, Revision)>> {
         let Some((bytes, revision)) = store.manifest()? else {
             return Ok(None);
@@ -94,6 +97,7 @@ impl Manifest {
             why: why.to_string(),
             advice: "use another copy of it",
         };
+
         let text = kt_formats::text::decode_keeping_line_ends(&bytes).map_err(|e| damaged(&e))?;
         drop(bytes);
         let file: Envelope<&RawValue> = serde_json::from_str(&text).map_err(|e| damaged(&e))?;
@@ -103,6 +107,7 @@ impl Manifest {
                 file.version
             )));
         }
+
         let json = file.backup.map_or("null", RawValue::get);
         let manifest: Self = serde_json::from_str(json).map_err(|e| damaged(&e))?;
         let sum = if file.version == 1 {
@@ -113,8 +118,9 @@ impl Manifest {
         if file.crc32c != Some(sum.map_err(|e| damaged(&e))?) {
             return Err(damaged(&"its checksum does not match"));
         }
+
         for (name, stored) in &manifest.topics {
-            // Names become paths.
+            // Topic names become paths, so an invalid name could lead out of the backup.
             kt_formats::topic_name::validate(name).map_err(|e| damaged(&e))?;
             if stored.partitions.len() != stored.source.partitions.len() {
                 return Err(damaged(&format!("the partitions of {name} are inconsistent")));
@@ -123,7 +129,7 @@ impl Manifest {
         Ok(Some((manifest, revision)))
     }
 
-    /// The oldest version that has all fields in use, so that earlier releases can restore most backups.
+    /// The oldest format version that has all the fields in use, so that earlier releases can restore most backups.
     fn version(&self) -> u64 {
         let has_offset_metadata = self
             .topics
@@ -132,7 +138,8 @@ impl Manifest {
         if has_offset_metadata { VERSION } else { 2 }
     }
 
-    /// A hash of all but the times of completeness, which advance even if nothing happens.
+    /// A hash that shows whether the topics have changed. It ignores the value of `complete_ms`, which advances even if
+    /// no records arrive.
     pub fn content_hash(&self) -> serde_json::Result<u64> {
         let mut hasher = DefaultHasher::new();
 
@@ -151,33 +158,36 @@ impl Manifest {
             crc32c: Some(checksum(self)?),
             backup: Some(self),
         };
+
         let mut bytes = Vec::new();
-        // Tabs make it a quarter smaller than spaces.
+        // Indenting with tabs makes the file a quarter smaller than with spaces.
         let tabs = serde_json::ser::PrettyFormatter::with_indent(b"\t");
         file.serialize(&mut serde_json::Serializer::with_formatter(&mut bytes, tabs))?;
         bytes.push(b'\n');
         Ok(bytes.into())
     }
 
-    pub fn view(&self, name: TopicPartition) -> Option<View<'_>> {
-        let (stored, n) = (self.topics.get(&*name.topic)?, name.partition as usize);
-        Some(View {
-            offsets: stored.source.partitions.get(n)?.clone(),
-            partition: stored.partitions.get(n)?,
+    pub fn view(&self, name: TopicPartition) -> Option<PartitionView<'_>> {
+        let stored = self.topics.get(&*name.topic)?;
+        let index = name.partition as usize;
+        Some(PartitionView {
+            offsets: stored.source.partitions.get(index)?.clone(),
+            partition: stored.partitions.get(index)?,
             name,
         })
     }
 
     /// The partitions of a topic.
-    pub fn views<'a>(&'a self, topic: &'a str) -> impl Iterator<Item = View<'a>> {
-        (0..).map_while(move |n| self.view(TopicPartition::new(topic, n)))
+    pub fn views<'a>(&'a self, topic: &'a str) -> impl Iterator<Item = PartitionView<'a>> {
+        (0..).map_while(move |number| self.view(TopicPartition::new(topic, number)))
     }
 }
 
-impl View<'_> {
-    /// Each file, with the offsets that it may have.
+impl PartitionView<'_> {
+    /// Returns each file with the range of offsets that it covers.
     pub fn files(&self) -> impl Iterator<Item = (&Segment, Range<i64>)> {
         let segments = &self.partition.segments;
+        // Format version 1 does not store the end of a file, so there a file reaches up to the next one.
         let bounds = segments
             .iter()
             .skip(1)
@@ -189,7 +199,7 @@ impl View<'_> {
         })
     }
 
-    /// What a run that was cut short has not reached.
+    /// The offsets that the last run did not reach, if it was interrupted.
     pub fn unreached(&self) -> Option<Range<i64>> {
         (self.offsets.end < self.partition.goal).then_some(self.offsets.end..self.partition.goal)
     }

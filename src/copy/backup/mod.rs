@@ -1,7 +1,17 @@
-//! A backup, in a directory or a bucket: `manifest.json`, and files of batches with the offsets of the source.
+//! Writes and reads backups. A backup is a directory or a bucket with a `manifest.json`, and with files of record
+//! batches that keep the offsets of the source.
 //!
-//! Only what the manifest lists counts. It is replaced once the files are stored, so a backup that was cut short is valid up
-//! to its last manifest. A run never changes the files of an earlier one.
+//! Only the files that the manifest lists belong to the backup, so only replacing the manifest changes it. A run first
+//! stores its files, and then replaces the manifest, on the condition that no other writer has done so. An interrupted
+//! backup is therefore valid up to its last manifest. A run never changes the files of an earlier run.
+//!
+//! Read the modules in this order:
+//!
+//! 1. `manifest` and `segment` define the format, and `packing` compresses and encrypts the files.
+//! 2. `store` hides the difference between a directory and a bucket.
+//! 3. `prepare` checks a backup before a run, `claim` keeps other writers out, `unlisted` cleans up after interrupted
+//!    runs, and `write` adds the records.
+//! 4. `read` reads the records back, and `care` describes, checks and prunes a backup.
 
 mod care;
 mod claim;

@@ -1,7 +1,7 @@
-//! Compresses and encrypts the parts of a file.
+//! Compresses the files of a backup with zstd, and encrypts them with age.
 //!
-//! A file is its parts one after another, each a zstd frame or an age file of its own. So a writer can add to a file that it
-//! cannot read.
+//! A file is a sequence of parts, and each part is a complete zstd frame or a complete age file. So a writer can append
+//! to an encrypted file with only the public key.
 
 use std::fmt;
 use std::io::{self, BufReader, Read, Write};
@@ -19,7 +19,7 @@ use crate::error::{Result, about};
 const AGE_START: &[u8] = b"age-encryption.org/v1\n";
 const BLOCK_BYTES: usize = 128 << 10;
 
-/// A public key of age.
+/// An age public key, to which files are encrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Recipient(String);
@@ -81,7 +81,7 @@ impl Encoding {
     }
 }
 
-/// Keeps what is written in blocks, since one buffer that grows would take twice the memory.
+/// Collects output as separate chunks, because a single growing buffer would take twice the memory.
 #[derive(Default)]
 struct Chunks(Vec<Bytes>);
 
@@ -106,16 +106,19 @@ impl Packing {
         }
     }
 
+    /// Turns the bytes of one part into the bytes to store.
     pub(super) fn pack(&self, mut chunks: Vec<Bytes>) -> io::Result<Vec<Bytes>> {
         if self.is_compressed {
             let mut frame = zstd::Encoder::new(Chunks::default(), 1)?;
             chunks.into_iter().try_for_each(|chunk| frame.write_all(&chunk))?;
             chunks = frame.finish()?.0;
         }
+
         if !self.recipients.is_empty() {
             let keys: Result<Vec<_>, _> = self.recipients.iter().map(Recipient::key).collect();
             let keys = keys.map_err(io::Error::other)?;
             let encryptor = Encryptor::with_recipients(keys.iter().map(|key| &**key)).map_err(io::Error::other)?;
+
             let mut file = encryptor.wrap_output(Chunks::default())?;
             chunks.into_iter().try_for_each(|chunk| file.write_all(&chunk))?;
             chunks = file.finish()?.0;
@@ -124,7 +127,7 @@ impl Packing {
     }
 }
 
-/// Secret keys of age.
+/// The age secret keys that decrypt a backup.
 #[derive(Clone, Default)]
 pub struct Keys(Arc<Vec<Box<dyn Identity + Send + Sync>>>);
 
@@ -135,14 +138,17 @@ impl fmt::Debug for Keys {
 }
 
 impl Keys {
+    /// Reads the keys from identity files.
+    ///
     /// # Errors
-    /// A file is not one of `age-keygen`.
+    /// A file cannot be read, or is not an identity file from `age-keygen`.
     pub fn read(files: &[PathBuf]) -> Result<Self> {
         const EXPECTED: &str = "expected an identity file from age-keygen, with a line AGE-SECRET-KEY-...";
         let mut keys = Vec::new();
         for path in files {
             let text = kt_formats::text::read_settings_or_windows_1252(path).map_err(about(path))?;
-            let text = Vec::from_iter(text.lines().map(str::trim)).join("\n");
+            let text = text.lines().map(str::trim).collect::<Vec<_>>().join("\n");
+
             let file =
                 IdentityFile::from_buffer(text.as_bytes()).map_err(|e| about(path)(format!("{e}; {EXPECTED}")))?;
             let found = file.into_identities().map_err(about(path))?;
@@ -158,26 +164,28 @@ impl Keys {
         self.0.is_empty()
     }
 
-    /// Calls `each` with the plain bytes of a file, or of each of its parts, until it returns `false`.
+    /// Calls `each` with a reader of the unpacked bytes, until `each` returns `false`. An encrypted file takes one call
+    /// per part, and any other file a single call.
     pub(super) fn unpack(
         &self,
         encoding: Encoding,
         mut file: impl Read,
         each: &mut dyn FnMut(&mut dyn Read) -> io::Result<bool>,
     ) -> io::Result<()> {
-        let mut inflate = |part: &mut dyn Read| match encoding {
+        let mut decompress = |part: &mut dyn Read| match encoding {
             Encoding::Plain | Encoding::Age => each(part),
             Encoding::Zstd | Encoding::ZstdAge => each(&mut zstd::Decoder::new(part)?),
         };
         if !encoding.is_encrypted() {
-            return inflate(&mut file).map(drop);
+            return decompress(&mut file).map(drop);
         }
-        let mut parts = Parts {
+
+        let mut parts = AgeParts {
             file,
-            ahead: BytesMut::new(),
-            certain: 0,
+            buffer: BytesMut::new(),
+            readable: 0,
         };
-        while parts.begin()? {
+        while parts.next_part()? {
             let keys = self.0.iter().map(|key| &**key as &dyn Identity);
             let opened = Decryptor::new_buffered(BufReader::new(&mut parts)).and_then(|part| part.decrypt(keys));
             let mut part = opened.map_err(|e| match e {
@@ -186,7 +194,7 @@ impl Keys {
                 }
                 other => io::Error::other(other),
             })?;
-            if !inflate(&mut part)? {
+            if !decompress(&mut part)? {
                 break;
             }
         }
@@ -194,40 +202,45 @@ impl Keys {
     }
 }
 
-/// Reads up to the start of the next age file.
-struct Parts<R> {
+/// Splits concatenated age files. It reports the end of input wherever the next [`AGE_START`] begins.
+struct AgeParts<R> {
     file: R,
-    ahead: BytesMut,
-    /// How many of these bytes are known to belong to the current part.
-    certain: usize,
+    /// The bytes that have been read from the file, but not yet returned.
+    buffer: BytesMut,
+    /// How many bytes at the start of the buffer are known to belong to the current part.
+    readable: usize,
 }
 
-impl<R: Read> Parts<R> {
-    /// Returns whether the file may have more.
+impl<R: Read> AgeParts<R> {
+    /// Fills the buffer. Returns whether the file may have more bytes.
     fn fill(&mut self) -> io::Result<bool> {
-        let (mut block, wanted) = (Vec::new(), BLOCK_BYTES - self.ahead.len());
-        (&mut self.file).take(wanted as u64).read_to_end(&mut block)?;
-        self.ahead.extend_from_slice(&block);
-        Ok(block.len() == wanted)
+        let mut block = Vec::new();
+        let free = BLOCK_BYTES - self.buffer.len();
+        (&mut self.file).take(free as u64).read_to_end(&mut block)?;
+        self.buffer.extend_from_slice(&block);
+        Ok(block.len() == free)
     }
 
-    /// Goes on to the next part, if there is one.
-    fn begin(&mut self) -> io::Result<bool> {
+    /// Moves on to the next part. Returns `false` at the end of the file.
+    fn next_part(&mut self) -> io::Result<bool> {
         self.fill()?;
-        self.certain = self.ahead.len().min(AGE_START.len());
-        Ok(self.certain > 0)
+        // The part's own first line must not be mistaken for the start of the next part.
+        self.readable = self.buffer.len().min(AGE_START.len());
+        Ok(self.readable > 0)
     }
 }
 
-impl<R: Read> Read for Parts<R> {
+impl<R: Read> Read for AgeParts<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        if self.certain == 0 {
+        if self.readable == 0 {
+            // The end of the buffer may be the beginning of an `AGE_START`, so those bytes wait for the next fill.
             let undecided = if self.fill()? { AGE_START.len() } else { 0 };
-            self.certain = memchr::memmem::find(&self.ahead, AGE_START).unwrap_or(self.ahead.len() - undecided);
+            self.readable = memchr::memmem::find(&self.buffer, AGE_START).unwrap_or(self.buffer.len() - undecided);
         }
-        let count = self.certain.min(out.len());
-        self.ahead.copy_to_slice(&mut out[..count]);
-        self.certain -= count;
+
+        let count = self.readable.min(out.len());
+        self.buffer.copy_to_slice(&mut out[..count]);
+        self.readable -= count;
         Ok(count)
     }
 }
@@ -241,18 +254,18 @@ mod tests {
         for size in (BLOCK_BYTES - 50..BLOCK_BYTES + 30).chain([0, 1]) {
             let wanted = [size, 3].map(|size| [AGE_START, &vec![b'a'; size]].concat());
             let file = wanted.concat();
-            let mut parts = Parts {
+            let mut parts = AgeParts {
                 file: &file[..],
-                ahead: BytesMut::new(),
-                certain: 0,
+                buffer: BytesMut::new(),
+                readable: 0,
             };
             for part in wanted {
                 let mut read = Vec::new();
-                assert!(parts.begin().unwrap());
+                assert!(parts.next_part().unwrap());
                 parts.read_to_end(&mut read).unwrap();
                 assert!(read == part, "{size}");
             }
-            assert!(!parts.begin().unwrap());
+            assert!(!parts.next_part().unwrap());
         }
     }
 

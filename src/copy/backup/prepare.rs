@@ -1,6 +1,10 @@
-//! Checks a backup before a run adds to it.
+//! Checks a backup before a run adds to it, and then starts the run.
+//!
+//! [`Prepared::new`] changes nothing. [`Prepared::start`] claims the backup, stores the run's goals in the manifest,
+//! and returns the [`Writer`].
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,10 +12,11 @@ use kt_formats::TopicPartition;
 
 use super::care::Pruned;
 use super::claim::Claim;
-use super::manifest::{Manifest, Partition, Stored};
-use super::packing::{Packing, Recipient};
+use super::manifest::{Manifest, Partition, PartitionView, StoredTopic};
+use super::packing::Recipient;
 use super::read::Damage;
-use super::store::{Listing, Place, Revision, Store, aside};
+use super::segment::{Flaw, Segment};
+use super::store::{Listing, Place, Revision, Store, run_blocking};
 use super::unlisted;
 use super::write::Writer;
 use crate::catalog::Catalog;
@@ -22,13 +27,13 @@ use crate::planning::read_plan::ReadPlan;
 use crate::transfer::read_loop::Watcher;
 use crate::transfer::sink::{Earlier, SourcePartition};
 
-/// A backup as a target. Where nothing is said, files are packed as in its last run.
+/// The options for writing to a backup. Without `compresses` or `recipients`, the settings of the last run apply.
 #[derive(Clone, Debug)]
 pub struct Storing {
     pub place: Place,
     pub compresses: Option<bool>,
     pub recipients: Vec<Recipient>,
-    /// The age from which the run prunes its topics.
+    /// If set, the run prunes the files of its topics that are older than this.
     pub keep: Option<Duration>,
 }
 
@@ -38,10 +43,12 @@ pub(crate) struct Prepared {
     storing: Storing,
     store: Arc<dyn Store>,
     manifest: Manifest,
+    /// The revision of the stored manifest, or `None` for a new backup.
     revision: Option<Revision>,
-    /// The names in the backup, in the order of the inventory.
+    /// The names that this run's topics have in the backup, in the order of the inventory.
     names: Vec<String>,
     listing: Listing,
+    /// The files that the check has found damaged.
     pub damage: Vec<Damage>,
 }
 
@@ -50,55 +57,45 @@ impl Prepared {
         if options.restarts {
             return Err(refused("--restart does not delete a backup; choose another directory"));
         }
-        let fresh = Manifest {
+
+        let empty_manifest = Manifest {
             origin: inventory.origin.clone(),
             settings: options.settings.clone(),
             ..Manifest::default()
         };
         let names = options.names.clone();
-        let mut prepared = aside(move || Self::open(storing, fresh, names)).await?;
+        let mut prepared = run_blocking(move || Self::open(storing, empty_manifest, names)).await?;
+
         for (topic, name) in inventory.topics.iter().zip(&options.names) {
-            let Some(stored) = prepared.manifest.topics.get(name) else {
-                continue;
-            };
-            if stored.source.name != topic.name {
-                return Err(unfit(
-                    &prepared.storing.place,
-                    &format!("has topic {} under the name {name}", stored.source.name),
-                ));
-            }
-            let mut known = Catalog::of(&stored.source, &stored.facts);
-            if topic.schemas.is_none() && !known.schemas.is_empty() {
-                tell(&format!(
-                    "warning: the backup has schemas of topic {name}, but gets no new ones without --from-registry"
-                ));
-            }
-            known.merge(Catalog::of(topic, &Facts::default()))?;
+            prepared.check_topic(topic, name, tell)?;
         }
         prepared.choose_packing(tell)?;
         Ok(prepared)
     }
 
-    fn open(storing: Storing, fresh: Manifest, names: Vec<String>) -> Result<Self> {
-        let (place, store) = (&storing.place, storing.place.open()?);
+    /// Reads the manifest, which must have the origin and the settings of `empty_manifest`, and checks the files.
+    fn open(storing: Storing, empty_manifest: Manifest, names: Vec<String>) -> Result<Self> {
+        let place = &storing.place;
+        let store = place.open()?;
         store.check_writable()?;
+
         let (manifest, revision) = match Manifest::read(&*store)? {
-            Some((found, _)) if found.origin != fresh.origin => {
-                return Err(unfit(
-                    place,
-                    &format!("is a backup of cluster {}, not of {}", found.origin, fresh.origin),
-                ));
+            Some((found, _)) if found.origin != empty_manifest.origin => {
+                let why = format!(
+                    "is a backup of cluster {}, not of {}",
+                    found.origin, empty_manifest.origin
+                );
+                return Err(wrong_place(place, &why));
             }
-            Some((found, _)) if found.settings != fresh.settings => {
-                return Err(unfit(
-                    place,
-                    &format!("was made with other options: '{}'", found.settings),
-                ));
+            Some((found, _)) if found.settings != empty_manifest.settings => {
+                let why = format!("was made with other options: '{}'", found.settings);
+                return Err(wrong_place(place, &why));
             }
             Some((found, revision)) => (found, Some(revision)),
-            None if store.is_empty()? => (fresh, None),
-            None => return Err(unfit(place, "is neither empty nor a backup")),
+            None if store.is_empty()? => (empty_manifest, None),
+            None => return Err(wrong_place(place, "is neither empty nor a backup")),
         };
+
         let mut prepared = Self {
             storing,
             store,
@@ -113,16 +110,39 @@ impl Prepared {
         Ok(prepared)
     }
 
+    /// Checks that a source topic fits what the backup already has under `name`.
+    fn check_topic(&self, topic: &Topic, name: &str, tell: &dyn Fn(&str)) -> Result {
+        let Some(stored) = self.manifest.topics.get(name) else {
+            return Ok(());
+        };
+        if stored.source.name != topic.name {
+            let why = format!("has topic {} under the name {name}", stored.source.name);
+            return Err(wrong_place(&self.storing.place, &why));
+        }
+
+        let mut stored_catalog = Catalog::of(&stored.source, &stored.facts);
+        if topic.schemas.is_none() && !stored_catalog.schemas.is_empty() {
+            tell(&format!(
+                "warning: the backup has schemas of topic {name}, but gets no new ones without --from-registry"
+            ));
+        }
+
+        // This merge is only a trial. It fails if the registry now has a different schema under a stored id.
+        stored_catalog.merge(Catalog::of(topic, &Facts::default()))
+    }
+
     /// The usual file systems of macOS and Windows ignore case, so two topics could overwrite each other's files.
     fn check_names(&self) -> Result {
-        if !(cfg!(any(windows, target_os = "macos")) && matches!(self.storing.place, Place::Directory(_))) {
+        let is_directory = matches!(self.storing.place, Place::Directory(_));
+        let ignores_case = cfg!(any(windows, target_os = "macos")) && is_directory;
+        if !ignores_case {
             return Ok(());
         }
-        let mut seen = std::collections::HashMap::new();
+
+        let mut by_lowercase = HashMap::new();
         for name in self.manifest.topics.keys().chain(&self.names) {
-            if let Some(other) = seen
-                .insert(name.to_ascii_lowercase(), name)
-                .filter(|other| *other != name)
+            if let Some(other) = by_lowercase.insert(name.to_ascii_lowercase(), name)
+                && other != name
             {
                 return Err(refused(format!(
                     "the topics {other} and {name} differ only in case; on this system, each needs a backup of its own"
@@ -132,74 +152,102 @@ impl Prepared {
         Ok(())
     }
 
-    /// Reading all files each night would cost more than the run. So it compares their sizes, and reads the last of each
-    /// partition, whose records the source is most likely to have still.
+    /// Checks the files of this run's topics, and marks the damaged ones in the manifest.
     fn check_files(&mut self) -> Result {
-        let listing = self.store.list()?;
+        self.listing = self.store.list()?;
+
         for name in &self.names {
-            let mut flags = Vec::new();
+            // One flag for each file of the topic, in the order of the manifest.
+            let mut damage_flags = Vec::new();
             for view in self.manifest.views(name) {
-                let last = view.partition.segments.last().map(|last| last.base_offset);
                 for (segment, offsets) in view.files() {
-                    let file = segment.name(&view.name);
-                    let mut flaw = segment.check_size(listing.get(&file).copied()).err();
-                    if flaw.is_some() || segment.is_damaged || Some(segment.base_offset) == last {
-                        match segment.open(&*self.store, &view.name) {
-                            // Only its size can be checked.
-                            Err(Error::Archived(_)) => {}
-                            opened => flaw = opened?.err(),
-                        }
-                    }
-                    flags.push(flaw.is_some());
+                    let flaw = self.find_flaw(&view, segment)?;
+                    damage_flags.push(flaw.is_some());
+
                     if let Some(flaw) = flaw {
                         self.damage.push(Damage {
                             partition: view.name.clone(),
                             offsets,
-                            path: self.store.path(&file),
+                            path: self.store.path(&segment.name(&view.name)),
                             flaw,
                         });
                     }
                 }
             }
-            let Some(stored) = self.manifest.topics.get_mut(name) else {
-                continue;
-            };
-            for (segment, flag) in stored
-                .partitions
-                .iter_mut()
-                .flat_map(|own| &mut own.segments)
-                .zip(flags)
-            {
-                segment.is_damaged = flag;
+
+            if let Some(stored) = self.manifest.topics.get_mut(name) {
+                let segments = stored
+                    .partitions
+                    .iter_mut()
+                    .flat_map(|partition| &mut partition.segments);
+                for (segment, is_damaged) in segments.zip(damage_flags) {
+                    segment.is_damaged = is_damaged;
+                }
             }
         }
-        self.listing = listing;
         Ok(())
     }
 
-    fn choose_packing(&mut self, tell: &dyn Fn(&str)) -> Result {
-        // There, each byte costs more time than compressing it, and money.
-        let is_new_in_bucket = self.revision.is_none() && matches!(self.storing.place, Place::Bucket(_));
-        let Packing {
-            is_compressed,
-            recipients,
-        } = &mut self.manifest.packing;
-        *is_compressed = self.storing.compresses.unwrap_or(*is_compressed || is_new_in_bucket);
-        if !self.storing.recipients.is_empty() && self.storing.recipients != *recipients {
-            match (&self.revision, recipients.is_empty()) {
-                (Some(_), true) => tell("warning: the backup's existing files stay unencrypted"),
-                (Some(_), false) => tell("the backup's existing files still need the earlier keys"),
-                (None, _) => {}
-            }
-            recipients.clone_from(&self.storing.recipients);
+    /// Checks the size of a file, and for some files also the checksum.
+    ///
+    /// Reading every file in every run would cost more than the run itself. So this only reads suspicious files, and
+    /// the last file of each partition, whose records the source is most likely to still have.
+    fn find_flaw(&self, view: &PartitionView<'_>, segment: &Segment) -> Result<Option<Flaw>> {
+        let listed_size = self.listing.get(&segment.name(&view.name)).copied();
+        let size_flaw = segment.check_size(listed_size).err();
+
+        let last_segment = view.partition.segments.last();
+        let is_last = last_segment.is_some_and(|last| last.base_offset == segment.base_offset);
+        if size_flaw.is_none() && !segment.is_damaged && !is_last {
+            return Ok(None);
         }
-        let tried = self.manifest.packing.pack(Vec::new());
-        tried.map(drop).map_err(|e| refused(format!("--encrypt-to: {e}")))
+
+        match segment.open(&*self.store, &view.name) {
+            Ok(checked) => Ok(checked.err()),
+            // A file in archive storage cannot be read, so only its size is checked.
+            Err(Error::Archived(_)) => Ok(size_flaw),
+            Err(e) => Err(e),
+        }
     }
 
-    pub fn earlier(&self, own: SourcePartition) -> Option<Earlier> {
-        let name = &self.names[own.topic];
-        let view = self.manifest.view(TopicPartition::new(name.as_str(), own.number))?;
+    /// Decides how this run compresses and encrypts its files.
+    fn choose_packing(&mut self, tell: &dyn Fn(&str)) -> Result {
+        let is_new_backup = self.revision.is_none();
+        let packing = &mut self.manifest.packing;
+
+        // A new backup in a bucket is compressed by default, because uploading is slower than compressing, and storage
+        // costs money.
+        let is_new_in_bucket = is_new_backup && matches!(self.storing.place, Place::Bucket(_));
+        packing.is_compressed = self
+            .storing
+            .compresses
+            .unwrap_or(packing.is_compressed || is_new_in_bucket);
+
+        let recipients = &self.storing.recipients;
+        if !recipients.is_empty() && *recipients != packing.recipients {
+            if !is_new_backup {
+                if packing.recipients.is_empty() {
+                    tell("warning: the backup's existing files stay unencrypted");
+                } else {
+                    tell("the backup's existing files still need the earlier keys");
+                }
+            }
+            packing.recipients.clone_from(recipients);
+        }
+
+        // Packing an empty part tests the keys before anything is written.
+        packing
+            .pack(Vec::new())
+            .map_err(|e| refused(format!("--encrypt-to: {e}")))?;
+        Ok(())
+    }
+
+    /// Returns how far earlier runs have backed up a partition, if the backup has it.
+    pub fn earlier(&self, partition: SourcePartition) -> Option<Earlier> {
+        let name = &self.names[partition.topic];
+        let view = self
+            .manifest
+            .view(TopicPartition::new(name.as_str(), partition.number))?;
         Some(Earlier {
             topic_id: self.manifest.topics[name].source.id,
             next: view.offsets.end,
@@ -211,7 +259,7 @@ impl Prepared {
         self.manifest.packing.encoding().is_encrypted()
     }
 
-    /// What `--keep` is going to delete of the files that are there.
+    /// Returns the existing files that `--keep` will delete. It changes nothing.
     pub fn expiring(&self, facts: &[Facts]) -> Vec<Pruned> {
         let Some(keep) = self.storing.keep else {
             return Vec::new();
@@ -227,13 +275,8 @@ impl Prepared {
         pruned
     }
 
+    /// Claims the backup, stores the plan in its manifest, and clears the files that interrupted runs have left.
     pub async fn start(self, read_plan: &ReadPlan, watcher: &dyn Watcher) -> Result<Writer> {
-        let ReadPlan {
-            topics,
-            facts,
-            to_read: work,
-            ..
-        } = read_plan;
         let Self {
             storing,
             store,
@@ -243,53 +286,27 @@ impl Prepared {
             listing,
             ..
         } = self;
-        let known: HashSet<_> = manifest
+
+        let known_partitions: HashSet<_> = manifest
             .topics
             .keys()
             .flat_map(|topic| manifest.views(topic))
             .map(|view| view.name)
             .collect();
+        record_plan(&mut manifest, &names, read_plan)?;
 
-        for ((topic, facts), name) in topics.iter().zip(facts).zip(&names) {
-            manifest.topics.entry(name.clone()).or_default().update(topic, facts)?;
-        }
-        for range in &work.ranges {
-            let source = range.partition;
-            let span = &range.offsets;
-            let stored = manifest.topics.entry(names[source.topic].clone()).or_default();
-            let (offsets, partition) = (
-                &mut stored.source.partitions[source.number as usize],
-                &mut stored.partitions[source.number as usize],
-            );
-            if partition.segments.is_empty() {
-                offsets.start = span.start;
-            }
-            (offsets.end, partition.goal) = (span.start, span.end);
-            partition.account = work.accounts[&source].clone();
-        }
-
-        // A partition that has never been read must not pass for an empty one.
-        for skipped in
-            SourcePartition::all(topics).filter(|partition| read_plan.order.offline.contains(&partition.named(topics)))
-        {
-            let stored = manifest.topics.entry(names[skipped.topic].clone()).or_default();
-            let partition = &mut stored.partitions[skipped.number as usize];
-            if partition.account.began_ms.is_none() {
-                partition.goal = partition.goal.max(1);
-            }
-        }
-
-        let written: HashSet<_> = work
+        let run_partitions: HashSet<_> = read_plan
+            .to_read
             .accounts
             .keys()
             .map(|partition| TopicPartition::new(names[partition.topic].as_str(), partition.number))
             .collect();
-        let mut files = unlisted::find(&manifest, listing);
-        files.retain(|file| written.contains(&file.partition));
+        let mut unlisted_files = unlisted::find(&manifest, listing);
+        unlisted_files.retain(|file| run_partitions.contains(&file.partition));
 
-        let (writer, warning) = aside(move || {
+        let (writer, warning) = run_blocking(move || {
             let claim = Claim::take(store, &mut manifest, revision.as_ref())?;
-            let warning = unlisted::clear(&claim, &manifest, &known, files)?;
+            let warning = unlisted::clear(&claim, &manifest, &known_partitions, unlisted_files)?;
             Ok::<_, Error>((Writer::new(claim, manifest, names, storing.keep), warning))
         })
         .await?;
@@ -301,14 +318,49 @@ impl Prepared {
     }
 }
 
-fn unfit(place: &Place, why: &str) -> crate::Error {
+/// Enters the run's topics into the manifest, with the offsets at which each partition resumes and should end.
+fn record_plan(manifest: &mut Manifest, names: &[String], read_plan: &ReadPlan) -> Result {
+    let topics = &read_plan.topics;
+    for ((topic, facts), name) in topics.iter().zip(&read_plan.facts).zip(names) {
+        manifest.topics.entry(name.clone()).or_default().update(topic, facts)?;
+    }
+
+    for range in &read_plan.to_read.ranges {
+        let stored = manifest.topics.entry(names[range.partition.topic].clone()).or_default();
+        let index = range.partition.number as usize;
+        let stored_offsets = &mut stored.source.partitions[index];
+        let partition = &mut stored.partitions[index];
+
+        if partition.segments.is_empty() {
+            stored_offsets.start = range.offsets.start;
+        }
+        stored_offsets.end = range.offsets.start;
+        partition.goal = range.offsets.end;
+        partition.account = read_plan.to_read.accounts[&range.partition].clone();
+    }
+
+    // An offline partition that has never been read must not look empty. A goal above 0 marks it as incomplete.
+    let is_offline = |partition: &SourcePartition| read_plan.order.offline.contains(&partition.named(topics));
+    for offline in SourcePartition::all(topics).filter(is_offline) {
+        let stored = manifest.topics.entry(names[offline.topic].clone()).or_default();
+        let partition = &mut stored.partitions[offline.number as usize];
+        if partition.account.began_ms.is_none() {
+            partition.goal = partition.goal.max(1);
+        }
+    }
+    Ok(())
+}
+
+fn wrong_place(place: &Place, why: &str) -> crate::Error {
     refused(format!("{place} {why}; choose another directory"))
 }
 
-impl Stored {
-    /// Takes what the source has now, and keeps what this run was not asked for.
+impl StoredTopic {
+    /// Takes over the current state of the source topic. If this run does not copy configs, ACLs, groups or schemas,
+    /// the stored ones stay.
     fn update(&mut self, topic: &Topic, facts: &Facts) -> Result {
-        let (old, new) = (std::mem::take(&mut self.source), topic.clone());
+        let old = std::mem::take(&mut self.source);
+        let new = topic.clone();
         self.source = Topic {
             partitions: old.partitions,
             configs: new.configs.or(old.configs),
@@ -320,45 +372,53 @@ impl Stored {
         };
         self.facts.cleanup = facts.cleanup.or(self.facts.cleanup);
         self.set_groups(topic, facts);
-        let count = topic.partitions.len().max(self.partitions.len());
-        self.source.partitions.resize(count, 0..0);
-        self.partitions.resize(count, Partition::default());
-        match topic.schemas {
-            Some(_) => self.add_schemas(Catalog::of(topic, facts)),
-            None => Ok(()),
+
+        let partition_count = topic.partitions.len().max(self.partitions.len());
+        self.source.partitions.resize(partition_count, 0..0);
+        self.partitions.resize(partition_count, Partition::default());
+
+        if topic.schemas.is_some() {
+            self.add_schemas(Catalog::of(topic, facts))?;
         }
+        Ok(())
     }
 
-    /// A group that was deleted or has expired stays, until pruning has passed all its offsets.
+    /// Merges the source's current group offsets into the stored ones.
     pub fn set_groups(&mut self, topic: &Topic, facts: &Facts) {
         let Some(current) = &topic.groups else { return };
 
-        let logs = &self.source.partitions;
-        let merge = |stored: &mut Groups, current: &Groups| {
-            stored.retain(|_, offsets| {
-                offsets
-                    .iter()
-                    .any(|(number, offset)| logs.get(*number as usize).is_some_and(|log| *offset >= log.start))
-            });
-            for (group, offsets) in current {
-                stored.entry(group.clone()).or_default().extend(offsets);
-            }
-        };
-
+        let partitions = &self.source.partitions;
         let groups = self.source.groups.get_or_insert_default();
-        merge(groups, current);
-        merge(&mut self.facts.share_groups, &facts.share_groups);
+        merge_groups(groups, current, partitions);
+        merge_groups(&mut self.facts.share_groups, &facts.share_groups, partitions);
 
-        self.facts
-            .offset_metadata
-            .retain(|group, _| groups.contains_key(group) && !current.contains_key(group));
-        self.facts.offset_metadata.extend(facts.offset_metadata.clone());
+        // Old metadata only stays for the groups that are in the backup, but no longer in the source.
+        let metadata = &mut self.facts.offset_metadata;
+        metadata.retain(|group, _| groups.contains_key(group) && !current.contains_key(group));
+        metadata.extend(facts.offset_metadata.clone());
     }
 
     pub fn add_schemas(&mut self, new: Catalog) -> Result {
-        let mut all = Catalog::of(&self.source, &self.facts);
-        all.merge(new)?;
-        (self.source.schemas, self.facts.usage) = (Some(all.schemas), all.usage);
+        let mut merged = Catalog::of(&self.source, &self.facts);
+        merged.merge(new)?;
+
+        self.source.schemas = Some(merged.schemas);
+        self.facts.usage = merged.usage;
         Ok(())
+    }
+}
+
+/// A group that was deleted or has expired in the source stays in the backup, until pruning has passed all its offsets.
+/// `partitions` has the offsets that the backup holds of each partition.
+fn merge_groups(stored: &mut Groups, current: &Groups, partitions: &[Range<i64>]) {
+    stored.retain(|_, offsets| {
+        offsets.iter().any(|(number, offset)| {
+            let held = partitions.get(*number as usize);
+            held.is_some_and(|held| *offset >= held.start)
+        })
+    });
+
+    for (group, offsets) in current {
+        stored.entry(group.clone()).or_default().extend(offsets);
     }
 }

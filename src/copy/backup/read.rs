@@ -1,4 +1,4 @@
-//! Opens and reads a backup. A damaged file is named and passed over.
+//! Opens a backup and reads its records. A damaged file is reported and skipped, so that the rest can be restored.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -12,10 +12,10 @@ use kt_ops::records::Span;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
-use super::manifest::{Manifest, Stored};
+use super::manifest::{Manifest, StoredTopic};
 use super::packing::Keys;
 use super::segment::Flaw;
-use super::store::{Place, Revision, Store, aside};
+use super::store::{Place, Revision, Store, run_blocking};
 use crate::accounting::account::Account;
 use crate::accounting::ranges::{in_words, overlap};
 use crate::accounting::shortfall::Shortfall;
@@ -23,8 +23,9 @@ use crate::error::{Result, refused};
 use crate::inventory::{Facts, Inventory, Topic, With};
 use crate::transfer::source::{Load, Step};
 
+/// Batches are passed on in loads of about this size.
 const LOAD_BYTES: usize = 1 << 20;
-/// How many partitions are read at a time, so that the target can write them side by side.
+/// How many partitions are read at a time, so that the target can write them concurrently.
 pub(super) const READERS: usize = 3;
 
 /// A backup as it was when it was opened.
@@ -37,7 +38,7 @@ pub struct Backup {
     pub(super) keys: Keys,
 }
 
-/// A file that is not as it was written.
+/// A file that is missing, truncated or corrupt, and the offsets that this affects.
 #[derive(Clone, Debug)]
 pub struct Damage {
     pub partition: TopicPartition,
@@ -64,10 +65,12 @@ impl fmt::Display for Damage {
 }
 
 impl Backup {
+    /// Reads the manifest. `keys` are only needed to read encrypted files.
+    ///
     /// # Errors
     /// The place has no manifest, or a damaged one.
     pub async fn open(place: Place, keys: Keys) -> Result<Self> {
-        aside(move || Self::open_blocking(place, keys)).await
+        run_blocking(move || Self::open_blocking(place, keys)).await
     }
 
     pub(crate) fn open_blocking(place: Place, keys: Keys) -> Result<Self> {
@@ -91,13 +94,13 @@ impl Backup {
         self.manifest.topics.keys().cloned().collect()
     }
 
-    pub(super) fn stored(&self, name: &str) -> Result<&Stored> {
-        let has = || kt_client::wording::brief(&self.topics());
+    pub(super) fn stored(&self, name: &str) -> Result<&StoredTopic> {
+        let list_topics = || kt_client::wording::brief(&self.topics());
         let stored = self.manifest.topics.get(name);
-        stored.ok_or_else(|| refused(format!("the backup has no topic '{name}', only {}", has())))
+        stored.ok_or_else(|| refused(format!("the backup has no topic '{name}', only {}", list_topics())))
     }
 
-    /// With all that went along.
+    /// Returns a topic under its name in the backup, with the configs, ACLs, groups and schemas that were stored.
     pub(crate) fn topic(&self, name: &str) -> Result<Topic> {
         Ok(Topic {
             name: name.to_owned(),
@@ -126,6 +129,7 @@ impl Backup {
             .unwrap_or_default()
     }
 
+    /// Describes the topics as the source of a copy. Fails if the backup lacks a part that `with` requests.
     pub(crate) fn inventory(&self, names: &[String], with: With) -> Result<Inventory> {
         let topic = |name: &String| {
             let mut topic = self.topic(name)?;
@@ -144,11 +148,13 @@ impl Backup {
         })
     }
 
-    /// What the backup set out to store of a partition from an offset on, and lacks.
+    /// Returns the offsets that the backup should have but lacks: the losses at or after `from`, and the offsets that
+    /// an interrupted run did not reach.
     pub(crate) fn gaps(&self, partition: &TopicPartition, from: i64) -> Vec<Shortfall> {
         let Some(view) = self.manifest.view(partition.clone()) else {
             return Vec::new();
         };
+
         let mut gaps = Vec::new();
         for lost in view.partition.account.lost.within(&(from..i64::MAX)).iter() {
             gaps.push(Shortfall::NeverBackedUp {
@@ -165,48 +171,69 @@ impl Backup {
         gaps
     }
 
-    /// An offset before which the partition has no record of this time or a later one.
-    pub(crate) fn offset_at(&self, partition: TopicPartition, ms: i64) -> Option<i64> {
+    /// Returns an offset before which all records are older than `timestamp_ms`. It only looks at the manifest, so the
+    /// offset is the end of a file. Returns `None` if not even the first file is known to be older.
+    pub(crate) fn offset_at(&self, partition: TopicPartition, timestamp_ms: i64) -> Option<i64> {
         let view = self.manifest.view(partition)?;
-        let is_older = view
-            .partition
-            .segments
-            .iter()
-            .map_while(|file| file.contents.filter(|own| own.newest_ms < ms));
-        is_older.last().map(|contents| contents.end)
+        let segments = view.partition.segments.iter();
+
+        let last_older_file = segments
+            .map_while(|segment| segment.contents)
+            .take_while(|contents| contents.newest_ms < timestamp_ms)
+            .last()?;
+        Some(last_older_file.end)
     }
 
+    /// Starts up to [`READERS`] threads, which take the spans from a shared queue. They stop if the reader is dropped.
     pub(crate) fn read(&self, spans: Vec<Span>) -> Reader {
         kt_client::allocator::return_freed_memory();
-        let (sender, steps) = mpsc::channel(1);
-        let (count, waiting) = (spans.len().min(READERS), Arc::new(Mutex::new(VecDeque::from(spans))));
-        for _ in 0..count {
-            let (backup, waiting, sender) = (self.clone(), waiting.clone(), sender.clone());
-            drop(aside(move || {
-                let next = || waiting.lock().pop_front().filter(|_| !sender.is_closed());
-                if let Err(e) = std::iter::from_fn(next).try_for_each(|span| backup.read_span(span, &sender)) {
-                    // Nobody may be listening any more.
+        let (sender, receiver) = mpsc::channel(1);
+        let thread_count = spans.len().min(READERS);
+        let queue = Arc::new(Mutex::new(VecDeque::from(spans)));
+
+        for _ in 0..thread_count {
+            let backup = self.clone();
+            let queue = queue.clone();
+            let sender = sender.clone();
+
+            // The thread keeps running although its future is dropped.
+            drop(run_blocking(move || {
+                if let Err(e) = backup.read_queued_spans(&queue, &sender) {
+                    // Sending only fails if the reader is gone.
                     let _ = sender.blocking_send(Err(e));
                 }
             }));
         }
-        Reader(steps)
+        Reader(receiver)
     }
 
+    fn read_queued_spans(&self, queue: &Mutex<VecDeque<Span>>, sender: &mpsc::Sender<Result<Step>>) -> Result {
+        loop {
+            let next_span = queue.lock().pop_front();
+            match next_span {
+                Some(span) if !sender.is_closed() => self.read_span(span, sender)?,
+                _ => return Ok(()),
+            }
+        }
+    }
+
+    /// Reads a range of one partition, file by file.
     fn read_span(&self, span: Span, sender: &mpsc::Sender<Result<Step>>) -> Result {
         let Some(view) = self.manifest.view(span.partition) else {
             return Ok(());
         };
-        let (partition, wanted) = (&view.name, span.start..span.end.unwrap_or(view.offsets.end));
+        let partition = &view.name;
+        let requested = span.start..span.end.unwrap_or(view.offsets.end);
         let mut loader = Loader {
             sender,
             partition,
-            next: wanted.start,
+            next_offset: requested.start,
             batches: Vec::new(),
             bytes: 0,
         };
-        for (segment, offsets) in view.files() {
-            let offsets = overlap(&offsets, &wanted);
+
+        for (segment, file_offsets) in view.files() {
+            let offsets = overlap(&file_offsets, &requested);
             if offsets.is_empty() || sender.is_closed() {
                 continue;
             }
@@ -216,6 +243,7 @@ impl Backup {
                     self.place
                 )));
             }
+
             let end = offsets.end;
             match segment.open(&*self.store, partition)? {
                 Ok(file) => file.visit(&self.keys, |header, bytes| {
@@ -232,58 +260,65 @@ impl Backup {
                     }));
                 }
             }
-            loader.pass_on(end);
+            loader.flush(end);
         }
-        loader.pass_on(wanted.end);
+
+        loader.flush(requested.end);
         Ok(())
     }
 }
 
-/// Gathers the batches of a partition into loads.
+/// Collects the batches of a partition into loads, whose offset ranges follow each other without gaps.
 struct Loader<'a> {
     sender: &'a mpsc::Sender<Result<Step>>,
     partition: &'a TopicPartition,
-    /// Where the next load starts.
-    next: i64,
+    /// The offset at which the next load starts.
+    next_offset: i64,
     batches: Vec<Bytes>,
     bytes: usize,
 }
 
 impl Loader<'_> {
+    /// Adds a batch that ends at offset `end`. A batch that ends before the requested offsets is skipped.
     fn add(&mut self, batch: Bytes, end: i64) {
-        if end > self.next {
+        if end > self.next_offset {
             self.bytes += batch.len();
             self.batches.push(batch);
         }
         if self.bytes >= LOAD_BYTES {
-            self.pass_on(end);
+            self.flush(end);
         }
     }
 
-    fn pass_on(&mut self, end: i64) {
-        if end > self.next {
-            let load = Load {
-                partition: self.partition.clone(),
-                topic_id: uuid::Uuid::nil(),
-                offsets: self.next..end,
-                batches: std::mem::take(&mut self.batches),
-            };
-            (self.next, self.bytes) = (end, 0);
-            self.send(Step::Load(load));
+    /// Sends a load that reaches up to offset `end`, even if it has no batches.
+    fn flush(&mut self, end: i64) {
+        if end <= self.next_offset {
+            return;
         }
+
+        let load = Load {
+            partition: self.partition.clone(),
+            topic_id: uuid::Uuid::nil(),
+            offsets: self.next_offset..end,
+            batches: std::mem::take(&mut self.batches),
+        };
+        self.next_offset = end;
+        self.bytes = 0;
+        self.send(Step::Load(load));
     }
 
     fn send(&self, step: Step) {
-        // Reading ends soon if nobody listens.
+        // Sending only fails if the reader is gone. `read_span` notices that and stops.
         let _ = self.sender.blocking_send(Ok(step));
     }
 }
 
+/// Receives what the threads of [`Backup::read`] have read.
 #[derive(Debug)]
 pub(crate) struct Reader(mpsc::Receiver<Result<Step>>);
 
 impl Reader {
-    /// Cancel safe.
+    /// Returns [`Step::End`] once all threads have finished. Cancel safe.
     pub async fn next(&mut self) -> Result<Step> {
         self.0.recv().await.unwrap_or(Ok(Step::End))
     }

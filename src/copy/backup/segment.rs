@@ -1,4 +1,6 @@
-//! A file of batches: its entry in the manifest, and how it is checked and read.
+//! A *segment* is one file of record batches. This module has its entry in the manifest, and checks and reads the file.
+//!
+//! The checksum of the whole file is verified before any of its records are used.
 
 use std::io::{self, Read};
 use std::ops::Not;
@@ -13,35 +15,36 @@ use super::packing::{Encoding, Keys};
 use super::store::Store;
 use crate::error::{Result, about};
 
-/// A file up to this size is read once, as are all that kt writes to a bucket. A larger one is read twice: to check it,
-/// and to use it.
-const WHOLE_BYTES: u64 = 10 << 20;
+/// A file up to this size is read once and held in memory. That covers all files that kt writes to a bucket. A larger
+/// file is read twice, in blocks: first to check it, and then to use it.
+const IN_MEMORY_BYTES: u64 = 10 << 20;
 const BLOCK_BYTES: u64 = 2 << 20;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Segment {
     pub base_offset: i64,
-    /// The file is longer if its run was cut short.
+    /// The size that belongs to the backup. The file is longer if an interrupted run has appended to it.
     pub bytes: u64,
     pub crc32c: u32,
     #[serde(default)]
     pub encoding: Encoding,
-    /// Part of the name where there are no locks, so that no two writers have the same file.
+    /// The run's number. It is part of the file name in a store without locks, so that two writers never share a file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<u32>,
-    /// Version 1 does not tell.
+    /// `None` in format version 1.
     pub contents: Option<Contents>,
-    /// A run has found it damaged, so each later one checks it again.
+    /// Whether a run has found the file damaged. Each later run then checks it again.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub is_damaged: bool,
 }
 
+/// A summary of the records in a batch, a part or a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Contents {
-    /// The offset after its last record.
+    /// The offset after the last record.
     pub end: i64,
     pub records: i64,
-    /// Of a compressed batch, only the first record counts.
+    /// The oldest timestamp. Compressed batches are not unpacked for this, so only their first record counts.
     pub oldest_ms: i64,
     pub newest_ms: i64,
 }
@@ -61,11 +64,12 @@ impl Contents {
             end: header.next_offset(),
             records: header.record_count.into(),
             oldest_ms,
-            // Some producers leave the maximum at -1.
+            // Some producers leave `max_timestamp` at -1.
             newest_ms: header.max_timestamp.max(header.base_timestamp),
         }
     }
 
+    /// Combines this summary with that of the records which follow.
     pub fn and(self, later: Self) -> Self {
         Self {
             end: later.end,
@@ -76,6 +80,7 @@ impl Contents {
     }
 }
 
+/// How a file is damaged.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 pub(super) enum Flaw {
     #[error("it is missing")]
@@ -87,6 +92,7 @@ pub(super) enum Flaw {
 }
 
 impl Segment {
+    /// The path of the file within the backup: `TOPIC-PARTITION/BASE_OFFSET[-RUN].EXTENSION`.
     pub fn name(&self, partition: &TopicPartition) -> String {
         let run = self.run.map(|run| format!("-{run:08x}")).unwrap_or_default();
         format!(
@@ -96,18 +102,20 @@ impl Segment {
         )
     }
 
-    /// Whether a file in the directory of a partition has a name that kt gives.
+    /// Whether a file in the directory of a partition is named like a segment.
     pub fn is_name(file: &str) -> bool {
         let Some((stem, extension)) = file.split_once('.') else {
             return false;
         };
         let (offset, run) = stem.split_once('-').unwrap_or((stem, "00000000"));
-        (offset.len(), run.len()) == (20, 8)
+        offset.len() == 20
+            && run.len() == 8
             && offset.parse::<u64>().is_ok()
             && u32::from_str_radix(run, 16).is_ok()
             && Encoding::ALL.iter().any(|encoding| encoding.extension() == extension)
     }
 
+    /// Compares the actual size of the file with the manifest. `None` means that the file is missing.
     pub fn check_size(&self, size: Option<u64>) -> Result<(), Flaw> {
         match size {
             None => Err(Flaw::Missing),
@@ -119,13 +127,15 @@ impl Segment {
         }
     }
 
-    /// Checks the file. The outer error is one of the store, which says nothing about the file.
-    pub fn open<'a>(&self, store: &'a dyn Store, partition: &TopicPartition) -> Result<Result<Intact<'a>, Flaw>> {
+    /// Checks the file's size and checksum. The inner error means that the file is damaged. The outer error means that
+    /// the store has failed, which says nothing about the file.
+    pub fn open<'a>(&self, store: &'a dyn Store, partition: &TopicPartition) -> Result<Result<IntactFile<'a>, Flaw>> {
         let name = self.name(partition);
         if let Err(flaw) = self.check_size(store.size(&name)?) {
             return Ok(Err(flaw));
         }
-        let mut file = Intact {
+
+        let mut file = IntactFile {
             store,
             name,
             encoding: self.encoding,
@@ -135,40 +145,47 @@ impl Segment {
         };
         let mut crc = 0;
         while file.position < file.size {
-            file.fetch()?;
+            file.fetch_block()?;
             crc = crc32c::crc32c_append(crc, &file.block);
         }
-        if file.size > WHOLE_BYTES {
-            (file.position, file.block) = (0, Bytes::new());
+
+        // A small file is now entirely in `block`. A large file must be read again from its start.
+        if file.size > IN_MEMORY_BYTES {
+            file.position = 0;
+            file.block = Bytes::new();
         }
-        Ok(if crc == self.crc32c {
-            Ok(file)
-        } else {
-            Err(Flaw::Checksum)
-        })
+
+        if crc != self.crc32c {
+            return Ok(Err(Flaw::Checksum));
+        }
+        Ok(Ok(file))
     }
 }
 
 /// A file that has passed its check.
-pub(super) struct Intact<'a> {
+pub(super) struct IntactFile<'a> {
     store: &'a dyn Store,
     name: String,
     encoding: Encoding,
     size: u64,
-    /// Where the next block starts.
+    /// The position in the file at which the next block starts.
     position: u64,
+    /// The bytes that have been fetched from the store, but not yet consumed.
     block: Bytes,
 }
 
+/// Reads and validates the next batch. Returns `None` at the end of the input.
 fn read_batch(part: &mut dyn Read) -> io::Result<Option<(BatchHeader, Bytes)>> {
     let mut bytes = Vec::new();
     if part.take(RECORD_BATCH_OVERHEAD as u64).read_to_end(&mut bytes)? == 0 {
         return Ok(None);
     }
+
     let size = batch::batch_size(&bytes).map_err(io::Error::other)?;
     let rest = size.unwrap_or(0).saturating_sub(RECORD_BATCH_OVERHEAD);
     bytes.reserve_exact(rest.min(BLOCK_BYTES as usize));
     part.take(rest as u64).read_to_end(&mut bytes)?;
+
     let batch = Batch::parse(&bytes)
         .map_err(io::Error::other)?
         .ok_or(io::ErrorKind::UnexpectedEof)?;
@@ -176,20 +193,20 @@ fn read_batch(part: &mut dyn Read) -> io::Result<Option<(BatchHeader, Bytes)>> {
     Ok(Some((batch.header, bytes.into())))
 }
 
-impl Intact<'_> {
-    fn fetch(&mut self) -> Result {
-        let step = if self.size > WHOLE_BYTES {
+impl IntactFile<'_> {
+    fn fetch_block(&mut self) -> Result {
+        let block_size = if self.size > IN_MEMORY_BYTES {
             BLOCK_BYTES
         } else {
             self.size
         };
-        let end = self.size.min(self.position + step);
+        let end = self.size.min(self.position + block_size);
         self.block = self.store.read(&self.name, self.position..end)?;
         self.position = end;
         Ok(())
     }
 
-    /// Calls `each` with the batches, until it returns `false`.
+    /// Calls `each` for every batch, until `each` returns `false`.
     pub fn visit(self, keys: &Keys, mut each: impl FnMut(BatchHeader, Bytes) -> bool) -> Result {
         let path = self.store.path(&self.name);
         let mut visit_part = |part: &mut dyn Read| {
@@ -200,25 +217,30 @@ impl Intact<'_> {
             }
             Ok(true)
         };
+
+        // An error of the store arrives wrapped in an `io::Error`, and is unwrapped here.
         keys.unpack(self.encoding, self, &mut visit_part)
             .map_err(|e| e.downcast().unwrap_or_else(about(&path)))
     }
 
+    /// Reads the whole file, and summarizes its records.
     pub fn contents(self, keys: &Keys) -> Result<Option<Contents>> {
-        let mut all = None;
+        let mut total: Option<Contents> = None;
         self.visit(keys, |_, bytes| {
-            let own = Batch::of_any_magic(&bytes).as_ref().map(Contents::of);
-            all = all.into_iter().chain(own).reduce(Contents::and);
+            if let Some(batch) = Batch::of_any_magic(&bytes) {
+                let contents = Contents::of(&batch);
+                total = Some(total.map_or(contents, |earlier| earlier.and(contents)));
+            }
             true
         })?;
-        Ok(all)
+        Ok(total)
     }
 }
 
-impl Read for Intact<'_> {
+impl Read for IntactFile<'_> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         if self.block.is_empty() && self.position < self.size {
-            self.fetch().map_err(io::Error::other)?;
+            self.fetch_block().map_err(io::Error::other)?;
         }
         (&mut self.block).reader().read(out)
     }

@@ -1,5 +1,8 @@
-//! Files that the manifest does not list. A run that was cut short leaves such files, and their records are copied again. But if
-//! an older manifest was put back, they may be the only copy of their records.
+//! Finds and clears the files of a backup that its manifest does not list.
+//!
+//! An interrupted run leaves such files, and the next run copies their records again. But if someone has put an older
+//! manifest back, an unlisted file may hold the only copy of its records. So a run only deletes an unlisted file that
+//! is known to be redundant.
 
 use std::collections::{HashMap, HashSet};
 
@@ -18,6 +21,7 @@ pub(super) struct Unlisted {
     pub base_offset: i64,
 }
 
+/// Returns the unlisted files that are in the directory of a known partition, and are named like kt's files.
 pub(super) fn find(manifest: &Manifest, mut listing: Listing) -> Vec<Unlisted> {
     let mut partitions = HashMap::new();
     for view in manifest.topics.keys().flat_map(|topic| manifest.views(topic)) {
@@ -39,47 +43,46 @@ pub(super) fn find(manifest: &Manifest, mut listing: Listing) -> Vec<Unlisted> {
 }
 
 impl Unlisted {
-    /// Whether its records are in listed files, or are about to be copied again.
+    /// Whether the file's records are also in listed files, or are about to be copied again.
     fn is_redundant(&self, manifest: &Manifest) -> bool {
         let Some(view) = manifest.view(self.partition.clone()) else {
             return false;
         };
         let cleanup = manifest.topics[&*self.partition.topic].facts.cleanup;
 
+        // Compaction or a loss may have removed records from the source since the file was written.
         let is_never_compacted = cleanup.is_some_and(|cleanup| cleanup.tombstone_ms.is_none());
-        let is_covered = (view.offsets.start..view.partition.goal.max(view.offsets.end)).contains(&self.base_offset);
-        is_never_compacted
-            && is_covered
-            && view
-                .partition
-                .account
-                .lost
-                .iter()
-                .all(|lost| lost.end <= self.base_offset)
+        let lost = &view.partition.account.lost;
+        let is_after_all_losses = lost.iter().all(|range| range.end <= self.base_offset);
+
+        let covered_offsets = view.offsets.start..view.partition.goal.max(view.offsets.end);
+        is_never_compacted && is_after_all_losses && covered_offsets.contains(&self.base_offset)
     }
 }
 
-/// Deletes the redundant files, and puts the others where this run cannot overwrite them. The manifest must have this run's
-/// goals and losses. `known` are the partitions that it had before: the files of others may be of an earlier topic with the same
-/// name. Returns a warning if files were kept.
+/// Deletes the redundant files, and moves the others to where this run cannot overwrite them. Returns a warning if any
+/// files were kept.
+///
+/// The manifest must already have this run's goals and losses. `known_partitions` are the partitions that it had before
+/// this run. A file of any other partition is kept, because it may belong to an earlier topic with the same name.
 pub(super) fn clear(
     claim: &Claim,
     manifest: &Manifest,
-    known: &HashSet<TopicPartition>,
+    known_partitions: &HashSet<TopicPartition>,
     files: Vec<Unlisted>,
 ) -> Result<Option<String>> {
     let mut redundant = Vec::new();
     let mut kept = Vec::new();
 
     for file in files {
-        if known.contains(&file.partition) && file.is_redundant(manifest) {
+        if known_partitions.contains(&file.partition) && file.is_redundant(manifest) {
             redundant.push(file.name);
         } else {
             kept.push(claim.store.set_aside(&file.name, manifest.run)?.display().to_string());
         }
     }
 
-    // A writer need not have the permission to delete. Pruning takes them in the end.
+    // A writer may lack the permission to delete. In that case, pruning deletes these files later.
     let _ = claim.delete(&redundant);
 
     kept.sort();

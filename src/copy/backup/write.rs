@@ -1,4 +1,8 @@
-//! Gathers batches into parts, stores those side by side, and replaces the manifest when all are stored.
+//! Adds records to a backup.
+//!
+//! The batches of each partition are collected in memory as a *part*. A part is open while it grows, then sealed, and
+//! then uploaded, either as a new file or onto the end of the partition's last file. Parts of different partitions are
+//! uploaded concurrently. A checkpoint uploads all parts first, and only then replaces the manifest.
 
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
@@ -13,9 +17,9 @@ use kt_formats::record::{Batch, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, 
 
 use super::care::Pruned;
 use super::claim::Claim;
-use super::manifest::{Manifest, Partition, Stored};
+use super::manifest::{Manifest, Partition, StoredTopic};
 use super::segment::{Contents, Segment};
-use super::store::{MANIFEST, aside};
+use super::store::{MANIFEST, run_blocking};
 use crate::accounting::account::Account;
 use crate::catalog::Catalog;
 use crate::error::{Error, Result, about};
@@ -23,51 +27,62 @@ use crate::inventory::{Facts, Topic};
 use crate::transfer::shape::Piece;
 use crate::transfer::sink::{SourcePartition, Written};
 
+/// A part is sealed before it would grow beyond this size.
 const PART_BYTES: usize = 8 << 20;
-/// Of the parts that still grow. Beyond it, the largest is stored as it is.
+/// If all open parts together exceed this size, the largest is sealed early.
 const OPEN_BYTES: usize = 20 << 20;
-/// Of all parts, also those on their way.
+/// The writer has no room while all parts together reach this size, including sealed parts and uploads in flight.
 const HELD_BYTES: usize = 40 << 20;
-const UPLOADS: usize = 8;
-/// How often a manifest is written in which only the time of completeness has changed.
+const MAX_CONCURRENT_UPLOADS: usize = 8;
+/// How often the manifest is written if nothing has changed in it but `complete_ms`.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
-/// Pruning removes whole files, so a file ends when its records have moved on by a day.
+/// Pruning removes whole files, so a new file begins once the timestamps of the records have advanced by a day.
 pub(crate) const FILE_MS: i64 = 86_400_000;
 
-/// Batches of one partition that are stored together.
+/// Batches of one partition that are uploaded together.
 struct Part {
-    from: SourcePartition,
+    partition: SourcePartition,
     base_offset: i64,
-    /// The newest time in its first batch.
+    /// The newest timestamp in the first batch.
     first_ms: i64,
     contents: Contents,
     batches: Vec<Bytes>,
     bytes: usize,
 }
 
+/// The result of uploading a part.
 struct Uploaded {
-    from: SourcePartition,
-    /// The size of the part in memory.
+    partition: SourcePartition,
+    /// The size that the part had in memory.
     bytes: usize,
+    /// The manifest's entry for the file, which now includes the part.
     segment: Segment,
 }
 
 pub(crate) struct Writer {
     claim: Arc<Claim>,
-    /// Its offsets are ahead of its files while there are parts.
+    /// Its offsets already include the parts that are not uploaded yet, so it may only be stored when there are none.
     manifest: Manifest,
+    /// The names of the topics in the backup, by their index in the run.
     names: Vec<String>,
+    /// The age beyond which files are pruned.
     keep: Option<Duration>,
-    open: HashMap<SourcePartition, Part>,
+
+    open_parts: HashMap<SourcePartition, Part>,
     open_bytes: usize,
+    /// The size of all parts: open, sealed and in flight.
     held_bytes: usize,
-    ready: VecDeque<Part>,
+    sealed_parts: VecDeque<Part>,
     uploads: FuturesUnordered<BoxFuture<'static, Result<Uploaded>>>,
+    /// The partitions that have an upload in flight.
     uploading: HashSet<SourcePartition>,
-    /// For each partition whose last file is of this run, the `first_ms` of that file.
-    tails: HashMap<SourcePartition, i64>,
-    commit: Option<BoxFuture<'static, Result>>,
-    /// No manifest is written after it, since that would have a hole.
+    /// For each partition whose last file was created by this run, the `first_ms` of that file's first part.
+    /// Only these files may be appended to.
+    last_file_first_ms: HashMap<SourcePartition, i64>,
+
+    /// The write of the manifest that is in flight. It is kept here so that a cancelled checkpoint does not lose it.
+    pending_commit: Option<BoxFuture<'static, Result>>,
+    /// After a failure, no manifest is written, because it would claim records or schemas that were not stored.
     failure: Option<Error>,
     /// When the manifest was last written, and its [`Manifest::content_hash`].
     last_commit: Option<(Instant, u64)>,
@@ -84,54 +99,58 @@ impl Writer {
             manifest,
             names,
             keep,
-            open: HashMap::new(),
+            open_parts: HashMap::new(),
             open_bytes: 0,
             held_bytes: 0,
-            ready: VecDeque::new(),
+            sealed_parts: VecDeque::new(),
             uploads: FuturesUnordered::new(),
             uploading: HashSet::new(),
-            tails: HashMap::new(),
-            commit: None,
+            last_file_first_ms: HashMap::new(),
+            pending_commit: None,
             failure: None,
             last_commit: None,
         }
     }
 
-    fn stored(&mut self, topic: usize) -> &mut Stored {
-        self.manifest.topics.entry(self.names[topic].clone()).or_default()
+    fn stored_topic(&mut self, index: usize) -> &mut StoredTopic {
+        self.manifest.topics.entry(self.names[index].clone()).or_default()
     }
 
-    fn partition(&mut self, own: SourcePartition) -> &mut Partition {
-        &mut self.stored(own.topic).partitions[own.number as usize]
+    fn stored_partition(&mut self, partition: SourcePartition) -> &mut Partition {
+        &mut self.stored_topic(partition.topic).partitions[partition.number as usize]
     }
 
+    /// Whether the writer can take more records without exceeding its memory limit.
     pub fn has_room(&self) -> bool {
         self.held_bytes < HELD_BYTES
     }
 
+    /// Whether any upload is in flight.
     pub fn is_busy(&self) -> bool {
         !self.uploads.is_empty()
     }
 
-    pub fn note(&mut self, from: SourcePartition, mut account: Account) {
-        if let Some(mark) = account
-            .mark
-            .as_mut()
-            .filter(|_| self.manifest.packing.encoding().is_encrypted())
+    /// Puts a partition's account into the next manifest.
+    pub fn note(&mut self, partition: SourcePartition, mut account: Account) {
+        // The manifest is never encrypted, and a short record could be guessed from its checksum.
+        if self.manifest.packing.encoding().is_encrypted()
+            && let Some(mark) = &mut account.mark
         {
             mark.checksum = None;
         }
-        self.partition(from).account = account;
+        self.stored_partition(partition).account = account;
     }
 
+    /// Adds a topic's schemas to the next manifest.
     pub fn note_schemas(&mut self, topic: usize, catalog: Catalog) -> Result {
-        let added = self.stored(topic).add_schemas(catalog);
-        added.inspect_err(|e| self.failure = Some(e.clone()))
+        let result = self.stored_topic(topic).add_schemas(catalog);
+        self.remember_failure(result)
     }
 
+    /// Puts the topics' current configs into the next manifest.
     pub fn note_configs(&mut self, topics: &[Topic], facts: &[Facts]) {
         for (index, (topic, facts)) in topics.iter().zip(facts).enumerate() {
-            let stored = self.stored(index);
+            let stored = self.stored_topic(index);
             stored.facts.cleanup = facts.cleanup.or(stored.facts.cleanup);
             stored.source.max_message_bytes = stored.source.max_message_bytes.max(topic.max_message_bytes);
 
@@ -141,83 +160,104 @@ impl Writer {
         }
     }
 
+    /// Puts the current offsets of the topics' groups into the next manifest.
     pub fn note_groups(&mut self, topics: &[Topic], facts: &[Facts]) {
         for (index, (topic, facts)) in topics.iter().zip(facts).enumerate() {
-            self.stored(index).set_groups(topic, facts);
+            self.stored_topic(index).set_groups(topic, facts);
         }
     }
 
-    pub fn append(&mut self, from: SourcePartition, piece: &Piece) -> Result<Written> {
-        if let (Some(bytes), Some(first)) = (&piece.batch, piece.runs.first()) {
-            // The markers of transactions are not stored.
-            let bytes = batch::with_producer(bytes, first.start, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, NO_SEQUENCE);
+    fn remember_failure<T>(&mut self, result: Result<T>) -> Result<T> {
+        if let Err(e) = &result {
+            self.failure = Some(e.clone());
+        }
+        result
+    }
+
+    /// Buffers a piece. It only becomes part of the backup with the next checkpoint.
+    pub fn append(&mut self, partition: SourcePartition, piece: &Piece) -> Result<Written> {
+        if let Some(bytes) = &piece.batch
+            && let Some(first_run) = piece.runs.first()
+        {
+            // A backup stores no transaction markers, so its batches must not belong to a producer.
+            let bytes = batch::with_producer(bytes, first_run.start, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, NO_SEQUENCE);
             let contents = Contents::of(&Batch::parse(&bytes)?.expect("a piece has a whole batch"));
-            self.gather(from, first.start, contents, bytes.into());
+            self.add_to_part(partition, first_run.start, contents, bytes.into());
             self.start_uploads();
         }
-        self.stored(from.topic).source.partitions[from.number as usize].end = piece.next;
-        Ok(Written::of(from, piece))
+
+        self.stored_topic(partition.topic).source.partitions[partition.number as usize].end = piece.next;
+        Ok(Written::of(partition, piece))
     }
 
-    fn gather(&mut self, from: SourcePartition, base_offset: i64, contents: Contents, batch: Bytes) {
-        let is_full = |part: &Part| part.bytes + batch.len() > PART_BYTES || is_a_day_later(part.first_ms, contents);
-        if self.open.get(&from).is_some_and(is_full) {
-            self.seal(from);
-        }
-        let part = self
-            .open
-            .entry(from)
-            .and_modify(|part| part.contents = part.contents.and(contents));
-        let part = part.or_insert(Part {
-            from,
-            base_offset,
-            first_ms: contents.newest_ms,
-            contents,
-            batches: Vec::new(),
-            bytes: 0,
-        });
-        for total in [&mut part.bytes, &mut self.open_bytes, &mut self.held_bytes] {
-            *total += batch.len();
-        }
-        part.batches.push(batch);
-        while self.open_bytes > OPEN_BYTES
-            && let Some(largest) = self.open.values().max_by_key(|part| part.bytes)
+    fn add_to_part(&mut self, partition: SourcePartition, base_offset: i64, contents: Contents, batch: Bytes) {
+        if let Some(part) = self.open_parts.get(&partition)
+            && (part.bytes + batch.len() > PART_BYTES || is_a_day_later(part.first_ms, contents))
         {
-            self.seal(largest.from);
+            self.seal(partition);
+        }
+
+        let part = self
+            .open_parts
+            .entry(partition)
+            .and_modify(|part| part.contents = part.contents.and(contents))
+            .or_insert(Part {
+                partition,
+                base_offset,
+                first_ms: contents.newest_ms,
+                contents,
+                batches: Vec::new(),
+                bytes: 0,
+            });
+        part.bytes += batch.len();
+        self.open_bytes += batch.len();
+        self.held_bytes += batch.len();
+        part.batches.push(batch);
+
+        while self.open_bytes > OPEN_BYTES
+            && let Some(largest) = self.open_parts.values().max_by_key(|part| part.bytes)
+        {
+            self.seal(largest.partition);
         }
     }
 
-    fn seal(&mut self, from: SourcePartition) {
-        if let Some(part) = self.open.remove(&from) {
+    /// Closes the partition's open part, and queues it for upload.
+    fn seal(&mut self, partition: SourcePartition) {
+        if let Some(part) = self.open_parts.remove(&partition) {
             self.open_bytes -= part.bytes;
-            self.ready.push_back(part);
+            self.sealed_parts.push_back(part);
         }
     }
 
-    /// Each partition has one under way at most, since the next may add to its file.
+    /// Starts as many uploads as are allowed. A partition has at most one in flight, because its next part may be
+    /// appended to the same file.
     fn start_uploads(&mut self) {
         while self.failure.is_none()
-            && self.uploads.len() < UPLOADS
-            && let Some(index) = self.ready.iter().position(|part| !self.uploading.contains(&part.from))
-            && let Some(part) = self.ready.remove(index)
+            && self.uploads.len() < MAX_CONCURRENT_UPLOADS
+            && let Some(part) = self.take_uploadable_part()
         {
             self.upload(part);
         }
     }
 
-    /// The file that a part goes to, as it is so far.
+    fn take_uploadable_part(&mut self) -> Option<Part> {
+        let can_start = |part: &Part| !self.uploading.contains(&part.partition);
+        let index = self.sealed_parts.iter().position(can_start)?;
+        self.sealed_parts.remove(index)
+    }
+
+    /// Chooses the file for a part: the partition's last file if the part fits into it, or else a new, empty file.
     fn file_for(&mut self, part: &Part) -> Segment {
-        let limit = self.claim.store.append_limit();
-        if self
-            .tails
-            .get(&part.from)
-            .is_some_and(|ms| !is_a_day_later(*ms, part.contents))
-            && let Some(tail) = self.partition(part.from).segments.last()
-            && tail.bytes + part.bytes as u64 <= limit
+        let size_limit = self.claim.store.append_limit();
+        if let Some(&first_ms) = self.last_file_first_ms.get(&part.partition)
+            && !is_a_day_later(first_ms, part.contents)
+            && let Some(last_file) = self.stored_partition(part.partition).segments.last()
+            && last_file.bytes + part.bytes as u64 <= size_limit
         {
-            return tail.clone();
+            return last_file.clone();
         }
-        self.tails.insert(part.from, part.first_ms);
+
+        self.last_file_first_ms.insert(part.partition, part.first_ms);
         Segment {
             base_offset: part.base_offset,
             encoding: self.manifest.packing.encoding(),
@@ -226,102 +266,129 @@ impl Writer {
         }
     }
 
+    /// Starts to pack and store a part on another thread.
     fn upload(&mut self, part: Part) {
         let mut segment = self.file_for(&part);
         let Part {
-            from,
+            partition,
             contents,
             batches,
             bytes,
             ..
         } = part;
-        let name = segment.name(&TopicPartition::new(self.names[from.topic].as_str(), from.number));
-        let (claim, packing) = (self.claim.clone(), self.manifest.packing.clone());
-        self.uploading.insert(from);
-        self.uploads.push(aside(move || {
-            let (position, chunks) = (
-                segment.bytes,
-                packing.pack(batches).map_err(about(&claim.store.path(&name)))?,
-            );
+        let topic = self.names[partition.topic].as_str();
+        let name = segment.name(&TopicPartition::new(topic, partition.number));
+        let claim = self.claim.clone();
+        let packing = self.manifest.packing.clone();
+
+        self.uploading.insert(partition);
+        self.uploads.push(run_blocking(move || {
+            let position = segment.bytes;
+            let chunks = packing.pack(batches).map_err(about(&claim.store.path(&name)))?;
+
             for chunk in &chunks {
                 segment.bytes += chunk.len() as u64;
                 segment.crc32c = crc32c::crc32c_append(segment.crc32c, chunk);
             }
             segment.contents = Some(segment.contents.map_or(contents, |earlier| earlier.and(contents)));
+
             claim.store.append(&name, position, chunks)?;
-            Ok(Uploaded { from, bytes, segment })
+            Ok(Uploaded {
+                partition,
+                bytes,
+                segment,
+            })
         }));
     }
 
-    /// Waits for a part. Cancel safe.
+    /// Waits for one upload, and lists its file in the next manifest. Cancel safe.
     pub async fn step(&mut self) -> Result {
-        let Some(done) = self.uploads.next().await else {
+        let Some(result) = self.uploads.next().await else {
             return Ok(());
         };
-        let Uploaded { from, bytes, segment } = done.inspect_err(|e| self.failure = Some(e.clone()))?;
-        let segments = &mut self.partition(from).segments;
-        segments.pop_if(|last| last.base_offset == segment.base_offset);
-        segments.push(segment);
-        self.held_bytes -= bytes;
-        self.uploading.remove(&from);
+        let uploaded = self.remember_failure(result)?;
+
+        // If the part was appended to the last file, the new entry replaces that file's entry.
+        let segments = &mut self.stored_partition(uploaded.partition).segments;
+        segments.pop_if(|last| last.base_offset == uploaded.segment.base_offset);
+        segments.push(uploaded.segment);
+
+        self.held_bytes -= uploaded.bytes;
+        self.uploading.remove(&uploaded.partition);
         self.start_uploads();
         Ok(())
     }
 
-    async fn finish_commit(&mut self) -> Result {
-        if let Some(commit) = &mut self.commit {
-            if let Err(e) = commit.await {
-                self.failure = Some(e);
-            }
-            self.commit = None;
-        }
-        self.failure.clone().map_or(Ok(()), Err)
-    }
-
-    /// Takes what is too old out of the manifest.
-    fn expire(&mut self) -> Vec<Pruned> {
-        let Some(keep) = self.keep else { return Vec::new() };
-        let topics = &mut self.manifest.topics;
-
-        self.names
-            .iter()
-            .filter_map(|name| Some(topics.get_mut(name)?.expire(name, keep)))
-            .flatten()
-            .collect()
-    }
-
-    /// Stores all that was appended, and returns what it has pruned. Cancel safe.
+    /// Stores all records that were appended, and then the manifest. Returns what it has pruned. Cancel safe.
+    ///
+    /// Unless this is the run's last checkpoint, an unchanged manifest is only written once per [`IDLE_INTERVAL`].
     pub async fn checkpoint(&mut self, may_prune: bool, is_last: bool) -> Result<Vec<Pruned>> {
+        // A cancelled checkpoint may have left its commit in flight.
         self.finish_commit().await?;
-        self.ready.extend(std::mem::take(&mut self.open).into_values());
-        self.open_bytes = 0;
-        self.start_uploads();
-        while self.is_busy() {
-            self.step().await?;
-        }
+        self.upload_all_parts().await?;
 
         let pruned = if may_prune { self.expire() } else { Vec::new() };
-        let expired: Vec<String> = pruned.iter().flat_map(|partition| partition.files.clone()).collect();
+        let expired_files: Vec<String> = pruned.iter().flat_map(|partition| partition.files.clone()).collect();
 
         let claim = self.claim.clone();
-        let hash = self
-            .manifest
-            .content_hash()
-            .map_err(about(&claim.store.path(MANIFEST)))?;
+        let manifest_path = claim.store.path(MANIFEST);
+        let hash = self.manifest.content_hash().map_err(about(&manifest_path))?;
         if !is_last
-            && self
-                .last_commit
-                .is_some_and(|(at, last_hash)| last_hash == hash && at.elapsed() < IDLE_INTERVAL)
+            && let Some((written_at, last_hash)) = self.last_commit
+            && last_hash == hash
+            && written_at.elapsed() < IDLE_INTERVAL
         {
             return Ok(pruned);
         }
         self.last_commit = Some((Instant::now(), hash));
 
-        let manifest = self.manifest.to_bytes().map_err(about(&claim.store.path(MANIFEST)))?;
-        self.commit = Some(aside(move || {
-            claim.commit(manifest).and_then(|()| claim.delete(&expired))
+        // Expired files are only deleted once the stored manifest no longer lists them.
+        let manifest = self.manifest.to_bytes().map_err(about(&manifest_path))?;
+        self.pending_commit = Some(run_blocking(move || {
+            claim.commit(manifest)?;
+            claim.delete(&expired_files)
         }));
         self.finish_commit().await?;
         Ok(pruned)
+    }
+
+    async fn upload_all_parts(&mut self) -> Result {
+        self.sealed_parts
+            .extend(std::mem::take(&mut self.open_parts).into_values());
+        self.open_bytes = 0;
+
+        self.start_uploads();
+        while self.is_busy() {
+            self.step().await?;
+        }
+        Ok(())
+    }
+
+    /// Waits for the commit in flight, if there is one. Fails if that commit or any earlier step has failed.
+    async fn finish_commit(&mut self) -> Result {
+        if let Some(commit) = &mut self.pending_commit {
+            if let Err(e) = commit.await {
+                self.failure = Some(e);
+            }
+            self.pending_commit = None;
+        }
+
+        match &self.failure {
+            Some(e) => Err(e.clone()),
+            None => Ok(()),
+        }
+    }
+
+    /// Removes the files that are older than `keep` from the manifest. The caller deletes them.
+    fn expire(&mut self) -> Vec<Pruned> {
+        let Some(keep) = self.keep else { return Vec::new() };
+
+        let mut pruned = Vec::new();
+        for name in &self.names {
+            if let Some(stored) = self.manifest.topics.get_mut(name) {
+                pruned.extend(stored.expire(name, keep));
+            }
+        }
+        pruned
     }
 }

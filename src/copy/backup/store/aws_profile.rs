@@ -1,4 +1,6 @@
-//! Sets up the client for S3 as the AWS command line would. The credentials come from the same chain as those for MSK.
+//! Configures the S3 client from the environment and the AWS profile, as the AWS command line would.
+//!
+//! The credentials come from the same provider chain that kt uses for MSK.
 
 use std::collections::HashMap;
 use std::env;
@@ -10,10 +12,10 @@ use kt_client::security::AwsCredentials;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key, AwsCredential};
 use object_store::{Certificate, ClientOptions, CredentialProvider};
 
-use super::aside;
+use super::run_blocking;
 use crate::error::{Result, about, refused};
 
-/// Only `object_store`'s own credential providers know these.
+/// Only `object_store`'s credential providers understand these variables. If one is set, they replace kt's chain.
 const VARIABLES_OF_OBJECT_STORE: [&str; 4] = [
     "AWS_SKIP_SIGNATURE",
     "AWS_TOKEN",
@@ -21,6 +23,7 @@ const VARIABLES_OF_OBJECT_STORE: [&str; 4] = [
     "AWS_IMDSV1_FALLBACK",
 ];
 
+/// Offers kt's credential chain to `object_store`.
 #[derive(Debug)]
 struct Provider(Arc<AwsCredentials>);
 
@@ -30,7 +33,7 @@ impl CredentialProvider for Provider {
 
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
         let chain = self.0.clone();
-        let found = aside(move || chain.current()).await;
+        let found = run_blocking(move || chain.current()).await;
         let keys = found.map_err(|e| object_store::Error::Generic {
             store: "S3",
             source: e.text().into(),
@@ -46,7 +49,8 @@ impl CredentialProvider for Provider {
 
 type Profile = HashMap<String, String>;
 
-fn section(path: &Path, name: &str) -> Result<Profile> {
+/// Reads a profile from one file, where its section is called `[NAME]` or `[profile NAME]`.
+fn read_section(path: &Path, name: &str) -> Result<Profile> {
     let text = kt_formats::text::read_settings_or_windows_1252(path).map_err(about(path))?;
     let file = Ini::load_from_str_noescape(&text).map_err(about(path))?;
     let sections = [name.to_owned(), format!("profile {name}")].map(|name| file.section(Some(name)));
@@ -55,31 +59,32 @@ fn section(path: &Path, name: &str) -> Result<Profile> {
         .map(|(key, value)| (key.to_ascii_lowercase(), value.to_owned()))
         .collect();
 
-    if let Some(endpoint) = profile
-        .get("services")
-        .and_then(|services| s3_endpoint(&file, services))
+    if let Some(services) = profile.get("services")
+        && let Some(endpoint) = s3_endpoint(&file, services)
     {
         profile.insert("endpoint_url".to_owned(), endpoint.to_owned());
     }
     Ok(profile)
 }
 
-/// In a `services` section, the settings of a service follow a line with its name and no value.
+/// Finds S3's endpoint in a `[services NAME]` section. There, the settings of each service follow a line that has the
+/// service's name and no value.
 fn s3_endpoint<'a>(file: &'a Ini, services: &str) -> Option<&'a str> {
     let entries = file.section(Some(format!("services {services}")))?.iter();
-    let mut of_s3 = entries
+    let mut s3_settings = entries
         .skip_while(|(key, _)| *key != "s3")
         .skip(1)
         .take_while(|(_, value)| !value.is_empty());
 
-    of_s3.find_map(|(key, value)| (key == "endpoint_url").then_some(value))
+    s3_settings.find_map(|(key, value)| (key == "endpoint_url").then_some(value))
 }
 
 fn variable(name: &str) -> Option<String> {
     env::var(name).ok().filter(|value| !value.is_empty())
 }
 
-/// The builder cannot add certificates to the options that it has read from the environment, so this reads them again.
+/// Returns client options that trust a CA bundle. The builder cannot add certificates to the options that it has read
+/// from the environment, so this function reads those variables again.
 fn options_trusting(ca_bundle: &Path) -> Result<ClientOptions> {
     let mut options = ClientOptions::new();
     for (name, value) in env::vars_os() {
@@ -98,18 +103,19 @@ fn options_trusting(ca_bundle: &Path) -> Result<ClientOptions> {
         .fold(options, ClientOptions::with_root_certificate))
 }
 
-fn profile(name: &str) -> Result<Profile> {
+/// Merges a profile from the config file and the credentials file. The credentials file wins.
+fn read_profile(name: &str) -> Result<Profile> {
     let files = [
         (env::var_os("AWS_CONFIG_FILE"), "config"),
         (env::var_os("AWS_SHARED_CREDENTIALS_FILE"), "credentials"),
     ];
     let mut profile = Profile::new();
-    for (given, usual) in files {
-        let path = given
+    for (configured_path, default_name) in files {
+        let path = configured_path
             .map(PathBuf::from)
-            .or_else(|| Some(env::home_dir()?.join(".aws").join(usual)));
+            .or_else(|| Some(env::home_dir()?.join(".aws").join(default_name)));
         if let Some(path) = path.filter(|path| path.exists()) {
-            profile.extend(section(&path, name)?);
+            profile.extend(read_section(&path, name)?);
         }
     }
     Ok(profile)
@@ -118,7 +124,7 @@ fn profile(name: &str) -> Result<Profile> {
 /// The environment wins over the profile, as in the AWS command line.
 pub(super) fn builder() -> Result<AmazonS3Builder> {
     let mut builder = AmazonS3Builder::from_env();
-    let profile = profile(variable("AWS_PROFILE").as_deref().unwrap_or("default"))?;
+    let profile = read_profile(variable("AWS_PROFILE").as_deref().unwrap_or("default"))?;
 
     for (name, key) in [("region", Key::Region), ("endpoint_url", Key::Endpoint)] {
         if builder.get_config_value(&key).is_none()

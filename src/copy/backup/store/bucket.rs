@@ -1,5 +1,7 @@
-//! A backup in object storage. Each write has a condition, so that neither another writer nor a late request replaces what
-//! it has not seen.
+//! Stores a backup in Amazon S3, Google Cloud Storage or Azure Blob Storage.
+//!
+//! Every write is conditional: either the object must not exist yet, or it must still have the revision that the writer
+//! has seen. So neither another writer nor a delayed request can overwrite newer data.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -21,10 +23,10 @@ use reqwest::Url;
 use super::{Listing, MANIFEST, RUNTIME, Revision, Store, aws_profile};
 use crate::error::{Error, Result, about, refused};
 
-/// As long as a cluster may refuse records.
-const RETRY_LIMIT: Duration = Duration::from_secs(60);
-/// Adding to an object takes reading it and writing it anew.
-const SMALL_BYTES: u64 = 1 << 20;
+/// How long a request is retried. A copy to a cluster retries its writes for the same time.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
+/// Appending to an object means downloading it and uploading it again, so only small objects are appended to.
+const APPEND_LIMIT_BYTES: u64 = 1 << 20;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Cloud {
@@ -43,7 +45,8 @@ impl Cloud {
         }
     }
 
-    fn login(self) -> &'static str {
+    /// The environment variables that hold the credentials, for error messages.
+    fn credential_variables(self) -> &'static str {
         match self {
             Self::Amazon => "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE",
             Self::Google => "GOOGLE_APPLICATION_CREDENTIALS",
@@ -57,17 +60,18 @@ pub(super) struct Bucket {
     url: String,
     cloud: Cloud,
     objects: PrefixStore<Box<dyn ObjectStore>>,
-    /// Object Lock demands a checksum with each upload, and some other servers reject one.
+    /// A second S3 client, which sends a checksum with each upload. A bucket with Object Lock requires checksums, but
+    /// some S3-compatible servers reject them, so this client is only used once the server has demanded one.
     with_checksums: Option<PrefixStore<Box<dyn ObjectStore>>>,
     needs_checksums: AtomicBool,
 }
 
-type Answer<T> = std::result::Result<T, StoreError>;
+type StoreResult<T> = std::result::Result<T, StoreError>;
 
-fn if_found<T>(answer: Answer<T>) -> Answer<Option<T>> {
-    match answer {
+fn if_found<T>(result: StoreResult<T>) -> StoreResult<Option<T>> {
+    match result {
         Err(StoreError::NotFound { .. }) => Ok(None),
-        answer => answer.map(Some),
+        result => result.map(Some),
     }
 }
 
@@ -78,7 +82,7 @@ fn has_code(e: &StoreError, code: &str) -> bool {
 
 /// `object_store` retries after a 5xx, but not an upload whose connection breaks, a response that breaks off, or S3's
 /// `RequestTimeout`, which is a 400. Retrying an upload is safe, because each has a condition.
-fn with_retries<T>(request: impl AsyncFn() -> Answer<T>) -> Answer<T> {
+fn with_retries<T>(request: impl AsyncFn() -> StoreResult<T>) -> StoreResult<T> {
     let is_transient = |e: &StoreError| {
         let mut causes = std::iter::successors(std::error::Error::source(e), |cause| cause.source());
         has_code(e, "RequestTimeout") || causes.any(|cause| cause.is::<HttpError>())
@@ -90,7 +94,7 @@ fn with_retries<T>(request: impl AsyncFn() -> Answer<T>) -> Answer<T> {
     RUNTIME.handle().block_on(async {
         loop {
             match request().await {
-                Err(e) if is_transient(&e) && began.elapsed() < RETRY_LIMIT => {
+                Err(e) if is_transient(&e) && began.elapsed() < RETRY_TIMEOUT => {
                     tokio::time::sleep(backoff.take_jittered()).await
                 }
                 result => return result,
@@ -99,43 +103,52 @@ fn with_retries<T>(request: impl AsyncFn() -> Answer<T>) -> Answer<T> {
     })
 }
 
+/// Returns the cloud of a backup's URL, and the path within the bucket.
+fn parse_url(url: &str) -> Result<(Cloud, Path)> {
+    let invalid = || {
+        refused(
+            "the URL of a backup is s3://BUCKET/PATH, gs://BUCKET/PATH or az://CONTAINER/PATH; the server and the \
+             credentials come from the environment",
+        )
+    };
+    let cloud = Cloud::of(url).ok_or_else(invalid)?;
+    let parsed = Url::parse(url).map_err(|_| invalid())?;
+
+    let has_other_parts = parsed.password().is_some()
+        || parsed.port().is_some()
+        || parsed.query().is_some()
+        || parsed.fragment().is_some();
+    if has_other_parts || !parsed.has_host() {
+        return Err(invalid());
+    }
+
+    let prefix = Path::from_url_path(parsed.path()).map_err(about(url.as_ref()))?;
+    Ok((cloud, prefix))
+}
+
 impl Bucket {
     pub fn open(url: &str) -> Result<Self> {
-        let invalid = || {
-            refused(
-                "the URL of a backup is s3://BUCKET/PATH, gs://BUCKET/PATH or az://CONTAINER/PATH; the server and the credentials come from the environment",
-            )
-        };
-        let (cloud, parsed) = Cloud::of(url).zip(Url::parse(url).ok()).ok_or_else(invalid)?;
-        let has_more = parsed.password().or(parsed.query()).or(parsed.fragment()).is_some();
-        if has_more || parsed.port().is_some() || !parsed.has_host() {
-            return Err(invalid());
-        }
-        let prefix = Path::from_url_path(parsed.path()).map_err(about(url.as_ref()))?;
-        // It fails if there is one already.
+        let (cloud, prefix) = parse_url(url)?;
+
+        // Installing the TLS provider only fails if the process already has one.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let retry = RetryConfig {
-            retry_timeout: RETRY_LIMIT,
+            retry_timeout: RETRY_TIMEOUT,
             max_retries: usize::MAX,
             ..RetryConfig::default()
         };
-        let failed = |e: StoreError| refused(format!("{url}: {e}; check {}", cloud.login()));
+        let failed = |e: StoreError| refused(format!("{url}: {e}; check {}", cloud.credential_variables()));
 
         let mut with_checksums: Option<Box<dyn ObjectStore>> = None;
         let objects: Box<dyn ObjectStore> = match cloud {
             Cloud::Amazon => {
-                // Only an endpoint that the user has given can be without TLS.
+                // Plain HTTP is only ever used for an endpoint that the user has configured that way.
                 let builder = aws_profile::builder()?
                     .with_allow_http(true)
                     .with_url(url)
                     .with_retry(retry);
-                with_checksums = Some(Box::new(
-                    builder
-                        .clone()
-                        .with_checksum_algorithm(Checksum::SHA256)
-                        .build()
-                        .map_err(failed)?,
-                ));
+                let checksum_builder = builder.clone().with_checksum_algorithm(Checksum::SHA256);
+                with_checksums = Some(Box::new(checksum_builder.build().map_err(failed)?));
                 Box::new(builder.build().map_err(failed)?)
             }
             Cloud::Google => {
@@ -156,11 +169,13 @@ impl Bucket {
         })
     }
 
-    fn ask<T>(&self, name: &str, request: impl AsyncFn(&Path) -> Answer<T>) -> Result<T> {
-        with_retries(async || request(&name.into()).await).map_err(|e| self.explain(name, &e))
+    /// Sends a request about one file, with retries.
+    fn request<T>(&self, name: &str, send: impl AsyncFn(&Path) -> StoreResult<T>) -> Result<T> {
+        with_retries(async || send(&name.into()).await).map_err(|e| self.explain(name, &e))
     }
 
-    async fn upload(&self, path: &Path, payload: &PutPayload, mode: &PutMode) -> Answer<PutResult> {
+    /// Uploads without a checksum, until the server demands one.
+    async fn upload(&self, path: &Path, payload: &PutPayload, mode: &PutMode) -> StoreResult<PutResult> {
         let send = async |objects: &dyn ObjectStore| objects.put_opts(path, payload.clone(), mode.clone().into()).await;
         let Some(with_checksums) = &self.with_checksums else {
             return send(&self.objects).await;
@@ -177,12 +192,13 @@ impl Bucket {
         send(with_checksums).await
     }
 
+    /// Turns an error of `object_store` into a message of one line, with advice if access was denied.
     fn explain(&self, name: &str, e: &StoreError) -> Error {
         if has_code(e, "InvalidObjectState") || has_code(e, "BlobArchived") {
             return Error::Archived(self.path(name));
         }
 
-        let mut why = Vec::from_iter(e.to_string().split_whitespace()).join(" ");
+        let mut why = e.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
         let causes = std::iter::successors(std::error::Error::source(e), |cause| cause.source());
         if let Some(cause) = causes.last().filter(|cause| cause.is::<std::io::Error>()) {
             why += &format!(": {cause}");
@@ -191,7 +207,7 @@ impl Bucket {
             e,
             StoreError::PermissionDenied { .. } | StoreError::Unauthenticated { .. }
         ) {
-            why += &format!("; check your permissions, and {}", self.cloud.login());
+            why += &format!("; check your permissions, and {}", self.cloud.credential_variables());
         }
         Error::File {
             path: self.path(name),
@@ -200,7 +216,7 @@ impl Bucket {
     }
 
     fn get(&self, name: &str) -> Result<Option<(Bytes, Revision)>> {
-        self.ask(name, async |path| {
+        self.request(name, async |path| {
             let Some(found) = if_found(self.objects.get(path).await)? else {
                 return Ok(None);
             };
@@ -212,16 +228,20 @@ impl Bucket {
         })
     }
 
+    /// Replaces the object if it has the revision `before`. With `None`, the object must not exist yet.
     fn put(&self, name: &str, payload: PutPayload, before: Option<&Revision>) -> Result<Revision> {
-        let (path, mode) = (name.into(), before.cloned().map_or(PutMode::Create, PutMode::Update));
+        let path = name.into();
+        let mode = before.cloned().map_or(PutMode::Create, PutMode::Update);
         let e = match with_retries(async || self.upload(&path, &payload, &mode).await) {
             Ok(done) => return Ok(done.into()),
             Err(e) => e,
         };
+
+        // If only a response was lost, the retry conflicts with its own first attempt. So the upload has succeeded if
+        // the object now has exactly this content.
         let is_conflict = matches!(e, StoreError::AlreadyExists { .. } | StoreError::Precondition { .. });
-        // If only the answer was lost, a repeated request conflicts with its own first attempt.
         match self.get(name) {
-            Ok(Some((now, revision))) if now.iter().eq(payload.iter().flatten()) => Ok(revision),
+            Ok(Some((stored, revision))) if stored.iter().eq(payload.iter().flatten()) => Ok(revision),
             Ok(_) if is_conflict => Err(self.overtaken()),
             _ => Err(self.explain(name, &e)),
         }
@@ -234,13 +254,13 @@ impl Store for Bucket {
     }
 
     fn is_empty(&self) -> Result<bool> {
-        // Web consoles make a folder by an empty object.
+        // Web consoles create a folder as an empty object, so empty objects do not count.
         let files = || {
             self.objects
                 .list(None)
                 .try_filter(|file| std::future::ready(file.size > 0))
         };
-        Ok(self.ask("", async |_| files().try_next().await)?.is_none())
+        Ok(self.request("", async |_| files().try_next().await)?.is_none())
     }
 
     fn list(&self) -> Result<Listing> {
@@ -249,16 +269,16 @@ impl Store for Bucket {
                 .list(None)
                 .map_ok(|file| (file.location.to_string(), file.size))
         };
-        self.ask("", async |_| files().try_collect().await)
+        self.request("", async |_| files().try_collect().await)
     }
 
     fn size(&self, name: &str) -> Result<Option<u64>> {
-        let found = self.ask(name, async |path| if_found(self.objects.head(path).await))?;
+        let found = self.request(name, async |path| if_found(self.objects.head(path).await))?;
         Ok(found.map(|file| file.size))
     }
 
     fn read(&self, name: &str, range: Range<u64>) -> Result<Bytes> {
-        self.ask(name, async |path| self.objects.get_range(path, range.clone()).await)
+        self.request(name, async |path| self.objects.get_range(path, range.clone()).await)
     }
 
     fn append(&self, name: &str, position: u64, mut chunks: Vec<Bytes>) -> Result {
@@ -269,20 +289,21 @@ impl Store for Bucket {
             chunks.insert(0, old);
             before = Some(revision);
         }
+
         self.put(name, chunks.into_iter().collect(), before.as_ref()).map(drop)
     }
 
     fn append_limit(&self) -> u64 {
-        SMALL_BYTES
+        APPEND_LIMIT_BYTES
     }
 
-    /// Each name has the number of its run already.
+    /// In a bucket, every file name contains the number of its run, so no new file can overwrite this one.
     fn set_aside(&self, name: &str, _run: u32) -> Result<PathBuf> {
         Ok(self.path(name))
     }
 
     fn delete(&self, name: &str) -> Result {
-        self.ask(name, async |path| if_found(self.objects.delete(path).await))
+        self.request(name, async |path| if_found(self.objects.delete(path).await))
             .map(drop)
     }
 

@@ -1,4 +1,4 @@
-//! A backup on a file system.
+//! Stores a backup in a directory. A file lock keeps other writers out, and the manifest is replaced by a rename.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -12,9 +12,11 @@ use super::{Listing, MANIFEST, Revision, Store};
 use crate::error::{Result, about};
 
 const LOCK: &str = ".lock";
+/// A new manifest is written under this name, and then renamed.
 const DRAFT: &str = ".manifest.new";
-const NO_CONTENT: [&str; 3] = [LOCK, DRAFT, "lost+found"];
-/// Damage to a file costs its records.
+/// Entries that do not count as content, so a directory with only these is empty.
+const IGNORED_NAMES: [&str; 3] = [LOCK, DRAFT, "lost+found"];
+/// The size limit of a file. Damage loses all records of a file, so files are kept fairly small.
 const FILE_BYTES: u64 = 64 << 20;
 
 #[derive(Debug)]
@@ -32,10 +34,11 @@ fn names_in(dir: &Path) -> Result<Vec<String>> {
     for entry in if_found(dir, fs::read_dir(dir))?.into_iter().flatten() {
         names.push(entry.map_err(about(dir))?.file_name().to_string_lossy().into_owned());
     }
-    names.retain(|name| !NO_CONTENT.contains(&name.as_str()));
+    names.retain(|name| !IGNORED_NAMES.contains(&name.as_str()));
     Ok(names)
 }
 
+/// A file system has no ETags, so the checksum of the manifest serves as its revision.
 fn revision(bytes: &[u8]) -> Revision {
     Revision {
         e_tag: Some(crc32c::crc32c(bytes).to_string()),
@@ -43,9 +46,12 @@ fn revision(bytes: &[u8]) -> Revision {
     }
 }
 
+/// Writes and syncs the chunks. At position 0, it creates or truncates the file.
 fn write_at(path: &Path, position: u64, chunks: &[Bytes]) -> io::Result<()> {
     let is_new = position == 0;
-    let mut file = BufWriter::new(File::options().write(true).create(is_new).truncate(is_new).open(path)?);
+    let file = File::options().write(true).create(is_new).truncate(is_new).open(path)?;
+
+    let mut file = BufWriter::new(file);
     file.seek(SeekFrom::Start(position))?;
     chunks.iter().try_for_each(|chunk| file.write_all(chunk))?;
     file.into_inner()?.sync_data()
@@ -65,7 +71,9 @@ impl Store for Directory {
         for dir in names_in(&self.0)?.iter().filter(|name| self.path(name).is_dir()) {
             for file in names_in(&self.path(dir))? {
                 let name = format!("{dir}/{file}");
-                listing.extend(self.size(&name)?.map(|size| (name, size)));
+                if let Some(size) = self.size(&name)? {
+                    listing.insert(name, size);
+                }
             }
         }
         Ok(listing)
@@ -79,7 +87,8 @@ impl Store for Directory {
     fn read(&self, name: &str, range: Range<u64>) -> Result<Bytes> {
         let path = self.path(name);
         let read = || {
-            let (mut file, mut bytes) = (File::open(&path)?, vec![0; (range.end - range.start) as usize]);
+            let mut file = File::open(&path)?;
+            let mut bytes = vec![0; (range.end - range.start) as usize];
             file.seek(SeekFrom::Start(range.start))?;
             file.read_exact(&mut bytes).map(|()| bytes.into())
         };
@@ -88,11 +97,14 @@ impl Store for Directory {
 
     fn append(&self, name: &str, position: u64, chunks: Vec<Bytes>) -> Result {
         let path = self.path(name);
-        let dir_of_new = path.parent().filter(|_| position == 0);
-        let write = || {
-            dir_of_new.map_or(Ok(()), fs::create_dir_all)?;
-            write_at(&path, position, &chunks)?;
-            dir_of_new.map_or(Ok(()), sync_dir)
+        let write = || match path.parent() {
+            // A new file is only durable once its directory has been synced, too.
+            Some(dir) if position == 0 => {
+                fs::create_dir_all(dir)?;
+                write_at(&path, position, &chunks)?;
+                sync_dir(dir)
+            }
+            _ => write_at(&path, position, &chunks),
         };
         write().map_err(about(&path))
     }
@@ -104,10 +116,10 @@ impl Store for Directory {
     fn set_aside(&self, name: &str, run: u32) -> Result<PathBuf> {
         let path = self.path(&format!("unlisted/{run:08x}/{name}"));
 
-        path.parent()
-            .map_or(Ok(()), fs::create_dir_all)
-            .and_then(|()| fs::rename(self.path(name), &path))
-            .map_err(about(&path))?;
+        if let Some(dir) = path.parent() {
+            fs::create_dir_all(dir).map_err(about(&path))?;
+        }
+        fs::rename(self.path(name), &path).map_err(about(&path))?;
         Ok(path)
     }
 
@@ -126,10 +138,14 @@ impl Store for Directory {
     }
 
     fn replace_manifest(&self, bytes: Bytes, before: Option<&Revision>) -> Result<Revision> {
-        if self.manifest()?.map(|(_, now)| now).as_ref() != before {
+        let current = self.manifest()?.map(|(_, revision)| revision);
+        if current.as_ref() != before {
             return Err(self.overtaken());
         }
-        let (path, draft, after) = (self.path(MANIFEST), self.path(DRAFT), revision(&bytes));
+
+        let path = self.path(MANIFEST);
+        let draft = self.path(DRAFT);
+        let after = revision(&bytes);
         let replace = || {
             write_at(&draft, 0, &[bytes])?;
             fs::rename(&draft, &path)?;
@@ -140,9 +156,12 @@ impl Store for Directory {
     }
 
     fn check_writable(&self) -> Result {
+        // The lock is released again immediately. This only tests whether another writer holds it.
         if self.path(LOCK).exists() {
             crate::lock(&self.path(LOCK))?;
         }
+
+        // The directory may not exist yet. Then its nearest existing ancestor must be writable.
         let nearest = self.0.ancestors().find(|dir| dir.exists()).unwrap_or(Path::new("."));
         tempfile::tempfile_in(nearest).map(drop).map_err(about(&self.0))
     }

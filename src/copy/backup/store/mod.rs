@@ -1,4 +1,7 @@
-//! The files of a backup, wherever they are. Calls block, so async code makes them [`aside`].
+//! Stores the files of a backup, behind the [`Store`] trait.
+//!
+//! `directory` implements the trait for a file system, and `bucket` for object storage. `aws_profile` reads the AWS
+//! configuration for `bucket`. All methods of a store block, so async code calls them through [`run_blocking`].
 
 mod aws_profile;
 mod bucket;
@@ -21,17 +24,17 @@ use crate::error::{Error, Result};
 
 pub(super) const MANIFEST: &str = "manifest.json";
 
-/// The callers' runtime has one thread, which is busy with records. It would also wait for these calls when it ends.
+/// A separate runtime for the stores. The callers' runtime has a single thread, which is busy with records. That
+/// runtime would also wait for blocking calls when it shuts down.
 static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {
     let built = Builder::new_multi_thread().worker_threads(2).enable_all().build();
     built.expect("the system has threads left")
 });
 
-/// Starts work on another thread at once. It goes on if the future is dropped.
-pub(super) fn aside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> BoxFuture<'static, T> {
-    let read_plan = RUNTIME.spawn_blocking(work);
-    read_plan
-        .map(|done| done.unwrap_or_else(|e| std::panic::resume_unwind(e.into_panic())))
+/// Starts `work` on another thread immediately. The work continues even if the returned future is dropped.
+pub(super) fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> BoxFuture<'static, T> {
+    let task = RUNTIME.spawn_blocking(work);
+    task.map(|result| result.unwrap_or_else(|e| std::panic::resume_unwind(e.into_panic())))
         .boxed()
 }
 
@@ -44,7 +47,7 @@ pub enum Place {
 }
 
 impl Place {
-    /// All but the URL of a bucket is a directory.
+    /// Anything that is not the URL of a bucket is taken as the path of a directory.
     pub fn of(text: &str) -> Self {
         match bucket::Cloud::of(text) {
             Some(_) => Self::Bucket(text.trim_end_matches('/').to_owned()),
@@ -76,18 +79,18 @@ impl Display for Place {
     }
 }
 
-/// Tells one state of the manifest from the others.
+/// Identifies one state of the manifest, like an ETag, for conditional writes.
 pub(super) type Revision = UpdateVersion;
 
 /// The sizes of files, by their names.
 pub(super) type Listing = HashMap<String, u64>;
 
-/// Names are relative to the backup, and have slashes on all systems.
+/// The storage of one backup. File names are relative to the backup, and use `/` on all systems.
 pub(super) trait Store: Debug + Send + Sync {
-    /// For messages.
+    /// The full path or URL of a file, for messages.
     fn path(&self, name: &str) -> PathBuf;
 
-    /// Whether it has nothing but what a run leaves before its first manifest.
+    /// Whether the store is empty, apart from what a run creates before its first manifest, such as a lock file.
     fn is_empty(&self) -> Result<bool>;
 
     fn list(&self) -> Result<Listing>;
@@ -97,33 +100,36 @@ pub(super) trait Store: Debug + Send + Sync {
 
     fn read(&self, name: &str, range: Range<u64>) -> Result<Bytes>;
 
-    /// Creates a file, or adds to one that has `position` bytes. They survive a loss of power when this returns.
+    /// Creates a file if `position` is 0, or appends to a file of that size. The bytes are durable when this returns.
     fn append(&self, name: &str, position: u64, chunks: Vec<Bytes>) -> Result;
 
-    /// The size up to which adding to a file is better than beginning another.
+    /// The file size up to which appending is better than starting a new file.
     fn append_limit(&self) -> u64;
 
-    /// Makes sure that no new file can take the name of this one, and returns where it is then.
+    /// Protects a file from being overwritten by a new file, if necessary by moving it. Returns its path afterwards.
     fn set_aside(&self, name: &str, run: u32) -> Result<PathBuf>;
 
-    /// A file that is missing is no error.
+    /// Succeeds if the file is already missing.
     fn delete(&self, name: &str) -> Result;
 
+    /// Reads the manifest. Returns `None` if there is none.
     fn manifest(&self) -> Result<Option<(Bytes, Revision)>>;
 
-    /// Fails with [`Error::Overtaken`] unless the manifest is still as `before`.
+    /// Fails with [`Error::Overtaken`] unless the manifest still has the revision `before`. With `None`, the manifest
+    /// must not exist yet.
     fn replace_manifest(&self, bytes: Bytes, before: Option<&Revision>) -> Result<Revision>;
 
-    /// Fails if a writer is known to be at work, or if writing is known to be impossible. Changes nothing.
+    /// Fails if another writer is known to be running, or if writing is known to be impossible. Changes nothing.
     fn check_writable(&self) -> Result {
         Ok(())
     }
 
-    /// Keeps other writers out while the result lives. A bucket has no locks.
+    /// Keeps other writers out until the returned file is dropped. A bucket has no locks.
     fn lock(&self) -> Result<Option<File>> {
         Ok(None)
     }
 
+    /// The error for a backup that another writer has changed.
     fn overtaken(&self) -> Error {
         Error::Overtaken(self.path(MANIFEST))
     }
