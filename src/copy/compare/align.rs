@@ -1,17 +1,22 @@
-//! Finds the records that two logs have in the same order, in one pass.
+//! Finds the records that two logs have in the same order, in a single pass and with bounded memory.
 //!
-//! After a difference, both are read on until one has a record that the other has shown. Side 0 is the source, and 1 the
-//! target.
+//! A record that was read from one side waits until an equal record is read from the other side. When that happens,
+//! the two are a match, and all records that have been waiting since before them count as unmatched.
 
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
 
 use super::digests::Digest;
 
-/// How many records of each side wait for their like. Beyond it, the side with the older timestamp is taken to be behind.
-/// If that is wrong, more records are reported than differ, never fewer.
+// The indexes of the two sides.
+pub(super) const SOURCE: usize = 0;
+pub(super) const TARGET: usize = 1;
+
+/// How many records of each side may wait for a match. When both sides are full, the side with the older timestamp is
+/// assumed to be behind, and is read next. If that is wrong, more records are reported than differ, but never fewer.
 const WINDOW: usize = 50_000;
 
+/// A count of unmatched records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Tally {
     pub count: u64,
@@ -30,130 +35,161 @@ impl Tally {
 
 #[derive(Default)]
 struct Side {
+    /// The records that have no match yet, the oldest first.
     waiting: VecDeque<Digest>,
-    /// How often each hash is among them.
-    counts: HashMap<u64, u32>,
+    /// How many of the waiting records have each hash.
+    waiting_hashes: HashMap<u64, u32>,
     has_ended: bool,
-    /// The offsets that were asked about and are not passed yet, the lowest last.
-    asked: Vec<i64>,
-    /// For the others, the number of common records before them.
-    answers: HashMap<i64, u64>,
+    /// The committed offsets that no match has reached yet, sorted so that the lowest is last.
+    pending_offsets: Vec<i64>,
+    /// For each committed offset that a match has reached, the number of matches before that offset.
+    equal_before: HashMap<i64, u64>,
 }
 
 impl Side {
+    fn push(&mut self, digest: Digest) {
+        self.waiting.push_back(digest);
+        *self.waiting_hashes.entry(digest.record).or_default() += 1;
+    }
+
     fn pop(&mut self) -> Option<Digest> {
         let digest = self.waiting.pop_front()?;
-        match self.counts.entry(digest.record) {
-            Entry::Occupied(count) if *count.get() == 1 => drop(count.remove()),
-            count => drop(count.and_modify(|count| *count -= 1)),
+        if let Entry::Occupied(mut count) = self.waiting_hashes.entry(digest.record) {
+            *count.get_mut() -= 1;
+            if *count.get() == 0 {
+                count.remove();
+            }
         }
         Some(digest)
     }
 
-    fn pass(&mut self, offset: i64, equal: u64) {
-        while let Some(asked) = self.asked.pop_if(|asked| *asked <= offset) {
-            self.answers.insert(asked, equal);
+    /// Records a match at `offset` on this side, which has `earlier_matches` before it.
+    fn record_match(&mut self, offset: i64, earlier_matches: u64) {
+        while let Some(reached) = self.pending_offsets.pop_if(|pending| *pending <= offset) {
+            self.equal_before.insert(reached, earlier_matches);
         }
     }
 }
 
+/// To use it, call [`Alignment::next_side`], read a record from that side, pass it to [`Alignment::take`], and repeat.
 #[derive(Default)]
 pub(super) struct Alignment {
     sides: [Side; 2],
+    /// The number of records that both sides have.
     pub equal: u64,
-    /// The offset in the source of the first common record.
+    /// The source offset of the first record that both sides have.
     pub first_equal: Option<i64>,
-    /// What only the target has before the first common record.
+    /// The *leading* records: those that the target has before the first match.
     pub leading: Tally,
-    /// For the offsets of the target that were asked about, how many of those records lie at or after them.
+    /// For each committed offset in the target, the number of leading records at or after it.
     pub leading_from: HashMap<i64, u64>,
-    /// What else only one side has.
+    /// For each side, the records that only this side has, apart from the leading ones.
     pub unmatched: [Tally; 2],
 }
 
 impl Alignment {
-    /// `asked` are the offsets for [`Alignment::equal_before`].
-    pub fn new(asked: [Vec<i64>; 2]) -> Self {
-        let side = |mut asked: Vec<i64>| {
-            asked.sort_by(|a, b| b.cmp(a));
+    /// `committed_offsets` are the offsets on each side for which [`Alignment::equal_before`] will be called.
+    pub fn new(committed_offsets: [Vec<i64>; 2]) -> Self {
+        let leading_from = committed_offsets[TARGET].iter().map(|offset| (*offset, 0)).collect();
+        let sides = committed_offsets.map(|mut pending_offsets| {
+            pending_offsets.sort_by(|a, b| b.cmp(a));
             Side {
-                asked,
+                pending_offsets,
                 ..Side::default()
             }
-        };
+        });
+
         Self {
-            leading_from: asked[1].iter().map(|offset| (*offset, 0)).collect(),
-            sides: asked.map(side),
+            sides,
+            leading_from,
             ..Self::default()
         }
     }
 
-    /// The side to read next. `None` when all is counted.
-    pub fn wanted(&mut self) -> Option<usize> {
-        let open = (0..2).filter(|side| !self.sides[*side].has_ended);
-        let urgency = |side: &usize| {
-            let waiting = &self.sides[*side].waiting;
-            (waiting.len(), waiting.front().map(|digest| digest.timestamp))
-        };
-        let wanted = open.min_by_key(urgency);
-        if wanted.is_none() {
-            (0..2).for_each(|side| self.give_up(side, usize::MAX));
+    /// Returns the side to read next: the one with fewer waiting records, or on a tie the one with the older record.
+    ///
+    /// Once both sides have ended, it counts the records that still wait as unmatched, and returns `None`.
+    pub fn next_side(&mut self) -> Option<usize> {
+        let next = [SOURCE, TARGET]
+            .into_iter()
+            .filter(|side| !self.sides[*side].has_ended)
+            .min_by_key(|side| {
+                let waiting = &self.sides[*side].waiting;
+                (waiting.len(), waiting.front().map(|digest| digest.timestamp))
+            });
+
+        if next.is_none() {
+            self.mark_unmatched(SOURCE, usize::MAX);
+            self.mark_unmatched(TARGET, usize::MAX);
         }
-        wanted
+        next
     }
 
-    /// `None` is the end of that side.
+    /// Processes the next record of a side. `None` means that the side has ended.
     pub fn take(&mut self, side: usize, digest: Option<Digest>) {
         let Some(digest) = digest else {
             self.sides[side].has_ended = true;
             return;
         };
+
         let other = 1 - side;
-        if !self.sides[other].counts.contains_key(&digest.record) {
-            self.give_up(side, usize::from(self.sides[side].waiting.len() == WINDOW));
-            self.sides[side].waiting.push_back(digest);
-            *self.sides[side].counts.entry(digest.record).or_default() += 1;
+        if !self.sides[other].waiting_hashes.contains_key(&digest.record) {
+            if self.sides[side].waiting.len() == WINDOW {
+                self.mark_unmatched(side, 1);
+            }
+            self.sides[side].push(digest);
             return;
         }
-        let before = self.sides[other]
+
+        // The other side has an equal record. Records before the two can no longer be matched in order.
+        let count_before_match = self.sides[other]
             .waiting
             .iter()
-            .take_while(|own| own.record != digest.record)
+            .take_while(|waiting| waiting.record != digest.record)
             .count();
-        self.give_up(other, before);
-        self.give_up(side, usize::MAX);
-        if let Some(like) = self.sides[other].pop() {
-            self.sides[other].pass(like.offset, self.equal);
-            self.first_equal
-                .get_or_insert(if side == 0 { digest.offset } else { like.offset });
+        self.mark_unmatched(other, count_before_match);
+        self.mark_unmatched(side, usize::MAX);
+
+        if let Some(matched) = self.sides[other].pop() {
+            self.sides[other].record_match(matched.offset, self.equal);
+            let source_offset = if side == SOURCE { digest.offset } else { matched.offset };
+            self.first_equal.get_or_insert(source_offset);
         }
-        self.sides[side].pass(digest.offset, self.equal);
+        self.sides[side].record_match(digest.offset, self.equal);
         self.equal += 1;
     }
 
-    fn give_up(&mut self, side: usize, count: usize) {
-        let is_leading = side == 1 && self.equal == 0;
+    /// Gives up on the oldest waiting records of a side, at most `count` of them.
+    fn mark_unmatched(&mut self, side: usize, count: usize) {
+        let is_leading = side == TARGET && self.equal == 0;
         let tally = if is_leading {
             &mut self.leading
         } else {
             &mut self.unmatched[side]
         };
-        for digest in std::iter::from_fn(|| self.sides[side].pop()).take(count) {
-            *tally = tally.and(Tally {
-                count: 1,
-                first: Some(digest.offset),
-            });
+
+        for _ in 0..count {
+            let Some(digest) = self.sides[side].pop() else { break };
+            tally.count += 1;
+            tally.first.get_or_insert(digest.offset);
 
             if is_leading {
-                for (asked, records) in &mut self.leading_from {
-                    *records += u64::from(*asked <= digest.offset);
+                for (committed_offset, records) in &mut self.leading_from {
+                    if *committed_offset <= digest.offset {
+                        *records += 1;
+                    }
                 }
             }
         }
     }
 
+    /// The number of matched records before a committed offset. An offset after the last match has all before it.
     pub fn equal_before(&self, side: usize, offset: i64) -> u64 {
-        self.sides[side].answers.get(&offset).copied().unwrap_or(self.equal)
+        self.sides[side]
+            .equal_before
+            .get(&offset)
+            .copied()
+            .unwrap_or(self.equal)
     }
 }
 
@@ -171,7 +207,7 @@ mod tests {
         };
         let mut logs = [source, target].map(|log| (0..).zip(log).map(digest));
         let mut alignment = Alignment::default();
-        while let Some(side) = alignment.wanted() {
+        while let Some(side) = alignment.next_side() {
             alignment.take(side, logs[side].next());
         }
         let [missing, extra] = alignment.unmatched;

@@ -1,4 +1,4 @@
-//! Reads a partition as the hashes of its records.
+//! Reads a partition as the hashes of its records, so that two logs can be compared without holding their records.
 
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
@@ -16,14 +16,16 @@ use crate::transfer::source::{Scan, Source, Step};
 pub(crate) struct Digest {
     pub offset: i64,
     pub timestamp: i64,
-    /// Of key, value, headers and timestamp.
+    /// The hash of the key, the value, the headers and the timestamp.
     pub record: u64,
+    /// The hash of the key.
     pub key: u64,
-    /// Of key and value, without the schema ids that a copy may translate.
+    /// The hash of the key and the value, without the schema ids that a copy may translate.
     pub content: u64,
     pub is_tombstone: bool,
 }
 
+/// Splits off the first five bytes if they look like a schema registry's prefix: a zero byte and a schema id.
 fn split_schema_id(bytes: Option<&[u8]>) -> (&[u8], Option<&[u8]>) {
     match bytes {
         Some(framed @ [0, _, _, _, _, _, ..]) => (&framed[..5], Some(&framed[5..])),
@@ -41,6 +43,7 @@ impl Digest {
         (bare_key, bare_value).hash(&mut hasher);
         let content = hasher.finish();
 
+        // The same hasher continues, so the hash of the record includes the content.
         (key_id, value_id, record.timestamp).hash(&mut hasher);
         for header in record.headers {
             (header.key, header.value).hash(&mut hasher);
@@ -56,19 +59,22 @@ impl Digest {
     }
 }
 
-/// One side of a partition.
+/// A range of offsets in one partition, in either the source or the target of a copy.
 pub(crate) struct Log<'a> {
+    /// The cluster or the backup to read from.
     pub source: &'a Source,
     pub topics: &'a [Topic],
     pub range: OffsetRange,
-    /// Makes the records what a copy would make of them.
+    /// If set, the records are filtered and changed as in a copy before they are hashed.
     pub shaper: Option<&'a Shaper<'a>>,
 }
 
+/// Reads the digests of a [`Log`] in order.
 pub(crate) struct Digests<'a> {
     scan: Scan,
     shaper: Option<&'a Shaper<'a>>,
     ready: VecDeque<Digest>,
+    /// A message for each damaged file of a backup that was skipped.
     pub damage: Vec<String>,
     skips_deleted: bool,
 }
@@ -95,11 +101,14 @@ impl<'a> Log<'a> {
 }
 
 impl Digests<'_> {
+    /// Returns `None` at the end of the range.
     pub async fn next(&mut self) -> Result<Option<Digest>> {
         while self.ready.is_empty() {
             match self.scan.next().await? {
                 Step::Load(mut load) => {
-                    if let Some(shaper) = self.shaper.filter(|shaper| shaper.looks_at_records()) {
+                    if let Some(shaper) = self.shaper
+                        && shaper.looks_at_records()
+                    {
                         let pieces = shaper.shape(&load, &mut vec![false; shaper.masks.len()])?;
                         load.batches = pieces.into_iter().filter_map(|piece| piece.batch).collect();
                     }

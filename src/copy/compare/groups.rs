@@ -1,15 +1,17 @@
 //! Compares where groups would resume in a partition and in its copy.
+//!
+//! A record usually has different offsets on the two sides, so committed offsets cannot be compared directly. Instead,
+//! a group is at the same position if it has read the same number of the records that both sides have.
 
 use std::ops::Range;
 
 use kt_ops::words::count;
 
-use super::align::Alignment;
+use super::align::{Alignment, SOURCE, TARGET};
 use crate::cluster::groups::Commit;
 use crate::inventory::Topic;
 
-/// A group is in the same place if it has as many of the common records behind it. `compared` are the offsets that were
-/// read in the source and in the target.
+/// Returns a message for each group that differs. `compared` has the offsets that were read on each side.
 pub(super) fn differences(
     [in_source, in_target]: &[Vec<Commit<'_>>; 2],
     compared: [&Range<i64>; 2],
@@ -17,7 +19,7 @@ pub(super) fn differences(
     source_topic: &Topic,
 ) -> Vec<String> {
     let [source_offsets, target_offsets] = compared;
-    let mut found = Vec::new();
+    let mut differences = Vec::new();
 
     for commit in in_source {
         let group = commit.group;
@@ -25,34 +27,20 @@ pub(super) fn differences(
             .iter()
             .find(|copy| copy.kind == commit.kind && copy.group == group)
         else {
-            found.push(format!("group '{group}' has no offset in the target"));
+            differences.push(format!("group '{group}' has no offset in the target"));
             continue;
         };
 
         if copy.offset > target_offsets.end && commit.offset <= source_offsets.end {
-            found.push(format!(
+            differences.push(format!(
                 "group '{group}' has offset {} in the target, beyond the end at {}, so it would skip or repeat records",
                 copy.offset, target_offsets.end
             ));
             continue;
         }
 
-        // The target may keep older records, which the source has deleted or compacted, or the range excludes.
-        let common_start = alignment.first_equal.unwrap_or(source_offsets.start);
-        let older_unread = u64::try_from(common_start - commit.offset).unwrap_or(0);
-        let older_ahead = alignment.leading_from[&copy.offset];
-
-        // Offsets count records only if the target has one for each.
-        let has_all_older = alignment.leading.count == common_start.unsigned_abs();
-        let older_skipped = if has_all_older {
-            older_unread.saturating_sub(older_ahead)
-        } else {
-            0
-        };
-
-        let read_in_source = alignment.equal_before(0, commit.offset) + older_ahead.saturating_sub(older_unread);
-        let read_in_target = alignment.equal_before(1, copy.offset) + older_skipped;
-
+        let [read_in_source, read_in_target] =
+            records_read(alignment, source_offsets.start, commit.offset, copy.offset);
         if read_in_source != read_in_target {
             let verb = if read_in_target > read_in_source {
                 "skip"
@@ -60,26 +48,53 @@ pub(super) fn differences(
                 "repeat"
             };
             let records = count(read_in_target.abs_diff(read_in_source) as usize, "record");
-            found.push(format!("group '{group}' would {verb} {records} in the target"));
+            differences.push(format!("group '{group}' would {verb} {records} in the target"));
         } else if commit.metadata.is_some() && commit.metadata != copy.metadata {
-            found.push(format!("group '{group}' has different offset metadata in the target"));
+            differences.push(format!("group '{group}' has different offset metadata in the target"));
         }
     }
 
-    // Groups that exist only in the target are not part of the copy.
+    // A copied group must not have advanced in a partition where it has no offset in the source. Groups that exist only
+    // in the target are not part of the copy, and are ignored.
     for Commit { group, offset, .. } in in_target {
         let is_copied = source_topic
             .groups
             .as_ref()
             .is_some_and(|groups| groups.contains_key(*group));
-        let skipped = alignment.equal_before(1, *offset);
+        let skipped = alignment.equal_before(TARGET, *offset);
 
         if is_copied && skipped > 0 && !in_source.iter().any(|commit| commit.group == *group) {
             let records = count(skipped as usize, "record");
-            found.push(format!(
+            differences.push(format!(
                 "group '{group}' has no offset in the source, and would skip {records} in the target"
             ));
         }
     }
-    found
+    differences
+}
+
+/// Counts the records that a group has read in the source and in the target. Only the difference is meaningful: it is
+/// the number of records that the group would skip or repeat after moving to the target.
+fn records_read(alignment: &Alignment, source_start: i64, source_commit: i64, target_commit: i64) -> [u64; 2] {
+    // Before the first common record, the target may have *older* records, which the source has deleted or compacted,
+    // or which the compared range excludes. The group may still have some of them ahead of it on each side.
+    let common_start = alignment.first_equal.unwrap_or(source_start);
+    let older_unread_in_source = u64::try_from(common_start - source_commit).unwrap_or(0);
+    let older_unread_in_target = alignment.leading_from[&target_commit];
+
+    let older_repeated = older_unread_in_target.saturating_sub(older_unread_in_source);
+
+    // `older_unread_in_source` counts offsets, not records. It only proves that records would be skipped if the target
+    // has a record for each of the older offsets.
+    let has_all_older = alignment.leading.count == common_start.unsigned_abs();
+    let older_skipped = if has_all_older {
+        older_unread_in_source.saturating_sub(older_unread_in_target)
+    } else {
+        0
+    };
+
+    [
+        alignment.equal_before(SOURCE, source_commit) + older_repeated,
+        alignment.equal_before(TARGET, target_commit) + older_skipped,
+    ]
 }

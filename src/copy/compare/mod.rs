@@ -1,5 +1,10 @@
-//! Compares a source and a target record by record, with what goes along. It needs no ledger, so it also judges the work of
-//! a mirror, or of another machine.
+//! Compares topics with their copies: record by record, and optionally their configs, ACLs, groups and schemas.
+//!
+//! The comparison needs no ledger, so it can also verify the work of a mirror, or of a copy on another machine.
+//!
+//! This file drives the comparison. `digests` reads a partition as record hashes, and `align` matches the hashes of the
+//! two sides. If a compacted partition differs, `keys` compares only the last record of each key. `groups` compares the
+//! committed offsets, and `settings` the topics' settings. Arrays of two hold the source first and the target second.
 
 mod align;
 pub(crate) mod digests;
@@ -16,10 +21,10 @@ use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 
-use self::align::{Alignment, Tally};
+use self::align::{Alignment, SOURCE, TARGET, Tally};
 use self::digests::Log;
 use crate::catalog::Carrier;
-use crate::cluster::groups::commits;
+use crate::cluster::groups::{Commit, commits};
 use crate::cluster::survey;
 use crate::error::{Result, refused};
 use crate::inventory::{Facts, Topic, With};
@@ -29,13 +34,14 @@ use crate::transfer::shape::Shaper;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::{Kind, Source};
 
+/// The result of comparing one topic.
 #[derive(Debug, Default)]
 pub struct Verdict {
-    /// The records that both have, in the same order.
+    /// The number of records that both sides have, in the same order.
     pub equal: u64,
-    /// In a sentence each.
+    /// A message for each difference.
     pub differences: Vec<String>,
-    /// What should have been compared and could not be, in a sentence each.
+    /// A message for everything that should have been compared, but could not be.
     pub unknown: Vec<String>,
 }
 
@@ -49,15 +55,15 @@ impl Verdict {
     }
 }
 
-/// Compares what a copy with these options would bring to the target with what that has.
+/// Compares the target with what a copy with these options would write to it.
 #[derive(Clone, Copy)]
 pub struct Comparison<'a> {
     pub source: &'a Source,
-    /// With all that is to be compared.
+    /// The source's topics, including the configs, ACLs and groups that are to be compared.
     pub topics: &'a [Topic],
     pub target: &'a Source,
     pub options: &'a Options,
-    /// One for a dry run.
+    /// Translates the schema ids. It must be in dry-run mode, so that it registers nothing.
     pub carrier: Option<&'a dyn Carrier>,
     pub watcher: &'a dyn Watcher,
 }
@@ -70,26 +76,29 @@ impl fmt::Debug for Comparison<'_> {
     }
 }
 
-/// What was asked of both sides before any record is read. A topic that the target lacks has no partitions.
+/// The metadata of both sides, fetched before any record is read. The lists are in the order of the source's topics.
 struct ClusterSnapshot {
+    /// The topics in the target. A topic that the target lacks has no partitions.
     copies: Vec<Topic>,
-    facts: [Vec<Facts>; 2],
+    source_facts: Vec<Facts>,
+    target_facts: Vec<Facts>,
+    /// The source offsets at which the options let a copy start.
     starts: HashMap<TopicPartition, i64>,
-    /// If there are any, no other groups are compared.
+    /// The groups to compare. If the list is empty, all groups are compared.
     named_groups: Vec<String>,
 }
 
 impl Source {
-    /// What it has of `wanted` for all of these topics. A backup has what went along.
+    /// Narrows `requested` down for a backup, which only offers configs and groups if it has them for all these topics.
     #[doc(hidden)]
-    pub fn offers(&self, names: &[String], mut wanted: With) -> With {
+    pub fn offers(&self, names: &[String], mut requested: With) -> With {
         if let Kind::Backup(backup) = &self.0 {
             for topic in names.iter().filter_map(|name| backup.topic(name).ok()) {
-                wanted.configs &= topic.configs.is_some();
-                wanted.groups &= topic.groups.is_some();
+                requested.configs &= topic.configs.is_some();
+                requested.groups &= topic.groups.is_some();
             }
         }
-        wanted
+        requested
     }
 }
 
@@ -97,74 +106,65 @@ impl<'a> Comparison<'a> {
     /// Returns a verdict for each topic.
     ///
     /// # Errors
-    /// A side cannot be read in full, so that nothing is proven.
+    /// One side cannot be read in full, so the comparison would prove nothing.
     pub fn run(self, with: With) -> LocalBoxFuture<'a, Result<Vec<Verdict>>> {
         self.run_with_groups(with, Vec::new())
     }
 
-    /// Like [`Self::run`], but compares only these groups, if any are named. The user need not see the others.
+    /// Like [`Self::run`], but compares only these groups, if any are named. The user then needs no permission to
+    /// describe other groups.
     #[doc(hidden)]
     pub fn run_with_groups(self, with: With, named_groups: Vec<String>) -> LocalBoxFuture<'a, Result<Vec<Verdict>>> {
         async move {
-            let survey = self.survey(with, named_groups).await?;
+            let snapshot = self.take_snapshot(with, named_groups).await?;
 
             let mut verdicts = Vec::new();
             for index in 0..self.topics.len() {
-                verdicts.push(self.topic(&survey, index).await?);
+                verdicts.push(self.compare_topic(&snapshot, index).await?);
             }
 
-            let unseen = self.unseen_groups(&survey).await?;
+            let unseen = self.unseen_groups(&snapshot).await?;
             for verdict in &mut verdicts {
                 verdict.unknown.extend(unseen.iter().cloned());
             }
 
-            self.tell_growth().await?;
+            self.warn_of_growth().await?;
             Ok(verdicts)
         }
         .boxed_local()
     }
 
-    /// Why some of the groups to compare may be missing from the source's.
-    async fn unseen_groups(&self, survey: &ClusterSnapshot) -> Result<Vec<String>> {
-        if survey.named_groups.is_empty() {
+    /// Returns messages about groups that should be compared, but that the source may be hiding from this user.
+    async fn unseen_groups(&self, snapshot: &ClusterSnapshot) -> Result<Vec<String>> {
+        if snapshot.named_groups.is_empty() {
             let reason = survey::hidden_groups(self.source, self.topics).await?;
             let advised = reason.map(|reason| format!("{reason}, or name the groups to compare with --group"));
             return Ok(advised.into_iter().collect());
         }
 
-        let [source_facts, _] = &survey.facts;
         let consumer_groups = self.topics.iter().flat_map(|topic| &topic.groups);
-        let all = consumer_groups.chain(source_facts.iter().map(|facts| &facts.share_groups));
-        let seen: BTreeSet<&String> = all.flat_map(|groups| groups.keys()).collect();
+        let share_groups = snapshot.source_facts.iter().map(|facts| &facts.share_groups);
+        let seen: BTreeSet<&String> = consumer_groups
+            .chain(share_groups)
+            .flat_map(|groups| groups.keys())
+            .collect();
 
-        let unseen = survey.named_groups.iter().filter(|group| !seen.contains(group));
+        let unseen = snapshot.named_groups.iter().filter(|group| !seen.contains(group));
         let reason = |group| {
             format!(
-                "the source shows no offsets of group '{group}' in these topics: it has none, or this user may not describe it"
+                "the source shows no offsets of group '{group}' in these topics: it has none, or this user may not \
+                 describe it"
             )
         };
         Ok(unseen.map(reason).collect())
     }
 
-    async fn survey(&self, with: With, named_groups: Vec<String>) -> Result<ClusterSnapshot> {
-        let (mut names, there) = (self.options.names.clone(), self.target.list_topics().await?);
-        names.retain(|name| there.contains(name));
-        let found = self
-            .target
-            .survey(&names, with, &|line| self.watcher.tell(line))
-            .await?
-            .topics;
-        let mut found = HashMap::<_, _>::from_iter(found.into_iter().map(|topic| (topic.name.clone(), topic)));
-        let copy = |name: &String| {
-            found.remove(name).unwrap_or(Topic {
-                name: name.clone(),
-                ..Topic::default()
-            })
-        };
-        let copies = Vec::from_iter(self.options.names.iter().map(copy));
-        let are_clusters = self.source.admin().and(self.target.admin()).is_some();
+    async fn take_snapshot(&self, with: With, named_groups: Vec<String>) -> Result<ClusterSnapshot> {
+        let copies = self.describe_copies(with).await?;
+
+        let are_both_clusters = self.source.admin().is_some() && self.target.admin().is_some();
         for (topic, copy) in self.topics.iter().zip(&copies) {
-            if are_clusters && topic.id == copy.id && !topic.id.is_nil() {
+            if are_both_clusters && topic.id == copy.id && !topic.id.is_nil() {
                 return Err(refused(format!(
                     "topic {} would be compared with itself; choose another target, or --rename",
                     topic.name
@@ -172,163 +172,256 @@ impl<'a> Comparison<'a> {
             }
             topic.check_partition(self.options.partition)?;
         }
+
+        let options = self.options;
         Ok(ClusterSnapshot {
-            facts: [self.source.facts(self.topics).await?, self.target.facts(&copies).await?],
+            source_facts: self.source.facts(self.topics).await?,
+            target_facts: self.target.facts(&copies).await?,
             starts: self
                 .source
-                .starts(self.topics, self.options.start, &self.options.selection)
+                .starts(self.topics, options.start, &options.selection)
                 .await?,
             copies,
             named_groups,
         })
     }
 
-    async fn topic(&self, survey: &ClusterSnapshot, index: usize) -> Result<Verdict> {
-        let (topic, copy, mut verdict) = (&self.topics[index], &survey.copies[index], Verdict::default());
+    /// Describes the copy of each topic. A copy that the target lacks is returned without partitions.
+    async fn describe_copies(&self, with: With) -> Result<Vec<Topic>> {
+        let target_topics = self.target.list_topics().await?;
+        let mut existing_names = self.options.names.clone();
+        existing_names.retain(|name| target_topics.contains(name));
+
+        let inventory = self
+            .target
+            .survey(&existing_names, with, &|line| self.watcher.tell(line))
+            .await?;
+        let mut by_name: HashMap<_, _> = inventory
+            .topics
+            .into_iter()
+            .map(|topic| (topic.name.clone(), topic))
+            .collect();
+
+        let copies = self.options.names.iter().map(|name| {
+            by_name.remove(name).unwrap_or(Topic {
+                name: name.clone(),
+                ..Topic::default()
+            })
+        });
+        Ok(copies.collect())
+    }
+
+    async fn compare_topic(&self, snapshot: &ClusterSnapshot, index: usize) -> Result<Verdict> {
+        let topic = &self.topics[index];
+        let copy = &snapshot.copies[index];
+        let mut verdict = Verdict::default();
         if copy.partitions.is_empty() {
             verdict
                 .differences
                 .push(format!("the target has no topic {}", copy.name));
             return Ok(verdict);
         }
+
         verdict.differences = settings::differences([topic, copy], [self.source, self.target], self.watcher).await?;
-        for own in SourcePartition::of_topic(self.topics, index) {
-            if self.options.partition.is_none_or(|n| n == own.number) {
-                self.partition(survey, own, &mut verdict).await?;
+        for partition in SourcePartition::of_topic(self.topics, index) {
+            if self.is_selected(partition.number) {
+                self.compare_partition(snapshot, partition, &mut verdict).await?;
             }
         }
 
-        for (side, topic, name) in [(self.source, topic, "source"), (self.target, copy, "target")] {
+        for (side, topic, side_name) in [(self.source, topic, "source"), (self.target, copy, "target")] {
             let Some(admin) = side.admin() else { continue };
             let mut blocked = survey::blocked_partitions(admin, topic).await?;
-            blocked.retain(|partition| self.options.partition.is_none_or(|only| only == partition.partition));
+            blocked.retain(|partition| self.is_selected(partition.partition));
 
             if !blocked.is_empty() {
                 verdict.unknown.push(format!(
-                    "records wait behind an open transaction in {} of the {name}; when it has ended, copy and verify again",
+                    "records wait behind an open transaction in {} of the {side_name}; when it has ended, copy and \
+                     verify again",
                     wording::list("partition", &blocked)
                 ));
             }
         }
 
-        // Now all schemas are known that records name.
-        if let Some(carrier) = self.carrier {
-            let mut lacking = carrier.lacking(index);
-            if let (None, Some(catalog)) = (self.target.admin(), carrier.catalog(index)) {
-                let is_stored = |id: &u32| copy.schemas.iter().flatten().any(|schema| schema.id == *id);
-                lacking.extend(
-                    catalog
-                        .schemas
-                        .iter()
-                        .map(|schema| schema.id)
-                        .filter(|id| !is_stored(id)),
-                );
-            }
-            let line = |id| {
-                format!(
-                    "topic {}: the target lacks the schema that has id {id} in the source",
-                    topic.name
-                )
-            };
-            verdict.differences.extend(lacking.into_iter().map(line));
+        // The schemas come last, because the carrier only discovers some of them while the records are read.
+        for id in self.missing_schema_ids(index, copy) {
+            verdict.differences.push(format!(
+                "topic {}: the target lacks the schema that has id {id} in the source",
+                topic.name
+            ));
         }
         Ok(verdict)
     }
 
-    async fn partition(&self, survey: &ClusterSnapshot, own: SourcePartition, verdict: &mut Verdict) -> Result {
-        let (name, mut offsets) = (own.named(self.topics), own.offsets(self.topics));
-        offsets.start = offsets.start.max(survey.starts.get(&name).copied().unwrap_or(0));
-        let shaper = Shaper::of(self.options, own.topic, self.carrier);
-        let log = |source, topics, offsets, shaper| Log {
-            source,
-            topics,
-            range: OffsetRange {
-                partition: own,
-                offsets,
-            },
-            shaper,
-        };
-        let logs = [
-            log(self.source, self.topics, offsets.clone(), Some(&shaper)),
-            log(self.target, &survey.copies, own.offsets(&survey.copies), None),
-        ];
-        let groups = [0, 1].map(|side| {
-            let topic = &logs[side].topics[own.topic];
-            let mut commits = commits(topic, &survey.facts[side][own.topic], own.number);
+    fn is_selected(&self, partition: i32) -> bool {
+        self.options.partition.is_none_or(|selected| selected == partition)
+    }
 
-            let named = &survey.named_groups;
-            commits.retain(|commit| named.is_empty() || named.iter().any(|group| group == commit.group));
-            commits
-        });
-        let mut alignment = Alignment::new(
-            groups
-                .each_ref()
-                .map(|all| all.iter().map(|commit| commit.offset).collect()),
-        );
-        let mut readers = [logs[0].open()?, logs[1].open()?];
-        while let Some(side) = alignment.wanted() {
-            alignment.take(side, readers[side].next().await?);
+    /// Returns the source's ids of the topic's schemas that the target lacks.
+    fn missing_schema_ids(&self, index: usize, copy: &Topic) -> Vec<u32> {
+        let Some(carrier) = self.carrier else {
+            return Vec::new();
+        };
+        let mut missing = carrier.lacking(index);
+
+        // A backup has no registry. It stores the schemas with the topic, under the source's ids.
+        let is_backup = self.target.admin().is_none();
+        if is_backup && let Some(catalog) = carrier.catalog(index) {
+            let is_stored = |id: &u32| copy.schemas.iter().flatten().any(|schema| schema.id == *id);
+            let ids = catalog.schemas.iter().map(|schema| schema.id);
+            missing.extend(ids.filter(|id| !is_stored(id)));
         }
-        let damage = readers.map(|reader| reader.damage).concat();
+        missing
+    }
+
+    /// Compares the records and the group offsets of a partition, and adds the result to the topic's verdict.
+    async fn compare_partition(
+        &self,
+        snapshot: &ClusterSnapshot,
+        partition: SourcePartition,
+        verdict: &mut Verdict,
+    ) -> Result {
+        let name = partition.named(self.topics);
+        let topic = &self.topics[partition.topic];
+        let source_facts = &snapshot.source_facts[partition.topic];
+        let mut offsets = partition.offsets(self.topics);
+        offsets.start = offsets.start.max(snapshot.starts.get(&name).copied().unwrap_or(0));
+
+        // The source's records are filtered and changed as a copy would do it. The target's are read as they are.
+        let shaper = Shaper::of(self.options, partition.topic, self.carrier);
+        let source_log = Log {
+            source: self.source,
+            topics: self.topics,
+            range: OffsetRange {
+                partition,
+                offsets: offsets.clone(),
+            },
+            shaper: Some(&shaper),
+        };
+        let target_log = Log {
+            source: self.target,
+            topics: &snapshot.copies,
+            range: OffsetRange {
+                partition,
+                offsets: partition.offsets(&snapshot.copies),
+            },
+            shaper: None,
+        };
+        let logs = [source_log, target_log];
+
+        let copy = &snapshot.copies[partition.topic];
+        let target_facts = &snapshot.target_facts[partition.topic];
+        let group_commits = [
+            snapshot.selected_commits(topic, source_facts, partition.number),
+            snapshot.selected_commits(copy, target_facts, partition.number),
+        ];
+
+        let (alignment, damage) = align_logs(&logs, &group_commits).await?;
         self.watcher
             .advance(u64::try_from(offsets.end - offsets.start).unwrap_or(0));
         verdict.equal += alignment.equal;
 
+        let is_compacted = source_facts.tombstone_ms().is_some();
+        let mut differences = self.record_differences(&name, &logs, &alignment, is_compacted).await?;
+        let compared = logs.each_ref().map(|log| &log.range.offsets);
+        differences.extend(groups::differences(&group_commits, compared, &alignment, topic));
+
+        verdict.differences.extend(damage);
+        for difference in differences {
+            verdict.differences.push(format!("partition {name}: {difference}"));
+        }
+        Ok(())
+    }
+
+    /// Describes the records that only one side has. Differences that retention or compaction explain are only told
+    /// to the watcher.
+    async fn record_differences(
+        &self,
+        name: &TopicPartition,
+        logs: &[Log<'_>; 2],
+        alignment: &Alignment,
+        is_compacted: bool,
+    ) -> Result<Vec<String>> {
         let [missing, mut extra] = alignment.unmatched;
-        // The target may keep records longer, but not more of them than the source has had.
-        if (1..=offsets.start.unsigned_abs()).contains(&alignment.leading.count) {
+
+        // The target may retain older records than the source, but not more than the source has had before its start.
+        let leading_count = alignment.leading.count;
+        let max_older_records = logs[SOURCE].range.offsets.start.unsigned_abs();
+        if (1..=max_older_records).contains(&leading_count) {
             self.watcher.tell(&format!(
-                "partition {name}: the target has {} records before the first that is compared",
-                alignment.leading.count
+                "partition {name}: the target has {leading_count} records before the first that is compared"
             ));
         } else {
             extra = alignment.leading.and(extra);
         }
-        let mut found = Vec::new();
-        let is_compacted = survey.facts[0][own.topic].tombstone_ms().is_some();
+
+        let mut differences = Vec::new();
         if is_compacted && missing.count + extra.count > 0 {
-            let keys = keys::differing(&logs).await?;
-            match keys {
-                0 => self.watcher.tell(&format!(
+            let keys = keys::count_differing(logs).await?;
+            if keys == 0 {
+                self.watcher.tell(&format!(
                     "partition {name} is compacted differently, and every key has the same last record"
-                )),
-                _ => found.push(format!("{keys} keys have another last record in the target")),
+                ));
+                return Ok(differences);
+            }
+            differences.push(format!("{keys} keys have another last record in the target"));
+        }
+
+        for (Tally { count, first }, has, lacks) in [(missing, "source", "target"), (extra, "target", "source")] {
+            if let Some(first) = first {
+                differences.push(format!(
+                    "{count} records of the {has} are not in the {lacks}, or not in that order; the first has offset \
+                     {first}"
+                ));
             }
         }
-        if !is_compacted || !found.is_empty() {
-            for (Tally { count, first }, has, lacks) in [(missing, "source", "target"), (extra, "target", "source")] {
-                found.extend(first.map(|first| format!("{count} records of the {has} are not in the {lacks}, or not in that order; the first has offset {first}")));
-            }
-        }
-        let compared = logs.each_ref().map(|log| &log.range.offsets);
-        found.extend(groups::differences(
-            &groups,
-            compared,
-            &alignment,
-            &self.topics[own.topic],
-        ));
-        verdict.differences.extend(damage);
-        verdict
-            .differences
-            .extend(found.iter().map(|what| format!("partition {name}: {what}")));
-        Ok(())
+        Ok(differences)
     }
 
-    async fn tell_growth(&self) -> Result {
-        let names = Vec::from_iter(self.topics.iter().map(|topic| topic.name.clone()));
-        let now = self.source.survey(&names, With::default(), &|_| {}).await?.topics;
-        let ends = |topic: &Topic| Vec::from_iter(topic.partitions.iter().map(|offsets| offsets.end));
-        for (then, _) in self
-            .topics
-            .iter()
-            .zip(&now)
-            .filter(|(then, now)| ends(then) != ends(now))
-        {
-            self.watcher.tell(&format!(
-                "warning: topic {} of the source still gets records, and the newest were not compared",
-                then.name
-            ));
+    /// Warns about each source topic whose end offsets have moved during the comparison.
+    async fn warn_of_growth(&self) -> Result {
+        let names: Vec<_> = self.topics.iter().map(|topic| topic.name.clone()).collect();
+        let current = self.source.survey(&names, With::default(), &|_| {}).await?.topics;
+
+        for (before, after) in self.topics.iter().zip(&current) {
+            if end_offsets(before) != end_offsets(after) {
+                self.watcher.tell(&format!(
+                    "warning: topic {} of the source still gets records, and the newest were not compared",
+                    before.name
+                ));
+            }
         }
         Ok(())
     }
+}
+
+impl ClusterSnapshot {
+    /// The committed offsets in one partition of the groups that are compared.
+    fn selected_commits<'t>(&self, topic: &'t Topic, facts: &'t Facts, partition: i32) -> Vec<Commit<'t>> {
+        let mut selected = commits(topic, facts, partition);
+        if !self.named_groups.is_empty() {
+            selected.retain(|commit| self.named_groups.iter().any(|group| group == commit.group));
+        }
+        selected
+    }
+}
+
+/// Reads both logs to their ends. Returns their alignment, and a message for each damaged file of a backup.
+async fn align_logs(logs: &[Log<'_>; 2], commits: &[Vec<Commit<'_>>; 2]) -> Result<(Alignment, Vec<String>)> {
+    let committed_offsets = commits
+        .each_ref()
+        .map(|commits| commits.iter().map(|commit| commit.offset).collect());
+    let mut alignment = Alignment::new(committed_offsets);
+
+    let mut readers = [logs[SOURCE].open()?, logs[TARGET].open()?];
+    while let Some(side) = alignment.next_side() {
+        alignment.take(side, readers[side].next().await?);
+    }
+
+    let damage = readers.map(|reader| reader.damage).concat();
+    Ok((alignment, damage))
+}
+
+fn end_offsets(topic: &Topic) -> Vec<i64> {
+    topic.partitions.iter().map(|offsets| offsets.end).collect()
 }

@@ -11,8 +11,8 @@ use crate::inventory::Topic;
 use crate::transfer::read_loop::Watcher;
 use crate::transfer::source::Source;
 
-/// Also those that a cluster's topic has by default.
-async fn all_configs(topic: &Topic, side: &Source) -> Result<BTreeMap<String, String>> {
+/// Returns a topic's effective configs. For a cluster, they include the defaults. A backup only has what it stored.
+async fn effective_configs(topic: &Topic, side: &Source) -> Result<BTreeMap<String, String>> {
     let Some(admin) = side.admin() else {
         return Ok(topic.configs.clone().unwrap_or_default());
     };
@@ -28,9 +28,11 @@ async fn all_configs(topic: &Topic, side: &Source) -> Result<BTreeMap<String, St
 /// Whether the target's value of a config deletes or rejects records that the source keeps.
 fn keeps_less(key: &str, source: &BTreeMap<String, String>, target: &BTreeMap<String, String>) -> bool {
     let has_policy = |configs: &BTreeMap<String, String>, policy| {
-        configs.get("cleanup.policy").is_some_and(|all| all.contains(policy))
+        configs
+            .get("cleanup.policy")
+            .is_some_and(|policies| policies.contains(policy))
     };
-    // A negative limit is no limit.
+    // A negative value means no limit. It does not parse as a `u64`, and so becomes the maximum.
     let limit = |configs: &BTreeMap<String, String>| {
         configs
             .get(key)
@@ -53,12 +55,15 @@ fn keeps_less(key: &str, source: &BTreeMap<String, String>, target: &BTreeMap<St
 /// A difference in settings. Clusters are rarely set up alike, so only some fail the comparison.
 struct Difference {
     text: String,
+    /// Whether the difference fails the comparison. Otherwise it is only a note.
     fails: bool,
 }
 
-/// Compares the effective configs. One fails if either side sets it for the topic, or if the target's default keeps less.
-async fn configs([topic, copy]: [&Topic; 2], [source, target]: [&Source; 2]) -> Result<Vec<Difference>> {
-    let (mut in_source, in_target) = tokio::try_join!(all_configs(topic, source), all_configs(copy, target))?;
+/// Compares the effective configs. A difference fails the comparison if either side overrides the config for the topic,
+/// or if the target's default keeps fewer records.
+async fn config_differences([topic, copy]: [&Topic; 2], [source, target]: [&Source; 2]) -> Result<Vec<Difference>> {
+    let (mut in_source, in_target) =
+        tokio::try_join!(effective_configs(topic, source), effective_configs(copy, target))?;
     if let Some(bytes) = topic.max_message_bytes {
         in_source.insert(MAX_BYTES.to_owned(), bytes.to_string());
     }
@@ -67,25 +72,32 @@ async fn configs([topic, copy]: [&Topic; 2], [source, target]: [&Source; 2]) -> 
     let overrides: BTreeSet<_> = overrides.filter(|key| !stays_behind(key)).collect();
     let common: BTreeSet<_> = in_source.keys().filter(|key| in_target.contains_key(*key)).collect();
 
-    let differing = overrides
-        .union(&common)
-        .filter(|key| in_source.get(**key) != in_target.get(**key));
-    let describe = |key: &&String| {
-        let [here, there] = [&in_source, &in_target].map(|configs| configs.get(*key).map_or("not set", String::as_str));
-        let mut text = format!("{key} is {here} in the source, and {there} in the target");
+    let mut differences = Vec::new();
+    for &key in overrides.union(&common) {
+        let source_value = in_source.get(key);
+        let target_value = in_target.get(key);
+        if source_value == target_value {
+            continue;
+        }
 
-        let is_harmful_default = !overrides.contains(key) && keeps_less(key, &in_source, &in_target);
+        let mut text = format!(
+            "{key} is {} in the source, and {} in the target",
+            source_value.map_or("not set", String::as_str),
+            target_value.map_or("not set", String::as_str)
+        );
+        let is_override = overrides.contains(key);
+        let is_harmful_default = !is_override && keeps_less(key, &in_source, &in_target);
         if is_harmful_default {
             text += ", whose broker default keeps fewer records; set it for the topic there";
         }
-        Difference {
-            text,
-            fails: overrides.contains(key) || is_harmful_default,
-        }
-    };
-    Ok(differing.map(describe).collect())
+
+        let fails = is_override || is_harmful_default;
+        differences.push(Difference { text, fails });
+    }
+    Ok(differences)
 }
 
+/// The lowest number of replicas among the topic's partitions.
 async fn replication_factor(admin: &Admin, topic: &Topic) -> Result<usize> {
     let (_, described) = admin
         .describe_topics(std::slice::from_ref(&topic.name), false)
@@ -99,8 +111,12 @@ async fn replication_factor(admin: &Admin, topic: &Topic) -> Result<usize> {
         .unwrap_or(0))
 }
 
-/// Fewer replicas fail, unless the target has no brokers for more.
-async fn replicas([topic, copy]: [&Topic; 2], source: &Admin, target: &Admin) -> Result<Option<Difference>> {
+/// Compares the replication factors. A lower factor in the target fails, unless the target has no brokers for more.
+async fn replication_difference(
+    [topic, copy]: [&Topic; 2],
+    source: &Admin,
+    target: &Admin,
+) -> Result<Option<Difference>> {
     let (in_source, in_target) = tokio::try_join!(replication_factor(source, topic), replication_factor(target, copy))?;
     let brokers = target.cluster().await?.nodes.len();
 
@@ -110,48 +126,53 @@ async fn replicas([topic, copy]: [&Topic; 2], source: &Admin, target: &Admin) ->
     }))
 }
 
-/// Returns the differences that fail the comparison. The watcher is told of the others.
+/// Returns the differences that fail the comparison. The others are reported to the watcher as notes.
 pub(super) async fn differences(
     [topic, copy]: [&Topic; 2],
     [source, target]: [&Source; 2],
     watcher: &dyn Watcher,
 ) -> Result<Vec<String>> {
-    let mut found = Vec::new();
+    let mut failures = Vec::new();
 
-    let [here, there] = [topic, copy].map(|topic| topic.partitions.len());
-    if here != there {
-        found.push(format!(
-            "it has {here} partitions in the source, and {there} in the target"
+    let source_count = topic.partitions.len();
+    let target_count = copy.partitions.len();
+    if source_count != target_count {
+        failures.push(format!(
+            "it has {source_count} partitions in the source, and {target_count} in the target"
         ));
     }
 
     if topic.configs.is_some() && copy.configs.is_some() {
-        let mut settings = configs([topic, copy], [source, target]).await?;
+        let mut settings = config_differences([topic, copy], [source, target]).await?;
         if let Some((source, target)) = source.admin().zip(target.admin()) {
-            settings.extend(replicas([topic, copy], source, target).await?);
+            settings.extend(replication_difference([topic, copy], source, target).await?);
         }
 
         for Difference { text, fails } in settings {
             if fails {
-                found.push(text);
+                failures.push(text);
             } else {
                 watcher.tell(&format!("note: topic {}: {text}", topic.name));
             }
         }
     }
 
-    if let (Some(own), Some(theirs)) = (&topic.acls, &copy.acls) {
-        for (has, lacks, side) in [(own, theirs, "target"), (theirs, own, "source")] {
+    if let (Some(source_acls), Some(target_acls)) = (&topic.acls, &copy.acls) {
+        for (has, lacks, side) in [
+            (source_acls, target_acls, "target"),
+            (target_acls, source_acls, "source"),
+        ] {
             for acl in has.iter().filter(|acl| !lacks.contains(acl)) {
-                found.push(format!(
+                failures.push(format!(
                     "the {side} lacks the ACL {:?} {:?} for {}",
                     acl.permission, acl.operation, acl.principal
                 ));
             }
         }
     }
-    Ok(found
+
+    Ok(failures
         .iter()
-        .map(|what| format!("topic {}: {what}", topic.name))
+        .map(|difference| format!("topic {}: {difference}", topic.name))
         .collect())
 }

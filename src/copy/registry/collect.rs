@@ -1,4 +1,4 @@
-//! Reads schemas from the source's registry.
+//! Reads schemas from the source's registry into a [`Catalog`]. Each schema comes after the schemas that it references.
 
 use kt_schemas::client::{Client, ClientError, Version};
 use kt_schemas::framing::SchemaId;
@@ -7,76 +7,76 @@ use crate::catalog::Catalog;
 use crate::error::{Result, refused};
 use crate::inventory::Schema;
 
-const MAX_DEPTH: usize = 100;
+const MAX_REFERENCE_DEPTH: usize = 100;
 
 impl Catalog {
-    /// Adds the versions that are not deleted.
+    /// Adds all versions of a subject that are not deleted. A missing subject is no error.
     pub(super) fn add_subject(&mut self, registry: &Client, subject: &str) -> Result {
         for number in ClientError::if_found(registry.versions(subject))?.unwrap_or_default() {
             if let Some(version) = ClientError::if_found(registry.version(subject, &number.to_string()))? {
-                self.add(registry, version, 0)?;
+                self.add_with_references(registry, version, 0)?;
             }
         }
         Ok(())
     }
 
-    /// Adds a schema that a record names. `own` is the subject of the record's topic. Returns whether the registry has it.
-    pub(super) fn add_id(&mut self, registry: &Client, id: u32, own: &str) -> Result<bool> {
-        let Some(schema) = ClientError::if_found(registry.text_of(&SchemaId::Id(id), Some(own)))? else {
+    /// Adds the schema whose id was found in a record, together with its subject if possible. `topic_subject` is the
+    /// key or value subject of the record's topic. Returns whether the registry has the schema.
+    pub(super) fn add_id(&mut self, registry: &Client, id: u32, topic_subject: &str) -> Result<bool> {
+        let Some(schema) = ClientError::if_found(registry.text_of(&SchemaId::Id(id), Some(topic_subject)))? else {
             return Ok(false);
         };
-        // Not all registries tell that, and not to all users.
+
+        // Errors are ignored, because some registries do not support this request, and some users lack the permission.
         let subjects = registry.subjects_of(id).unwrap_or_default();
-        // Those of other topics belong to the copies of those topics.
-        let named_after_records = subjects
+        // The subjects of other topics are skipped, because they belong to the copies of those topics.
+        let record_name_subjects = subjects
             .iter()
+            .map(String::as_str)
             .filter(|name| !name.ends_with("-key") && !name.ends_with("-value"));
-        for subject in std::iter::once(own).chain(named_after_records.map(String::as_str)) {
+
+        for subject in std::iter::once(topic_subject).chain(record_name_subjects) {
             self.add_subject(registry, subject)?;
             if self.schemas.iter().any(|schema| schema.id == id) {
                 return Ok(true);
             }
         }
-        self.usage.retired.insert((own.to_owned(), id));
-        self.add(
-            registry,
-            Version {
-                subject: own.to_owned(),
-                version: 0,
-                id,
-                schema,
-            },
-            0,
-        )?;
+
+        // None of these subjects has the schema as a live version. It is added as retired, with the version number 0.
+        self.usage.retired.insert((topic_subject.to_owned(), id));
+        let retired = Version {
+            subject: topic_subject.to_owned(),
+            version: 0,
+            id,
+            schema,
+        };
+        self.add_with_references(registry, retired, 0)?;
         Ok(true)
     }
 
-    fn add(&mut self, registry: &Client, found: Version, depth: usize) -> Result {
+    fn add_with_references(&mut self, registry: &Client, found: Version, depth: usize) -> Result {
         let Version {
             subject,
             version,
             id,
             schema,
         } = found;
-        if self
-            .schemas
-            .iter()
-            .any(|known| (&known.subject, known.version, known.id) == (&subject, version, id))
-        {
+
+        let is_same = |known: &Schema| known.subject == subject && known.version == version && known.id == id;
+        if self.schemas.iter().any(is_same) {
             return Ok(());
         }
-        if depth > MAX_DEPTH {
+        if depth > MAX_REFERENCE_DEPTH {
             return Err(refused(format!(
                 "the references of subject {subject} are circular, or nested too deeply"
             )));
         }
+
         for reference in &schema.references {
-            self.add(
-                registry,
-                registry.any_version(&reference.subject, reference.version)?,
-                depth + 1,
-            )?;
+            let referenced = registry.any_version(&reference.subject, reference.version)?;
+            self.add_with_references(registry, referenced, depth + 1)?;
         }
+
         self.schemas.push(Schema {
             subject,
             version,
@@ -86,7 +86,7 @@ impl Catalog {
             references: schema
                 .references
                 .into_iter()
-                .map(|r| (r.name, r.subject, r.version))
+                .map(|reference| (reference.name, reference.subject, reference.version))
                 .collect(),
         });
         Ok(())

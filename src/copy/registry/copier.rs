@@ -1,7 +1,10 @@
-//! Finds the schema of each id in the records, and the id that it has in the target.
+//! Translates the schema ids in records during a copy, and copies each schema when its id first appears.
 //!
-//! Where a topic has a subject, all that begins with a zero byte names a schema. Elsewhere it may as well be a number, so
-//! the registry must have that schema, and the rest must fit it.
+//! The copier sees each record before the record is written, so no checkpoint includes a record without its schema.
+//!
+//! A key or value in the registry's wire format starts with a zero byte and a schema id. If the topic has a subject for
+//! its keys or values, all that start this way are taken to have a schema id. Without a subject, such bytes could also
+//! be a plain number. Then the source's registry must know the id, and the remaining bytes must decode with its schema.
 
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
@@ -19,190 +22,253 @@ use crate::error::{Result, refused};
 use crate::inventory::Topic;
 use crate::transfer::source::Source;
 
-/// Java's `LongSerializer` writes so many bytes, and most of its numbers begin with a zero.
+/// Java's `LongSerializer` writes this many bytes, and most of its numbers begin with a zero byte.
 const LONG_BYTES: usize = 8;
-/// After so many ids that name no schema, the registry is not asked for more.
-const MAX_STRAYS: usize = 1000;
+/// After this many unknown ids in the keys or the values of a topic, no more ids are looked up for them.
+const MAX_UNKNOWN_IDS: usize = 1000;
 
-/// From where to where schemas go.
+/// The registries between which schemas are copied, and the options for it.
 #[derive(Clone, Copy, Debug)]
 pub struct Route<'a> {
-    /// A backup has its own schemas.
+    /// The source's registry. A backup needs none, because it contains its schemas.
     pub from: Option<&'a Client>,
-    /// A backup stores them.
+    /// The target's registry. A backup needs none, because it stores the schemas itself.
     pub to: Option<&'a Client>,
     pub gate: Option<&'a Gate>,
     pub is_dry_run: bool,
-    /// Whether a record whose schema the source lacks is copied as it is.
+    /// Whether a record whose schema the source lacks is copied as it is. Otherwise, it fails the copy.
     pub keeps_unknown_ids: bool,
+    /// Receives warnings and notes.
     pub tell: fn(&str),
-    /// Gets each registration.
+    /// Receives each registration.
     pub announce: fn(&Edit),
 }
 
+/// Copies the schemas that the records of a copy need, and translates their ids.
 #[derive(Debug)]
 pub struct SchemaCopier<'a> {
     route: Route<'a>,
+    /// `None` if the target has no registry.
     registrar: RefCell<Option<Registrar<'a>>>,
-    topics: Vec<RefCell<Carried>>,
+    topics: Vec<RefCell<TopicSchemas>>,
 }
 
 #[derive(Debug)]
-struct Carried {
-    /// That in the cluster where its subjects were named.
+struct TopicSchemas {
+    /// The name after which the topic's subjects are named. For a backup, it is the name in the original cluster.
     name: String,
-    copy: String,
+    /// The name of the topic in the target.
+    copy_name: String,
     catalog: Catalog,
     placed: Placed,
-    sides: [Seen; 2],
+    /// The state for keys and for values, indexed by [`Side`].
+    sides: [SideState; 2],
+    /// Whether any record has got a different id.
     has_translated: bool,
 }
 
-/// What is known about the keys, or about the values.
+/// What is known about the schema ids in a topic's keys, or in its values.
 #[derive(Debug, Default)]
-struct Seen {
+struct SideState {
+    /// Whether the source has a live version of `TOPIC-key`, or of `TOPIC-value`.
     has_subject: bool,
-    /// The ids in the target by those in the source.
+    /// Maps the source's schema ids to the target's.
     ids: HashMap<u32, u32>,
-    strays: HashSet<u32>,
+    /// The ids for which the source's registry has no schema.
+    unknown_ids: HashSet<u32>,
     has_warned: bool,
 }
 
-impl<'a> SchemaCopier<'a> {
-    /// Registers the schemas that `topics` have, for the copies `names`.
-    ///
-    /// # Errors
-    /// The target's registry refuses a schema, or does not answer.
-    pub fn new(route: Route<'a>, source: &Source, topics: &[Topic], names: &[String]) -> Result<Self> {
-        let carried = |(topic, copy): (&Topic, &String)| {
-            let (name, catalog) = source.catalog(topic);
-            RefCell::new(Carried {
-                name,
-                copy: copy.clone(),
-                catalog,
-                placed: Placed::new(),
-                sides: Default::default(),
-                has_translated: false,
-            })
-        };
-        let mode = if route.is_dry_run {
-            Mode::Rehearse
-        } else {
-            Mode::Register
-        };
-        let copier = Self {
-            route,
-            registrar: RefCell::new(
-                route
-                    .to
-                    .map(|to| Registrar::new(to, route.gate, mode).with_source(route.from)),
-            ),
-            topics: topics.iter().zip(names).map(carried).collect(),
-        };
-        if let Some(to) = route.to.filter(|_| !route.is_dry_run) {
-            let mut rehearsal = Registrar::new(to, None, Mode::Rehearse).with_source(route.from);
-            for topic in copier.topics.iter().map(RefCell::borrow) {
-                rehearsal.place_all(&topic.catalog, [&topic.name, &topic.copy], &mut Placed::new())?;
-            }
+impl TopicSchemas {
+    fn new(source: &Source, topic: &Topic, copy_name: &str) -> Self {
+        let (name, catalog) = source.catalog(topic);
+        Self {
+            name,
+            copy_name: copy_name.to_owned(),
+            catalog,
+            placed: Placed::new(),
+            sides: Default::default(),
+            has_translated: false,
         }
-        copier
-            .topics
-            .iter()
-            .try_for_each(|topic| copier.deliver(&mut topic.borrow_mut()))?;
-        Ok(copier)
     }
 
-    fn deliver(&self, topic: &mut Carried) -> Result {
-        if let Some(registrar) = &mut *self.registrar.borrow_mut() {
-            let placed = registrar.place_all(&topic.catalog, [&topic.name, &topic.copy], &mut topic.placed);
-            registrar.notes.drain(..).for_each(|note| (self.route.tell)(&note));
-            registrar.edits.drain(..).for_each(|edit| (self.route.announce)(&edit));
-            placed?;
-        }
-        for (side, seen) in Side::BOTH.into_iter().zip(&mut topic.sides) {
-            let (catalog, subject) = (&topic.catalog, subject_of(&topic.name, side));
+    /// Updates the id mappings from the catalog. A schema that is not registered in the target keeps its id.
+    fn update_ids(&mut self) {
+        let catalog = &self.catalog;
+
+        for (side, state) in Side::BOTH.into_iter().zip(&mut self.sides) {
+            let subject = subject_of(&self.name, side);
             for (index, schema) in catalog.schemas.iter().enumerate() {
-                seen.has_subject |= schema.subject == subject && !catalog.is_retired(schema);
-                if schema.subject == subject || catalog.usage.ids.contains(&(side, schema.id)) {
-                    let there = topic.placed.get(index).and_then(Option::as_ref);
-                    seen.ids.insert(schema.id, there.map_or(schema.id, |there| there.id));
+                let is_of_subject = schema.subject == subject;
+                state.has_subject |= is_of_subject && !catalog.is_retired(schema);
+
+                if is_of_subject || catalog.usage.ids.contains(&(side, schema.id)) {
+                    let in_target = self.placed.get(index).and_then(Option::as_ref);
+                    state
+                        .ids
+                        .insert(schema.id, in_target.map_or(schema.id, |version| version.id));
                 }
             }
         }
+    }
+}
+
+impl<'a> SchemaCopier<'a> {
+    /// Registers the schemas that `topics` are already known to have. `names` are the names of their copies.
+    ///
+    /// # Errors
+    /// The target's registry rejects a schema, or does not respond.
+    pub fn new(route: Route<'a>, source: &Source, topics: &[Topic], names: &[String]) -> Result<Self> {
+        let mode = if route.is_dry_run { Mode::DryRun } else { Mode::Register };
+        let registrar = route
+            .to
+            .map(|to| Registrar::new(to, route.gate, mode).with_source(route.from));
+        let topics = topics
+            .iter()
+            .zip(names)
+            .map(|(topic, name)| RefCell::new(TopicSchemas::new(source, topic, name)));
+        let copier = Self {
+            route,
+            registrar: RefCell::new(registrar),
+            topics: topics.collect(),
+        };
+
+        // A dry run over all topics comes first, so that an incompatible schema is found before any is registered.
+        if let Some(to) = route.to
+            && !route.is_dry_run
+        {
+            let mut dry_run = Registrar::new(to, None, Mode::DryRun).with_source(route.from);
+            for topic in copier.topics.iter().map(RefCell::borrow) {
+                dry_run.place_all(&topic.catalog, [&topic.name, &topic.copy_name], &mut Placed::new())?;
+            }
+        }
+
+        for topic in &copier.topics {
+            copier.register_new_schemas(&mut topic.borrow_mut())?;
+        }
+        Ok(copier)
+    }
+
+    /// Registers the schemas that the catalog has gained since the last call, and updates the id mappings.
+    fn register_new_schemas(&self, topic: &mut TopicSchemas) -> Result {
+        if let Some(registrar) = &mut *self.registrar.borrow_mut() {
+            let result = registrar.place_all(&topic.catalog, [&topic.name, &topic.copy_name], &mut topic.placed);
+
+            // The notes and the registrations are reported even if a schema has failed.
+            for note in registrar.notes.drain(..) {
+                (self.route.tell)(&note);
+            }
+            for edit in registrar.edits.drain(..) {
+                (self.route.announce)(&edit);
+            }
+            result?;
+        }
+
+        topic.update_ids();
         Ok(())
     }
 
-    /// Looks for an id that is not known yet. Returns whether it names a schema.
-    fn discover(&self, topic: &mut Carried, side: Side, id: u32, bytes: &[u8]) -> Result<bool> {
-        let (seen, subject) = (&mut topic.sides[side as usize], subject_of(&topic.name, side));
-        let is_worth_asking = !seen.strays.contains(&id) && seen.strays.len() < MAX_STRAYS;
-        let (Some(from), Some(framed), true) = (self.route.from, Framed::read(bytes, None), is_worth_asking) else {
+    /// Returns the id that a record's key or value gets in the target, or `None` if it stays as it is.
+    fn translate(&self, topic: &mut TopicSchemas, side: Side, record: &Record<'_>) -> Result<Option<u32>> {
+        let has_subject = topic.sides[side as usize].has_subject;
+
+        let id_header = if side == Side::Key { KEY_HEADER } else { VALUE_HEADER };
+        if let Some(header) = record
+            .headers
+            .into_iter()
+            .find(|header| header.key == id_header.as_bytes())
+        {
+            // A header has either a numeric id or a GUID. A GUID is the same in every registry, so it needs no warning
+            // if its schema is copied with the topic's subject.
+            if !has_subject || header.value.and_then(id_of).is_some() {
+                self.warn_once(topic, side, "has its schema id in a header, which is not translated");
+            }
+            return Ok(None);
+        }
+
+        let Some(bytes) = side.of(record) else { return Ok(None) };
+        let Some(id) = id_of(bytes) else { return Ok(None) };
+
+        if topic.sides[side as usize].ids.contains_key(&id) || self.discover(topic, side, id, bytes)? {
+            let target_id = topic.sides[side as usize].ids[&id];
+            if target_id == id {
+                return Ok(None);
+            }
+            topic.has_translated = true;
+            return Ok(Some(target_id));
+        }
+
+        // The source has no schema for the id.
+        if has_subject && self.route.to.is_some() && !self.route.keeps_unknown_ids {
+            return Err(refused(format!(
+                "its {side} has schema id {id}, of which the source has no schema; --keep-unknown-ids copies such \
+                 records as they are"
+            )));
+        }
+        let may_be_plain_number = id == 0 || bytes.len() == LONG_BYTES;
+        if has_subject || !may_be_plain_number {
+            let problem = format!("seems to have schema id {id}, but the source has no schema that fits");
+            self.warn_once(topic, side, &problem);
+        }
+        Ok(None)
+    }
+
+    /// Looks up a new id in the source's registry, and copies its schema. `bytes` is the key or value that has the id.
+    /// Returns whether the id now has a mapping.
+    fn discover(&self, topic: &mut TopicSchemas, side: Side, id: u32, bytes: &[u8]) -> Result<bool> {
+        let state = &mut topic.sides[side as usize];
+        let subject = subject_of(&topic.name, side);
+
+        let (Some(registry), Some(framed)) = (self.route.from, Framed::read(bytes, None)) else {
             return Ok(false);
         };
-        if !seen.has_subject {
-            let Some(schema) = ClientError::if_found(from.schema_of(&framed.id, Some(&subject)))? else {
-                seen.strays.insert(id);
+        if state.unknown_ids.contains(&id) || state.unknown_ids.len() >= MAX_UNKNOWN_IDS {
+            return Ok(false);
+        }
+
+        // Without a subject, the bytes may only look as if they had a schema id, so they must decode with the schema.
+        if !state.has_subject {
+            let Some(schema) = ClientError::if_found(registry.schema_of(&framed.id, Some(&subject)))? else {
+                state.unknown_ids.insert(id);
                 return Ok(false);
             };
-            if !framed
+            let decodes = framed
                 .decode(&schema, Dialect::Exact)
-                .is_ok_and(|decoded| decoded.flaw.is_none())
-            {
+                .is_ok_and(|decoded| decoded.flaw.is_none());
+            if !decodes {
                 return Ok(false);
             }
-            if bytes.len() == LONG_BYTES && seen.ids.is_empty() && (side == Side::Key || !seen.strays.is_empty()) {
-                self.warn(topic, side, &format!("is a number, or has schema id {id}"));
+
+            // A long can decode by chance. Unless a schema was already found, eight bytes count as a number in keys,
+            // and in values where other records had unknown ids.
+            let numbers_are_likely = side == Side::Key || !state.unknown_ids.is_empty();
+            if bytes.len() == LONG_BYTES && state.ids.is_empty() && numbers_are_likely {
+                self.warn_once(topic, side, &format!("is a number, or has schema id {id}"));
                 return Ok(false);
             }
         }
-        if !topic.catalog.add_id(from, id, &subject)? {
-            seen.strays.insert(id);
+
+        if !topic.catalog.add_id(registry, id, &subject)? {
+            state.unknown_ids.insert(id);
             return Ok(false);
         }
         topic.catalog.usage.ids.insert((side, id));
-        self.deliver(topic).map(|()| true)
+        self.register_new_schemas(topic)?;
+        Ok(true)
     }
 
-    fn warn(&self, topic: &mut Carried, side: Side, what: &str) {
-        if !std::mem::replace(&mut topic.sides[side as usize].has_warned, true) {
-            (self.route.tell)(&format!(
-                "warning: a {side} of topic {} {what}; such records are copied as they are, and no schema is copied",
-                topic.name
-            ));
+    /// Warns at most once about the keys of a topic, and once about its values.
+    fn warn_once(&self, topic: &mut TopicSchemas, side: Side, problem: &str) {
+        let state = &mut topic.sides[side as usize];
+        if state.has_warned {
+            return;
         }
-    }
 
-    fn translate(&self, topic: &mut Carried, side: Side, record: &Record<'_>) -> Result<Option<u32>> {
-        let has_subject = topic.sides[side as usize].has_subject;
-        let header = if side == Side::Key { KEY_HEADER } else { VALUE_HEADER };
-        if let Some(header) = record.headers.into_iter().find(|own| own.key == header.as_bytes()) {
-            // A GUID is the same in every registry that has its schema.
-            if !has_subject || header.value.and_then(id_of).is_some() {
-                self.warn(topic, side, "has its schema id in a header, which is not translated");
-            }
-            return Ok(None);
-        }
-        let Some((bytes, id)) = side.of(record).and_then(|bytes| Some((bytes, id_of(bytes)?))) else {
-            return Ok(None);
-        };
-        if topic.sides[side as usize].ids.contains_key(&id) || self.discover(topic, side, id, bytes)? {
-            let new = topic.sides[side as usize].ids[&id];
-            topic.has_translated |= new != id;
-            return Ok((new != id).then_some(new));
-        }
-        if has_subject && self.route.to.is_some() && !self.route.keeps_unknown_ids {
-            return Err(refused(format!(
-                "its {side} has schema id {id}, of which the source has no schema; --keep-unknown-ids copies such records as they are"
-            )));
-        }
-        if has_subject || (id != 0 && bytes.len() != LONG_BYTES) {
-            self.warn(
-                topic,
-                side,
-                &format!("seems to have schema id {id}, but the source has no schema that fits"),
-            );
-        }
-        Ok(None)
+        state.has_warned = true;
+        (self.route.tell)(&format!(
+            "warning: a {side} of topic {} {problem}; such records are copied as they are, and no schema is copied",
+            topic.name
+        ));
     }
 }
 
@@ -218,8 +284,9 @@ impl Carrier for SchemaCopier<'_> {
 
     fn lacking(&self, topic: usize) -> Vec<u32> {
         let topic = self.topics[topic].borrow();
-        let all = topic.catalog.schemas.iter().zip(&topic.placed);
-        all.filter(|(_, there)| there.is_none())
+        let schemas = topic.catalog.schemas.iter().zip(&topic.placed);
+        schemas
+            .filter(|(_, in_target)| in_target.is_none())
             .map(|(schema, _)| schema.id)
             .collect()
     }

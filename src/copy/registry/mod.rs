@@ -1,15 +1,21 @@
-//! Takes the schemas of topics from one registry to another: the subjects `TOPIC-key` and `TOPIC-value`, and any other
-//! schema that a record names.
+//! Copies the schemas of topics from one schema registry to another. That covers the subjects `TOPIC-key` and
+//! `TOPIC-value`, and any other schema whose id appears in a record.
+//!
+//! `collect` reads schemas from the source's registry, and `register` registers them in the target's. `copier` uses
+//! both during a copy, to translate the schema id of each record.
 
 mod collect;
 mod copier;
 mod register;
+
+use std::collections::HashMap;
 
 use kt_ops::plan::{Edit, Gate};
 use kt_schemas::client::{Client, ClientError};
 
 #[doc(hidden)]
 pub use self::copier::{Route, SchemaCopier};
+use self::register::Placed;
 pub(crate) use self::register::{Mode, Registrar};
 use crate::Result;
 use crate::catalog::{Catalog, Side};
@@ -27,10 +33,10 @@ fn subject_of(topic: &str, side: Side) -> String {
     format!("{topic}-{side}")
 }
 
-/// Fills in the topic's schemas.
+/// Reads the key and value subjects of a topic into `topic.schemas`.
 ///
 /// # Errors
-/// The registry does not answer.
+/// The registry does not respond.
 pub fn read(registry: &Client, topic: &mut Topic) -> Result {
     let mut catalog = Catalog::default();
     for side in Side::BOTH {
@@ -40,10 +46,11 @@ pub fn read(registry: &Client, topic: &mut Topic) -> Result {
     Ok(())
 }
 
-/// Registers the schemas of a topic for its copy `name`. A dry run only returns the changes.
+/// Registers the schemas of a topic for its copy, which is called `name`. Returns the mapping of the schema ids, and
+/// the changes to the registry. A dry run only returns the changes.
 ///
 /// # Errors
-/// The registry refuses a schema, or does not answer.
+/// The registry rejects a schema, or does not respond.
 pub fn write(
     registry: &Client,
     topic: &Topic,
@@ -52,18 +59,27 @@ pub fn write(
     is_dry_run: bool,
 ) -> Result<(SchemaIds, Vec<Edit>)> {
     let catalog = Catalog::of(topic, &Facts::default());
-    let mut registrar = Registrar::new(registry, gate, if is_dry_run { Mode::Rehearse } else { Mode::Register });
-    let mut placed = Vec::new();
+    let mode = if is_dry_run { Mode::DryRun } else { Mode::Register };
+    let mut registrar = Registrar::new(registry, gate, mode);
+    let mut placed = Placed::new();
     registrar.place_all(&catalog, [&topic.name, name], &mut placed)?;
-    let [key, value] = Side::BOTH.map(|side| {
-        let subject = subject_of(&topic.name, side);
-        let own = catalog
-            .schemas
-            .iter()
-            .zip(&placed)
-            .filter(|(schema, _)| schema.subject == subject);
-        let ids = Vec::from_iter(own.filter_map(|(schema, there)| Some((schema.id, there.as_ref()?.id))));
-        (!ids.is_empty()).then(|| ids.into_iter().collect())
-    });
-    Ok((SchemaIds { key, value }, registrar.edits))
+
+    let ids = SchemaIds {
+        key: id_mapping(&catalog, &placed, &subject_of(&topic.name, Side::Key)),
+        value: id_mapping(&catalog, &placed, &subject_of(&topic.name, Side::Value)),
+    };
+    Ok((ids, registrar.edits))
+}
+
+/// Maps the source's schema ids of one subject to the target's. Returns `None` if the target has none of the schemas.
+fn id_mapping(catalog: &Catalog, placed: &Placed, subject: &str) -> Option<HashMap<u32, u32>> {
+    let mut ids = HashMap::new();
+    for (schema, in_target) in catalog.schemas.iter().zip(placed) {
+        if schema.subject == subject
+            && let Some(in_target) = in_target
+        {
+            ids.insert(schema.id, in_target.id);
+        }
+    }
+    (!ids.is_empty()).then_some(ids)
 }

@@ -1,7 +1,10 @@
 //! Registers schemas in the target's registry.
 //!
-//! Producers may write with a subject's latest version, so an old or a deleted schema must not become that. It is put aside,
-//! under a subject of its own. Consumers ask by id, and find it there.
+//! Producers may write with the latest version of a subject, so an old or deleted schema must never become the latest
+//! version in the target. Such a schema is registered under a *fallback subject* of its own, `SUBJECT.id-SOURCE_ID`.
+//! Consumers look schemas up by id, so they still find it.
+//!
+//! To *place* a schema means to find it in the target, or else to register it there.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -16,80 +19,102 @@ use crate::inventory::Schema;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mode {
-    /// Changes nothing, and fails where registering would.
-    Rehearse,
+    /// Changes nothing, but fails where registering would fail.
+    DryRun,
+    /// Lets the target's registry assign the ids and version numbers.
     Register,
-    /// Keeps ids and versions.
+    /// Keeps the source's ids and version numbers.
     Import,
 }
 
-/// What the schemas of a catalog are in the target, as far as they are done. `None` is for what a rehearsal has left out.
+/// The target's version of each schema that has been placed so far, in the order of the catalog. `None` stands for a
+/// schema that the target lacks, and that a dry run has only planned.
 pub(crate) type Placed = Vec<Option<Version>>;
 
 #[derive(Debug)]
 pub(crate) struct Registrar<'a> {
+    /// The target's registry.
     registry: &'a Client,
     gate: Option<&'a Gate>,
     mode: Mode,
-    /// Knows the versions that it has deleted since they were copied.
+    /// The source's registry, to look up versions that were deleted there after an earlier copy.
     source: Option<&'a Client>,
-    /// For versions of the target's subjects, their numbers in the source.
-    origins: HashMap<(String, i64), i64>,
-    /// What a rehearsal would have added to each subject.
-    planned: HashMap<String, Vec<Planned>>,
+    /// Maps a subject and version in the target to the version number in the source, or to 0 for a retired schema.
+    source_versions: HashMap<(String, i64), i64>,
+    /// The schemas that a dry run would have added to each subject.
+    planned: HashMap<String, Vec<PlannedSchema>>,
+    /// The registrations that were attempted or planned.
     pub edits: Vec<Edit>,
+    /// Messages about schemas that went to a fallback subject.
     pub notes: Vec<String>,
 }
 
 #[derive(Debug)]
-struct Planned {
+struct PlannedSchema {
+    /// The id in the source.
     id: u32,
+    /// The version number in the source.
     version: i64,
-    /// `None` if kt cannot read it. The registry may.
+    /// `None` if kt cannot parse the schema. The registry may still accept it.
     parsed: Option<kt_schemas::Schema>,
 }
 
-/// The schema that a reference means. A subject that was deleted and used again has its numbers twice.
-fn referred(earlier: &[Schema], subject: &str, version: i64) -> Option<usize> {
+/// Returns the index of the schema that a reference points to. A subject that was deleted and created again has its
+/// version numbers twice, so the last match counts.
+fn find_referenced(earlier: &[Schema], subject: &str, version: i64) -> Option<usize> {
     earlier
         .iter()
         .rposition(|schema| schema.subject == subject && schema.version == version)
 }
 
-fn parse(all: &[Schema], index: usize) -> Option<kt_schemas::Schema> {
-    let (mut needed, mut open) = (BTreeSet::new(), vec![index]);
-    while let Some(at) = open.pop() {
-        for (name, subject, version) in &all[at].references {
-            let other = referred(&all[..at], subject, *version)?;
-            open.extend(needed.insert((other, name.clone())).then_some(other));
+/// Parses the schema at `index`, with all schemas that it references directly or indirectly.
+fn parse(schemas: &[Schema], index: usize) -> Option<kt_schemas::Schema> {
+    let mut referenced = BTreeSet::new();
+    let mut pending = vec![index];
+    while let Some(current) = pending.pop() {
+        for (name, subject, version) in &schemas[current].references {
+            let found = find_referenced(&schemas[..current], subject, *version)?;
+            if referenced.insert((found, name.clone())) {
+                pending.push(found);
+            }
         }
     }
-    let dependencies = Vec::from_iter(needed.into_iter().map(|(at, name)| Dependency {
-        name,
-        text: all[at].text.clone(),
-    }));
-    kt_schemas::Schema::parse_lenient(all[index].kind.parse().ok()?, &all[index].text, &dependencies).ok()
+
+    let dependencies: Vec<_> = referenced
+        .into_iter()
+        .map(|(found, name)| Dependency {
+            name,
+            text: schemas[found].text.clone(),
+        })
+        .collect();
+    let schema = &schemas[index];
+    kt_schemas::Schema::parse_lenient(schema.kind.parse().ok()?, &schema.text, &dependencies).ok()
 }
 
-/// The next schema, with the references of the target. `None` if a rehearsal has left out one of those.
-fn text_of(all: &[Schema], placed: &Placed) -> Result<Option<SchemaText>> {
-    let (schema, mut references) = (&all[placed.len()], Vec::new());
+/// Returns the first schema that is not placed yet, with its references rewritten to the target's subjects and
+/// versions. Returns `None` if it references a schema that a dry run has only planned.
+fn next_schema_for_target(schemas: &[Schema], placed: &Placed) -> Result<Option<SchemaText>> {
+    let earlier = &schemas[..placed.len()];
+    let schema = &schemas[placed.len()];
+
+    let mut references = Vec::new();
     for (name, subject, version) in &schema.references {
-        let lacking = || {
-            refused(format!(
+        let Some(index) = find_referenced(earlier, subject, *version) else {
+            return Err(refused(format!(
                 "subject {} refers to a schema that the source lacks",
                 schema.subject
-            ))
+            )));
         };
-        let Some(there) = &placed[referred(&all[..placed.len()], subject, *version).ok_or_else(lacking)?] else {
+        let Some(in_target) = &placed[index] else {
             return Ok(None);
         };
         references.push(Reference {
             name: name.clone(),
-            subject: there.subject.clone(),
-            version: there.version,
+            subject: in_target.subject.clone(),
+            version: in_target.version,
         });
     }
+
     let kind = schema
         .kind
         .parse()
@@ -101,7 +126,29 @@ fn text_of(all: &[Schema], placed: &Placed) -> Result<Option<SchemaText>> {
     }))
 }
 
-fn refusal(subject: &str, why: impl std::fmt::Display) -> crate::Error {
+/// The key and value subjects of a topic are renamed after its copy. All other subjects keep their names.
+fn subject_in_target(subject: &str, topic: &str, copy: &str) -> String {
+    for side in Side::BOTH {
+        if subject == subject_of(topic, side) {
+            return subject_of(copy, side);
+        }
+    }
+    subject.to_owned()
+}
+
+fn registration_edit(subject: &str, schema: &Schema) -> Edit {
+    let description = match schema.version {
+        0 => format!("schema id {} of the source", schema.id),
+        version => format!("version {version} of {} in the source", schema.subject),
+    };
+    Edit::new(
+        Resource::other("schema", subject),
+        Some(State::Absent),
+        State::Is(description.into()),
+    )
+}
+
+fn rejection(subject: &str, why: impl std::fmt::Display) -> crate::Error {
     refused(format!("the target's registry refuses a schema for {subject}: {why}"))
 }
 
@@ -112,7 +159,7 @@ impl<'a> Registrar<'a> {
             gate,
             mode,
             source: None,
-            origins: HashMap::new(),
+            source_versions: HashMap::new(),
             planned: HashMap::new(),
             edits: Vec::new(),
             notes: Vec::new(),
@@ -123,128 +170,160 @@ impl<'a> Registrar<'a> {
         Self { source, ..self }
     }
 
-    /// Places those that are not done yet. The names are those of the topic and of its copy.
+    /// Places the catalog's schemas that are not in `placed` yet, and appends them to it. `topic` and `copy` are the
+    /// names of the topic in the source and in the target.
     pub fn place_all(&mut self, catalog: &Catalog, [topic, copy]: [&str; 2], placed: &mut Placed) -> Result {
         for schema in &catalog.schemas[placed.len()..] {
-            let side = Side::BOTH
-                .into_iter()
-                .find(|side| schema.subject == subject_of(topic, *side));
-            let subject = side.map_or_else(|| schema.subject.clone(), |side| subject_of(copy, side));
-            let there = self.place(catalog, placed, subject)?;
-            if let Some(there) = &there {
-                let origin = if catalog.is_retired(schema) { 0 } else { schema.version };
-                self.origins.insert((there.subject.clone(), there.version), origin);
+            let subject = subject_in_target(&schema.subject, topic, copy);
+            let in_target = self.place_next(catalog, placed, subject)?;
+
+            if let Some(in_target) = &in_target {
+                let source_version = if catalog.is_retired(schema) { 0 } else { schema.version };
+                let key = (in_target.subject.clone(), in_target.version);
+                self.source_versions.insert(key, source_version);
             }
-            placed.push(there);
+            placed.push(in_target);
         }
         Ok(())
     }
 
-    fn place(&mut self, catalog: &Catalog, placed: &Placed, mut subject: String) -> Result<Option<Version>> {
-        let (index, text) = (placed.len(), text_of(&catalog.schemas, placed)?);
+    /// Places the first schema that is not in `placed`, under `subject` or under its fallback subject.
+    fn place_next(&mut self, catalog: &Catalog, placed: &Placed, subject: String) -> Result<Option<Version>> {
+        let index = placed.len();
+        let text = next_schema_for_target(&catalog.schemas, placed)?;
         let schema = &catalog.schemas[index];
-        let aside = format!("{subject}.id-{}", schema.id);
-        for name in [&subject, &aside] {
-            let found = self
-                .look_up(name, text.as_ref())?
-                .filter(|found| self.mode != Mode::Import || found.id == schema.id);
-            if found.is_some() || self.planned(name).iter().any(|planned| planned.id == schema.id) {
-                return Ok(found);
-            }
-        }
-        if catalog.is_retired(schema) {
-            subject = aside;
-        } else if self.follows_latest(&subject, schema)? {
-            self.check_compatible(&subject, text.as_ref(), parse(&catalog.schemas, index).as_ref())?;
-        } else {
-            // The target's consumers will get records with it.
-            if catalog.schemas[index + 1..]
-                .iter()
-                .all(|later| later.subject != schema.subject)
-                && self.planned(&subject).is_empty()
+        let fallback = format!("{subject}.id-{}", schema.id);
+
+        // The target may already have the schema under either subject. For an import, it must also have the same id.
+        for candidate in [&subject, &fallback] {
+            if let Some(found) = self.look_up(candidate, text.as_ref())?
+                && (self.mode != Mode::Import || found.id == schema.id)
             {
-                self.check_compatible(&subject, text.as_ref(), None)?;
+                return Ok(Some(found));
             }
-            let version = schema.version;
-            self.notes.push(format!("subject {subject} keeps its latest version in the target, so version {version} of the source goes to {aside}"));
-            subject = aside;
+            if self.planned(candidate).iter().any(|planned| planned.id == schema.id) {
+                return Ok(None);
+            }
         }
-        let what = match schema.version {
-            0 => format!("schema id {} of the source", schema.id),
-            version => format!("version {version} of {} in the source", schema.subject),
-        };
-        let edit = Edit::new(
-            Resource::other("schema", &subject),
-            Some(State::Absent),
-            State::Is(what.into()),
-        );
+
+        let subject = self.choose_subject(catalog, index, text.as_ref(), subject, fallback)?;
+        let edit = registration_edit(&subject, schema);
         self.edits.push(edit.clone());
-        match text.filter(|_| self.mode != Mode::Rehearse) {
-            Some(text) => self
-                .register(
-                    Version {
-                        subject,
-                        version: schema.version.max(1),
-                        id: schema.id,
-                        schema: text,
-                    },
-                    edit,
-                )
-                .map(Some),
-            None => self.dry_run(subject, &catalog.schemas, index).map(|()| None),
+
+        match text {
+            Some(text) if self.mode != Mode::DryRun => {
+                let new = Version {
+                    subject,
+                    version: schema.version.max(1),
+                    id: schema.id,
+                    schema: text,
+                };
+                Ok(Some(self.register(new, edit)?))
+            }
+            _ => {
+                self.plan(subject, &catalog.schemas, index)?;
+                Ok(None)
+            }
         }
     }
 
-    fn planned(&self, subject: &str) -> &[Planned] {
+    /// Returns `subject` if the schema at `index` may become its latest version, and `fallback` otherwise.
+    fn choose_subject(
+        &mut self,
+        catalog: &Catalog,
+        index: usize,
+        text: Option<&SchemaText>,
+        subject: String,
+        fallback: String,
+    ) -> Result<String> {
+        let schema = &catalog.schemas[index];
+        if catalog.is_retired(schema) {
+            return Ok(fallback);
+        }
+        if self.is_newer_than_latest(&subject, schema)? {
+            self.check_compatible(&subject, text, parse(&catalog.schemas, index).as_ref())?;
+            return Ok(subject);
+        }
+
+        // The source's latest version must still be compatible, because the target's consumers will get its records.
+        let later_schemas = &catalog.schemas[index + 1..];
+        let is_latest_in_source = later_schemas.iter().all(|later| later.subject != schema.subject);
+        if is_latest_in_source && self.planned(&subject).is_empty() {
+            self.check_compatible(&subject, text, None)?;
+        }
+
+        self.notes.push(format!(
+            "subject {subject} keeps its latest version in the target, so version {} of the source goes to {fallback}",
+            schema.version
+        ));
+        Ok(fallback)
+    }
+
+    fn planned(&self, subject: &str) -> &[PlannedSchema] {
         self.planned.get(subject).map_or(&[], Vec::as_slice)
     }
 
+    /// Returns the version under which a subject in the target has this schema, if it does.
     fn look_up(&self, subject: &str, text: Option<&SchemaText>) -> Result<Option<Version>> {
         let Some(text) = text else { return Ok(None) };
         Ok(ClientError::if_found(self.registry.look_up(subject, text, false))?)
     }
 
-    /// Whether the subject's latest version in the target, if any, comes before this one in the source.
-    fn follows_latest(&self, subject: &str, schema: &Schema) -> Result<bool> {
-        if let Some(last) = self.planned(subject).last() {
-            return Ok(last.version < schema.version);
+    /// Whether the subject is missing in the target, or its latest version there precedes `schema` in the source.
+    fn is_newer_than_latest(&self, subject: &str, schema: &Schema) -> Result<bool> {
+        if let Some(last_planned) = self.planned(subject).last() {
+            return Ok(last_planned.version < schema.version);
         }
         let Some(latest) = ClientError::if_found(self.registry.version(subject, "latest"))? else {
             return Ok(true);
         };
-        if let Some(origin) = self.origins.get(&(latest.subject, latest.version)) {
-            return Ok(*origin < schema.version);
+        if let Some(source_version) = self.source_versions.get(&(latest.subject, latest.version)) {
+            return Ok(*source_version < schema.version);
         }
-        let mut earlier = (1..schema.version)
+
+        // The target's latest version may be an earlier version that the source has deleted since it was copied.
+        let Some(source) = self.source else { return Ok(false) };
+        let mut earlier_versions = (1..schema.version)
             .rev()
-            .filter_map(|n| self.source?.any_version(&schema.subject, n).ok());
-        Ok(earlier.any(|deleted| deleted.schema.text == latest.schema.text))
+            .filter_map(|number| source.any_version(&schema.subject, number).ok());
+        Ok(earlier_versions.any(|earlier| earlier.schema.text == latest.schema.text))
     }
 
-    /// The registry judges against the versions that it has, and kt against those that are only planned.
+    /// In a dry run, fails if the schema is incompatible with the subject. In the other modes, it does nothing.
+    ///
+    /// The registry checks the schema against the versions that it has, and kt against those that are only planned.
     fn check_compatible(
         &self,
         subject: &str,
         text: Option<&SchemaText>,
         parsed: Option<&kt_schemas::Schema>,
     ) -> Result {
-        if self.mode != Mode::Rehearse {
+        if self.mode != Mode::DryRun {
             return Ok(());
         }
-        // Whoever may register need not be allowed to ask for this.
+
+        // Errors are ignored, because a user who may register schemas may lack the permission to read this setting.
         let level = self
             .registry
             .setting(Setting::Compatibility, Some(subject))
             .unwrap_or_default();
-        let (planned, is_transitive) = (self.planned(subject), level.ends_with("TRANSITIVE"));
+        let is_transitive = level.ends_with("TRANSITIVE");
+        let planned = self.planned(subject);
         let mut faults = Vec::new();
-        if let Some(text) = text.filter(|_| planned.is_empty() || is_transitive)
+
+        // Unless the level is transitive, only the latest version counts. That is the last planned one, if any.
+        if let Some(text) = text
+            && (planned.is_empty() || is_transitive)
             && let Ok(Some(messages)) = self.registry.incompatibilities(subject, None, text)
         {
             faults.push(messages.into_iter().next().unwrap_or_default());
         }
-        let others = planned.iter().rev().take(if is_transitive { usize::MAX } else { 1 });
-        for (new, old) in others.filter_map(|other| parsed.zip(other.parsed.as_ref())) {
+
+        let versions_to_check = if is_transitive { planned.len() } else { 1 };
+        for earlier in planned.iter().rev().take(versions_to_check) {
+            let (Some(new), Some(old)) = (parsed, &earlier.parsed) else {
+                continue;
+            };
             if level.starts_with("BACKWARD") || level.starts_with("FULL") {
                 faults.extend(new.faults(old, Direction::Backward));
             }
@@ -252,45 +331,49 @@ impl<'a> Registrar<'a> {
                 faults.extend(old.faults(new, Direction::Forward));
             }
         }
-        match faults.first() {
-            Some(fault) => Err(refusal(
-                subject,
-                format!(
-                    "it is not compatible ({level}): {fault}; give the subject the level that it has in the source, or --rename the topic"
-                ),
-            )),
-            None => Ok(()),
-        }
+
+        let Some(fault) = faults.first() else { return Ok(()) };
+        let why = format!(
+            "it is not compatible ({level}): {fault}; give the subject the level that it has in the source, or \
+             --rename the topic"
+        );
+        Err(rejection(subject, why))
     }
 
-    fn dry_run(&mut self, subject: String, all: &[Schema], index: usize) -> Result {
+    /// Records that a dry run would register the schema at `index`. Fails if the subject's mode would not allow that.
+    fn plan(&mut self, subject: String, schemas: &[Schema], index: usize) -> Result {
         if let Ok(mode) = self.registry.setting(Setting::Mode, Some(&subject))
             && (mode.starts_with("READONLY") || mode == "IMPORT")
         {
-            return Err(refusal(&subject, format!("it is in the mode {mode}")));
+            return Err(rejection(&subject, format!("it is in the mode {mode}")));
         }
-        let Schema { id, version, .. } = all[index];
-        self.planned.entry(subject).or_default().push(Planned {
+
+        let Schema { id, version, .. } = schemas[index];
+        self.planned.entry(subject).or_default().push(PlannedSchema {
             id,
             version,
-            parsed: parse(all, index),
+            parsed: parse(schemas, index),
         });
         Ok(())
     }
 
-    /// Only an import keeps the id and the version of `new`.
+    /// Registers a schema, and returns its version in the target. Only an import keeps the id and the number of `new`.
     fn register(&self, new: Version, edit: Edit) -> Result<Version> {
         let subject = &new.subject;
         if self.mode == Mode::Import {
-            self.registry.import(&new).map_err(|e| refusal(subject, e))?;
+            self.registry.import(&new).map_err(|e| rejection(subject, e))?;
             return Ok(new);
         }
+
         let register = || self.registry.register(subject, &new.schema, false).map(drop);
-        let registered = self.gate.map_or_else(register, |gate| {
-            gate.around_unsure(vec![edit], register, ClientError::may_be_applied)
-                .map(drop)
-        });
-        registered.map_err(|e| refusal(subject, e))?;
+        let result = match self.gate {
+            Some(gate) => gate
+                .around_unsure(vec![edit], register, ClientError::may_be_applied)
+                .map(drop),
+            None => register(),
+        };
+        result.map_err(|e| rejection(subject, e))?;
+
         let found = self.look_up(subject, Some(&new.schema))?;
         found.ok_or_else(|| {
             refused(format!(
