@@ -1,8 +1,8 @@
-//! Watches records arrive that were sent with `acks=0`.
+//! Waits until the records that were sent with `acks=0` have arrived in their topic.
 //!
-//! Such a record counts as sent once the socket has it. If the cluster responds anyway, as some hosted services do, closing
-//! the socket resets the connection, and the cluster drops what it has not read. So the producers stay open until the end
-//! offsets show their records.
+//! Such a record counts as sent once the socket has it. If the cluster responds anyway, as some hosted services do,
+//! closing the socket resets the connection, and the cluster drops what it has not read. So the producers stay open
+//! until the end offsets show their records.
 
 use std::time::{Duration, Instant};
 
@@ -23,15 +23,17 @@ pub struct Shortfall {
     arrived: u64,
 }
 
+/// Counts the records that arrive in a topic, by the growth of its end offsets.
 #[derive(Debug)]
 pub struct Arrivals {
     admin: Admin,
     topic: String,
+    /// The sum of the topic's end offsets before the first record was sent.
     offsets_before: i64,
 }
 
 impl Arrivals {
-    /// `None` if the records are acknowledged, or the topic's offsets cannot be read.
+    /// Notes the topic's end offsets. Returns `None` unless `acks` is 0, or if the offsets cannot be read.
     #[boxed]
     pub async fn start(props: &Properties, topic: &str) -> Option<Self> {
         if props.get("acks").map(str::trim) != Some("0") {
@@ -49,7 +51,8 @@ impl Arrivals {
         })
     }
 
-    /// The records of other producers count, too.
+    /// Waits until the topic has grown by `sent` records, and returns the shortfall if it stops growing before that.
+    /// The records of other producers count too.
     #[boxed]
     pub async fn wait_for(&self, sent: u64) -> Option<Shortfall> {
         let mut backoff = self.admin.backoff().for_polling();
@@ -84,6 +87,8 @@ async fn sum_of_end_offsets(admin: &Admin, topic: &str) -> Option<i64> {
     }
 }
 
+/// Returns the end offset of each partition of a topic.
+///
 /// # Errors
 /// The topic cannot be described, or a leader does not respond.
 #[boxed]

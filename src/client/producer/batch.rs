@@ -1,7 +1,8 @@
 //! A batch from the time it is pushed until it has its outcome (Kafka: `ProducerBatch`).
 //!
-//! A broker recognizes a retry only by its producer id and sequence numbers. So a batch that may have been written is an
-//! [`InDoubt`], which has no method that changes them. Only an [`Absence`] turns it back into a [`Draft`].
+//! A batch that may have been written keeps its sequence numbers and its records, because a broker recognizes a retry
+//! only by them. The types enforce this: such a batch is an [`InDoubt`], which has no method that renumbers or splits
+//! it. Only an [`Absence`], the proof that the partition lacks the batch, turns it back into a [`Draft`].
 
 use std::ops::Range;
 
@@ -17,18 +18,20 @@ use super::{BatchId, Part, Sequence, Written};
 pub(super) enum State {
     Queued,
     InFlight,
-    /// The batches before it get their outcomes first.
+    /// The batch is written, and waits until the batches before it have their outcomes.
     Written(Written),
-    /// The producer acts on it once no batch of the partition is in flight.
+    /// The request has failed. The producer handles that once no batch of the partition is in flight.
     Rejected(Rejection),
-    /// The leader has rejected its retry as out of order. The response to a later batch may show that it was written.
-    PassedOver,
+    /// The leader has rejected the batch's retry as out of order. The response to a later batch may still show that
+    /// this batch was written. See `doubt`.
+    Skipped,
 }
 
 /// A batch that was pushed, or a part of it.
 #[derive(Debug)]
 pub(super) struct Batch {
     pub id: BatchId,
+    /// The indexes of these records in the batch that was pushed.
     pub records: Range<usize>,
     pub state: State,
     content: Content,
@@ -40,10 +43,11 @@ enum Content {
     InDoubt(InDoubt),
 }
 
-/// Records that may be numbered and split: the partition lacks them, or the producer is not idempotent.
+/// Records that may be numbered and split, because the partition lacks them or the producer is not idempotent.
 #[derive(Debug)]
 struct Draft {
     bytes: Bytes,
+    /// Whether `sequence` has been written into the header in `bytes`.
     is_stamped: bool,
     sequence: Option<Sequence>,
     /// Whether an attempt has ended without a definite response. That request may still reach the broker.
@@ -97,7 +101,7 @@ impl Batch {
         }
     }
 
-    /// The numbers under which the partition may have it.
+    /// The sequence under which the partition may have this batch. `None` unless the batch is in doubt.
     pub fn doubtful_sequence(&self) -> Option<Sequence> {
         match &self.content {
             Content::Draft(_) => None,
@@ -124,7 +128,7 @@ impl Batch {
         }
     }
 
-    /// Notes that an attempt has ended without a definite response.
+    /// Notes that an attempt has ended without a definite response. A batch with a sequence number is then in doubt.
     pub fn note_lost_attempt(&mut self) {
         let Content::Draft(draft) = &mut self.content else {
             return;
@@ -139,6 +143,7 @@ impl Batch {
         }
     }
 
+    /// Turns a batch in doubt back into a draft.
     pub fn clear_doubt(&mut self, _proof: &Absence) {
         if let Content::InDoubt(in_doubt) = &mut self.content {
             self.content = Content::Draft(Draft {
@@ -153,11 +158,14 @@ impl Batch {
     /// Notes that the batch gets another producer id, under which no earlier request can reach the broker.
     pub fn forget_numbers(&mut self) {
         if let Content::Draft(draft) = &mut self.content {
-            draft.has_lost_attempt &= draft.sequence.is_none();
+            if draft.sequence.is_some() {
+                draft.has_lost_attempt = false;
+            }
         }
     }
 
-    /// Gives a draft these numbers. Returns false if the batch stays as it was.
+    /// Writes the sequence into a draft's header. Returns false if the batch is unchanged, because it is in doubt or
+    /// already has that sequence.
     pub fn stamp(&mut self, sequence: Option<Sequence>, is_transactional: bool) -> bool {
         match &mut self.content {
             Content::Draft(draft) => draft.stamp(sequence, is_transactional),
@@ -165,8 +173,8 @@ impl Batch {
         }
     }
 
-    /// Returns a batch of the first `first_count` records, and batches of `later_count` records for the others.
-    /// Returns `None` for a batch in doubt, and if there would be only one part.
+    /// Splits the batch into one part of `first_count` records, followed by parts of `later_count` records. Returns
+    /// `None` for a batch in doubt, and if there would be only one part.
     pub fn split(&self, first_count: usize, later_count: usize) -> Result<Option<Vec<Self>>, RecordError> {
         let Content::Draft(draft) = &self.content else {
             return Ok(None);
@@ -191,7 +199,7 @@ impl Batch {
 
             let mut builder = RecordBatchBuilder::new(options.clone());
             for _ in start..end {
-                builder.append_record(&records.next().ok_or_else(cut_off)??);
+                builder.append_record(&records.next().ok_or_else(truncated)??);
             }
 
             parts.push(Self {
@@ -240,10 +248,10 @@ impl Draft {
     }
 }
 
-fn cut_off() -> RecordError {
+fn truncated() -> RecordError {
     RecordError::Corrupt("a batch is truncated".to_owned())
 }
 
 pub(super) fn parse(bytes: &[u8]) -> Result<record::Batch<'_>, RecordError> {
-    record::Batch::parse(bytes)?.ok_or_else(cut_off)
+    record::Batch::parse(bytes)?.ok_or_else(truncated)
 }

@@ -1,4 +1,8 @@
-//! What a load test needs of a producer. Both kt's own and librdkafka's offer it.
+//! The interface between a load test and its producer. kt's native producer and librdkafka's both implement
+//! [`BurstProducer`], so `kt-perf` has one engine for both.
+//!
+//! Records go in as a [`Burst`], and their outcomes come back through [`Reports`]. A report covers a [`Run`] of similar
+//! records, which keeps measuring cheap.
 
 use super::backlog::Backlog;
 use super::statistics::{Obstacles, Statistics};
@@ -29,12 +33,12 @@ pub type Header<'a> = (&'a str, Option<&'a [u8]>);
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Burst<'a> {
-    /// Comes back in the reports of these records.
+    /// A value of the caller's choice, which is returned in the reports about these records.
     pub tag: u64,
     pub values: Payloads<'a>,
-    /// One for each value, or none at all.
+    /// One key for each value, or no keys at all.
     pub keys: &'a [&'a [u8]],
-    /// Those of the first record, then those of the second, and so on. All records have equally many.
+    /// The headers of the first record, then those of the second, and so on. All records have equally many.
     pub headers: &'a [Header<'a>],
 }
 
@@ -86,7 +90,7 @@ impl Label {
     }
 }
 
-/// Records that are alike. Counting them together saves most of the work that a report for each would cause.
+/// Consecutive records with the same label. Reporting them together is much cheaper than a report for each record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Run {
@@ -103,7 +107,7 @@ pub(crate) fn extend_runs(runs: &mut Vec<Run>, label: Label) {
     }
 }
 
-/// Learns the outcome of every record, on any thread. It must not call the producer.
+/// Receives the outcome of every record, on any thread. An implementation must not call the producer.
 pub trait Reports: Send + Sync {
     fn acknowledged(&self, runs: &[Run]);
 
@@ -113,7 +117,8 @@ pub trait Reports: Send + Sync {
     fn withdrawn(&self, runs: &[Run]);
 }
 
-/// A producer for one topic. One thread sends, flushes and commits. Those calls block, so that thread runs no async code.
+/// A producer for one topic. One thread sends, flushes and commits. Those calls block, so that thread runs no async
+/// code.
 pub trait BurstProducer: Send + Sync {
     /// Blocks while the buffer is full.
     fn send_burst(&self, burst: &Burst<'_>);

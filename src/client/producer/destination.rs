@@ -1,4 +1,5 @@
-//! The topics that producers write to, remembered for `metadata.max.age.ms`, and the choice of a partition.
+//! Looks up the topics that a producer writes to, and chooses the partition of each record. Metadata comes from the
+//! cluster's shared cache, and is used for `metadata.max.age.ms`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -15,26 +16,27 @@ use crate::admin::Admin;
 use crate::error::ApiError;
 use crate::net::metadata::{Answer, Metadata, Topic, TopicScope};
 
-/// For how long writes go on without seeing new partitions, unless `metadata.max.age.ms` says so.
+/// The default of `metadata.max.age.ms`: how long a producer may go on writing without noticing new partitions.
 const MAX_AGE: Duration = Duration::from_secs(2);
-/// An answer has to outlast the step that has asked for it.
+/// The lower limit of `metadata.max.age.ms`. Metadata must stay valid until the partition that has requested it can use
+/// it.
 const SHORTEST_AGE: Duration = Duration::from_millis(100);
 /// A topic that takes longer to appear is logged.
 const SLOW_CREATION: Duration = Duration::from_secs(3);
 
-/// The partition, of so many, that Java's producer chooses for a key.
+/// Returns the partition that Java's producer chooses for a key, in a topic with `count` partitions.
 #[inline]
 pub fn partition_of(key: &[u8], count: usize) -> usize {
     ((murmur2::murmur2(key, murmur2::KAFKA_SEED) & 0x7fff_ffff) % count as u32) as usize
 }
 
-/// A topic that exists.
+/// An existing topic, with the metadata that is needed to choose partitions.
 #[derive(Clone, Debug)]
 pub struct Destination {
     pub(super) name: Arc<str>,
     pub(super) topic: Arc<Topic>,
-    /// The partition for records without a key. It has a leader if any has.
-    pub(super) any: i32,
+    /// The partition for records without a key. It has a leader, unless no partition has one.
+    pub(super) keyless_partition: i32,
     pub(super) ignores_keys: bool,
 }
 
@@ -43,47 +45,49 @@ impl Destination {
         self.topic.leaders.len()
     }
 
-    /// The partition that is `wanted`, or else that of the key as Java's producer chooses it, or else any.
+    /// Returns the `requested` partition, or else the one that Java's producer chooses for the key, or else the
+    /// partition for records without a key.
     ///
     /// # Errors
-    /// There is no such partition.
+    /// The requested partition does not exist.
     #[inline]
-    pub fn choose(&self, wanted: Option<i32>, key: Option<&[u8]>) -> Result<i32, Error> {
-        match (wanted, key.filter(|_| !self.ignores_keys)) {
+    pub fn choose(&self, requested: Option<i32>, key: Option<&[u8]>) -> Result<i32, Error> {
+        match (requested, key.filter(|_| !self.ignores_keys)) {
             (Some(partition), _) if (0..self.topic.partitions()).contains(&partition) => Ok(partition),
             (Some(partition), _) => Err(Error::NoPartition(TopicPartition::new(self.name.clone(), partition))),
             (None, Some(key)) => Ok(i32::try_from(partition_of(key, self.partitions())).unwrap_or(0)),
-            (None, None) => Ok(self.any),
+            (None, None) => Ok(self.keyless_partition),
         }
     }
 }
 
 #[derive(Debug)]
-struct Known {
+struct Shared {
     admin: Admin,
     max_age: Duration,
     ignores_keys: bool,
-    /// Lets records without a key take turns among the partitions, one destination after the other.
-    turn: AtomicUsize,
+    /// A round-robin counter, so that each new [`Destination`] sends its records without a key to the next partition.
+    round_robin: AtomicUsize,
 }
 
-/// Clones share what they know.
+/// Finds the [`Destination`] for a topic's name. Clones share their state.
 #[derive(Clone, Debug)]
-pub struct Destinations(Arc<Known>);
+pub struct Destinations(Arc<Shared>);
 
 impl Destinations {
     pub fn new(admin: &Admin) -> Self {
-        // The only class that kt accepts is the one that takes turns.
+        // The only partitioner class that kt accepts is `RoundRobinPartitioner`, which ignores keys.
         let has_class = admin
             .property("partitioner.class")
             .is_some_and(|class| !class.is_empty());
-        Self(Arc::new(Known {
+
+        Self(Arc::new(Shared {
             admin: admin.clone(),
             max_age: millis(admin, "metadata.max.age.ms")
                 .unwrap_or(MAX_AGE)
                 .max(SHORTEST_AGE),
             ignores_keys: has_class || flag(admin, "partitioner.ignore.keys") == Some(true),
-            turn: AtomicUsize::new(rand::random::<u16>().into()),
+            round_robin: AtomicUsize::new(rand::random::<u16>().into()),
         }))
     }
 
@@ -91,7 +95,7 @@ impl Destinations {
         self.0.admin.router.cache().topic(name, self.0.max_age)
     }
 
-    /// Makes the next write ask the cluster.
+    /// Drops a topic's cached metadata, so that the next write requests it again.
     pub(super) fn forget(&self, name: &str) {
         self.0.admin.router.cache().invalidate_topic(name);
     }
@@ -101,71 +105,80 @@ impl Destinations {
     }
 
     pub(super) async fn look_up(&self, names: &[Arc<str>], creates: bool) -> Result<Metadata, ApiError> {
-        let wanted = if creates {
+        let scope = if creates {
             TopicScope::NamedOrNew(names)
         } else {
             TopicScope::Named(names)
         };
-        Metadata::fetch(&self.0.admin, wanted).await
+        Metadata::fetch(&self.0.admin, scope).await
     }
 
-    /// Asks the cluster again once what is known now has become too old.
-    pub(super) fn renew(&self, name: &Arc<str>) -> BoxFuture<'static, ()> {
-        self.renew_after(name, self.0.max_age)
+    /// Returns a future that waits until the current metadata is too old, and then requests it again.
+    pub(super) fn refresh_when_stale(&self, name: &Arc<str>) -> BoxFuture<'static, ()> {
+        self.refresh_after(name, self.0.max_age)
     }
 
-    pub(super) fn renew_after(&self, name: &Arc<str>, wait: Duration) -> BoxFuture<'static, ()> {
-        let (known, name) = (self.clone(), name.clone());
+    pub(super) fn refresh_after(&self, name: &Arc<str>, wait: Duration) -> BoxFuture<'static, ()> {
+        let destinations = self.clone();
+        let name = name.clone();
+
         async move {
             tokio::time::sleep(wait).await;
-            // After an error, the next write asks again and reports it.
-            let _ = known.look_up(&[name], false).await;
+            // An error can be ignored here, because the next write repeats the request and reports it.
+            let _ = destinations.look_up(&[name], false).await;
         }
         .boxed()
     }
 
-    /// Waits up to `patience` until the brokers know a topic. If it `creates`, those with `auto.create.topics.enable`
-    /// create it. What is remembered only counts if it has `partition`.
+    /// Looks up a topic, and waits up to `timeout` until the brokers know it. With `creates`, brokers with
+    /// `auto.create.topics.enable` create the topic. Cached metadata is used only if it includes `partition`.
     pub fn find(
         &self,
         name: &Arc<str>,
         partition: Option<i32>,
         creates: bool,
-        patience: Duration,
+        timeout: Duration,
     ) -> BoxFuture<'static, Result<Destination, Error>> {
-        let (known, name) = (self.clone(), name.clone());
+        let destinations = self.clone();
+        let name = name.clone();
+
         async move {
-            let has_it = |topic: &Arc<Topic>| partition.is_none_or(|partition| partition < topic.partitions());
-            let topic = match known.cached(&name).filter(has_it) {
+            let has_partition = |topic: &Arc<Topic>| partition.is_none_or(|partition| partition < topic.partitions());
+            let topic = match destinations.cached(&name).filter(has_partition) {
                 Some(topic) => topic,
-                None => known.wait_for(&name, creates, patience).await?,
+                None => destinations.wait_for(&name, creates, timeout).await?,
             };
-            Ok(known.destination(name, topic))
+            Ok(destinations.destination(name, topic))
         }
         .boxed()
     }
 
-    async fn wait_for(&self, name: &Arc<str>, creates: bool, patience: Duration) -> Result<Arc<Topic>, Error> {
-        let failed = |cause| Error::Lookup {
+    async fn wait_for(&self, name: &Arc<str>, creates: bool, timeout: Duration) -> Result<Arc<Topic>, Error> {
+        let lookup_error = |cause| Error::Lookup {
             topic: name.clone(),
             cause,
         };
-        let (since, mut backoff, mut is_logged) = (Instant::now(), self.0.admin.backoff().for_polling(), false);
+        let since = Instant::now();
+        let mut backoff = self.0.admin.backoff().for_polling();
+        let mut is_logged = false;
+
         loop {
             let mut metadata = self
                 .look_up(std::slice::from_ref(name), creates)
                 .await
-                .map_err(failed)?;
+                .map_err(lookup_error)?;
             match metadata.topics.remove(name).unwrap_or(Answer::Pending) {
                 Answer::Exists(topic) => return Ok(Arc::new(topic)),
-                Answer::Refused(cause) => return Err(failed(cause)),
-                Answer::Absent if since.elapsed() >= patience => return Err(Error::NoTopic(name.clone())),
+                Answer::Refused(cause) => return Err(lookup_error(cause)),
+                Answer::Absent if since.elapsed() >= timeout => return Err(Error::NoTopic(name.clone())),
                 Answer::Pending if since.elapsed() >= self.0.admin.timeout() => {
-                    return Err(failed(ErrorCode::LEADER_NOT_AVAILABLE.into()));
+                    return Err(lookup_error(ErrorCode::LEADER_NOT_AVAILABLE.into()));
                 }
                 Answer::Absent | Answer::Pending => {}
             }
-            if creates && since.elapsed() > SLOW_CREATION && !std::mem::replace(&mut is_logged, true) {
+
+            if creates && since.elapsed() > SLOW_CREATION && !is_logged {
+                is_logged = true;
                 tracing::warn!("waiting for topic {name}, which the broker does not create; create it");
             }
             backoff.wait().await;
@@ -173,14 +186,15 @@ impl Destinations {
     }
 
     pub(super) fn destination(&self, name: Arc<str>, topic: Arc<Topic>) -> Destination {
-        let turn = self.0.turn.fetch_add(1, Ordering::Relaxed) % topic.leaders.len();
-        let turn = i32::try_from(turn).unwrap_or(0);
-        let mut in_turn = (turn..topic.partitions()).chain(0..turn);
+        let first = self.0.round_robin.fetch_add(1, Ordering::Relaxed) % topic.leaders.len();
+        let first = i32::try_from(first).unwrap_or(0);
+
+        let mut candidates = (first..topic.partitions()).chain(0..first);
+        let with_leader = candidates.find(|partition| topic.leader(*partition).is_some());
+
         Destination {
             name,
-            any: in_turn
-                .find(|partition| topic.leader(*partition).is_some())
-                .unwrap_or(turn),
+            keyless_partition: with_leader.unwrap_or(first),
             topic,
             ignores_keys: self.0.ignores_keys,
         }

@@ -1,5 +1,8 @@
-//! Takes each queue that is ready one step further: to a lookup, a producer id, the transaction, an inquiry, or its
-//! leader (Kafka: `Sender`).
+//! Decides what each ready partition does next, and starts the requests for that (Kafka: `Sender`).
+//!
+//! A partition either sends its next batch, waits for a response, or first needs something else: metadata, a producer
+//! id, a place in the transaction, a leader, or an `inquiry` about batches whose responses were lost. The batches for
+//! one leader are grouped into Produce requests, and partitions with the same need share one request too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,7 +14,7 @@ use kt_formats::wire::ErrorCode;
 use tokio::time::Instant;
 
 use super::batch::State;
-use super::doubt::Occasion;
+use super::doubt::InquiryReason;
 use super::inquiry::Absence;
 use super::link::{Lane, Link};
 use super::request::{self, Delivery};
@@ -21,11 +24,11 @@ use super::{Error, Numbered, Producer, Sequence, transaction};
 use crate::error::ApiError;
 use crate::net::metadata::is_other_topic;
 
-/// Keeps a request from taking long to answer.
+/// Limits the batches in one request, so that the broker does not take long to respond.
 const MAX_REQUEST_BATCHES: usize = 500;
-/// More than a request takes for its header and own fields, apart from the ids of the client and the transaction.
+/// An upper bound for the bytes of a request's header and fixed fields, without the client id and the transactional id.
 const REQUEST_OVERHEAD: usize = 64;
-/// More than it takes for each batch, apart from the topic's name.
+/// An upper bound for the bytes that a request adds to each batch, without the topic's name.
 pub(super) const BATCH_OVERHEAD: usize = 40;
 
 /// What a queue needs before it can send.
@@ -38,41 +41,52 @@ enum Need {
     Inquiry,
 }
 
+/// The result of checking whether a partition can be written to.
+enum Readiness {
+    Ready { leader: i32 },
+    Needs(Need),
+}
+
+/// What a partition does next.
 enum Step {
+    /// Get what is missing first.
     Get(Need),
     /// Send the batch with this index.
     Send(usize, Lane),
-    /// The next response makes the queue ready again.
+    /// Do nothing. The next response makes the queue ready again.
     Wait,
 }
 
-/// The batches for one request.
+/// A Produce request that is being filled with batches.
 #[derive(Default)]
-struct Load {
+struct RequestDraft {
     deliveries: Vec<Delivery>,
     batches: Vec<SentBatch>,
     bytes: usize,
-    /// The bytes in flight to the leader, up to and including these.
+    /// The bytes in flight to the leader, up to and including this request.
     backlog_bytes: usize,
 }
 
 impl Producer {
-    /// Takes at most one batch from each queue, because a request can have only one for each partition.
+    /// Takes every ready partition one step further. It takes at most one batch from each queue, because a request can
+    /// carry only one batch for each partition.
     pub(super) fn dispatch(&mut self) {
         let mut needs = BTreeMap::<Need, Vec<TopicPartition>>::new();
-        let mut loads = BTreeMap::<Lane, Vec<Load>>::new();
+        let mut drafts = BTreeMap::<Lane, Vec<RequestDraft>>::new();
 
         for partition in std::mem::take(&mut self.ready) {
-            match self.step(&partition) {
+            match self.next_step(&partition) {
                 Ok(Step::Send(index, lane)) => {
-                    self.load(&partition, index, lane, loads.entry(lane).or_default());
+                    self.add_to_request(&partition, index, lane, drafts.entry(lane).or_default());
                     self.ready.insert(partition);
                 }
                 Ok(Step::Wait) => {}
-                // The batches in flight get their outcomes first.
+                // A partition with batches in flight waits for their responses before it fails or requests anything
+                // else.
                 _ if self.queue(&partition).has_in_flight() => {}
                 Ok(Step::Get(need)) => {
                     let queue = self.queue(&partition);
+                    // This starts the clock of the delivery timeout.
                     queue.attempt();
                     queue.is_waiting = true;
                     needs.entry(need).or_default().push(partition);
@@ -83,9 +97,9 @@ impl Producer {
 
         for (need, partitions) in needs {
             match need {
-                Need::Metadata => self.look_up(partitions),
-                Need::ProducerId => self.identify(partitions),
-                Need::Transaction => self.join(partitions),
+                Need::Metadata => self.request_metadata(partitions),
+                Need::ProducerId => self.request_producer_id(partitions),
+                Need::Transaction => self.add_to_transaction(partitions),
                 Need::Inquiry => self.inquire(partitions),
                 Need::Leader => {
                     let no_leader = |partition| (partition, ErrorCode::LEADER_NOT_AVAILABLE.into());
@@ -94,14 +108,14 @@ impl Producer {
             }
         }
 
-        for (lane, loads) in loads {
-            for load in loads {
-                self.send(lane, load);
+        for (lane, drafts) in drafts {
+            for draft in drafts {
+                self.send(lane, draft);
             }
         }
     }
 
-    fn step(&mut self, partition: &TopicPartition) -> Result<Step, Error> {
+    fn next_step(&mut self, partition: &TopicPartition) -> Result<Step, Error> {
         let max_in_flight = self.settings.max_in_flight;
         let cluster_changes = self.cluster_changes;
         let queue = self.queue(partition);
@@ -117,8 +131,8 @@ impl Producer {
         let leader = match busy_lane {
             Some(lane) => lane.leader,
             None => match self.prepare(partition)? {
-                Ok(leader) => leader,
-                Err(need) => return Ok(Step::Get(need)),
+                Readiness::Ready { leader } => leader,
+                Readiness::Needs(need) => return Ok(Step::Get(need)),
             },
         };
 
@@ -135,21 +149,24 @@ impl Producer {
 
         // A retry goes out exactly as before, so that the broker recognizes it.
         if !self.queue(partition).batches[index].has_lost_attempt() {
-            self.fit(partition, index, leader)?;
+            self.split_to_fit(partition, index, leader)?;
         }
         Ok(Step::Send(index, lane))
     }
 
-    /// Returns the partition's leader, or what is missing to write to it.
-    fn prepare(&mut self, partition: &TopicPartition) -> Result<Result<i32, Need>, Error> {
+    /// Checks that a partition without batches in flight can be written to, and gives it a sequence if it has none.
+    fn prepare(&mut self, partition: &TopicPartition) -> Result<Readiness, Error> {
         self.check_cluster(&partition.topic)?;
-        self.follow_to_new_cluster(partition);
+        self.reset_after_cluster_change(partition);
 
         let Some(topic) = self.destinations.cached(&partition.topic) else {
-            return Ok(Err(Need::Metadata));
+            return Ok(Readiness::Needs(Need::Metadata));
         };
 
         let queue = self.queue(partition);
+
+        // The topic was deleted and created again. A batch in doubt may have reached the new topic, so the producer
+        // searches the new partition from its start before it fails the batch.
         if is_other_topic(queue.topic_id, topic.id) {
             if partition.partition >= topic.partitions() {
                 queue.clear_doubt(&Absence::of_replaced_partition());
@@ -159,21 +176,21 @@ impl Producer {
             }
 
             queue.end_offset = 0;
-            queue.inquiry = Some(Occasion::Recreated);
-            return Ok(Err(Need::Inquiry));
+            queue.inquiry = Some(InquiryReason::Recreated);
+            return Ok(Readiness::Needs(Need::Inquiry));
         }
         if partition.partition >= topic.partitions() {
-            return Ok(Err(Need::Metadata));
+            return Ok(Readiness::Needs(Need::Metadata));
         }
 
         queue.topic_id = topic.id;
         queue.has_seen_topic = true;
         let Some(leader) = topic.leader(partition.partition) else {
-            return Ok(Err(Need::Leader));
+            return Ok(Readiness::Needs(Need::Leader));
         };
 
         if queue.inquiry.is_some() && queue.has_doubt() {
-            return Ok(Err(Need::Inquiry));
+            return Ok(Readiness::Needs(Need::Inquiry));
         }
 
         // After an unclean election, the new leader may not know this producer.
@@ -183,19 +200,22 @@ impl Producer {
 
         if queue.sequence.is_none() && self.settings.is_idempotent {
             let Some(producer) = self.id else {
-                return Ok(Err(Need::ProducerId));
+                return Ok(Readiness::Needs(Need::ProducerId));
             };
             self.queue(partition).sequence = Some(Sequence { producer, number: 0 });
         }
 
         if self.is_transactional() && !self.partitions_in_transaction.contains(partition) {
-            return Ok(Err(Need::Transaction));
+            return Ok(Readiness::Needs(Need::Transaction));
         }
-        Ok(Ok(leader.broker))
+        Ok(Readiness::Ready { leader: leader.broker })
     }
 
-    /// Another cluster gives the same producer ids to other clients, and would discard this one's batches as duplicates.
-    /// A service continues there under a new id. Anything else fails, so that its records do not end up in two clusters.
+    /// Checks that the bootstrap servers still lead to the same cluster.
+    ///
+    /// Another cluster gives the same producer ids to other clients, and would discard this producer's batches as
+    /// duplicates. A producer with `follows_recreated` continues there under a new id. Any other producer fails, so
+    /// that its records do not end up in two clusters.
     fn check_cluster(&mut self, topic: &Arc<str>) -> Result<(), Error> {
         let Some(current) = self.admin.router.cache().cluster_id() else {
             return Ok(());
@@ -221,14 +241,14 @@ impl Producer {
         Ok(())
     }
 
-    /// Drops the sequence numbers that a partition had in the last cluster. None of its batches may be in flight.
-    fn follow_to_new_cluster(&mut self, partition: &TopicPartition) {
+    /// Drops the sequence numbers that a partition had in the previous cluster. None of its batches may be in flight.
+    fn reset_after_cluster_change(&mut self, partition: &TopicPartition) {
         let cluster_changes = self.cluster_changes;
         let queue = self.queue(partition);
 
         if queue.cluster_changes != cluster_changes {
             queue.cluster_changes = cluster_changes;
-            queue.requeue_passed_over();
+            queue.requeue_skipped();
             queue.clear_doubt(&Absence::of_replaced_partition());
             queue.sequence = None;
             queue.confirmed_at = None;
@@ -239,8 +259,10 @@ impl Producer {
         self.links.entry(leader).or_insert_with(|| Link::new(&self.settings))
     }
 
+    /// Chooses the connection for a partition. Once a fast, nearby leader gets much data, its partitions are spread
+    /// over two connections.
     fn choose_lane(&mut self, partition: &TopicPartition, leader: i32) -> Lane {
-        // At a distance, a second connection costs round trips, and the broker is not the bottleneck.
+        // To a distant broker, a second connection costs round trips, and the broker is not the bottleneck.
         if self.queue(partition).connection.is_none()
             && self.second_admin.is_some()
             && self.link(leader).is_busy_and_fast()
@@ -261,14 +283,14 @@ impl Producer {
     }
 
     /// Splits a batch until the topic, the request and the link can take it.
-    fn fit(&mut self, partition: &TopicPartition, index: usize, leader: i32) -> Result<(), Error> {
+    fn split_to_fit(&mut self, partition: &TopicPartition, index: usize, leader: i32) -> Result<(), Error> {
         if self.settings.splits {
-            let damaged = |e: RecordError| Error::Record {
+            let to_error = |e: RecordError| Error::Record {
                 partition: partition.clone(),
                 cause: e.into(),
             };
-            self.split_to_limits(partition, index).map_err(damaged)?;
-            self.split_to_link(partition, index, leader).map_err(damaged)?;
+            self.split_to_limits(partition, index).map_err(to_error)?;
+            self.split_to_link(partition, index, leader).map_err(to_error)?;
         }
 
         let bytes = self.queue(partition).batches[index].bytes().len();
@@ -282,6 +304,8 @@ impl Producer {
         }
     }
 
+    /// Splits a batch until it fits `max.request.size`, and is smaller than any batch that the broker has rejected as
+    /// too large.
     fn split_to_limits(&mut self, partition: &TopicPartition, index: usize) -> Result<(), RecordError> {
         let overhead = self.request_overhead() + BATCH_OVERHEAD + partition.topic.len();
         let room = self
@@ -300,6 +324,7 @@ impl Producer {
         }
     }
 
+    /// Splits off as much of a batch as a slow link should carry in one request.
     fn split_to_link(&mut self, partition: &TopicPartition, index: usize, leader: i32) -> Result<(), RecordError> {
         let link = self.link(leader);
         if !link.is_limiting() {
@@ -308,8 +333,9 @@ impl Producer {
         let request_bytes = link.request_bytes;
         let may_be_slow = link.is_measured() || !self.admin.is_near();
 
-        // Compressing again is only worth it if the link may be slow. A batch of an earlier producer is
-        // only recognized as a duplicate with the same records.
+        // Splitting a compressed batch means compressing it again, which is only worth it if the link may be slow. A
+        // batch that an earlier producer may have sent stays whole, because the broker only recognizes it as a
+        // duplicate if it has the same records.
         let queue = self.queue(partition);
         let batch = &queue.batches[index];
         if batch.bytes().len() > request_bytes
@@ -321,8 +347,9 @@ impl Producer {
         Ok(())
     }
 
-    /// Numbers a batch, and adds it to the last request of its lane, or to a new one.
-    fn load(&mut self, partition: &TopicPartition, index: usize, lane: Lane, loads: &mut Vec<Load>) {
+    /// Gives a batch its sequence number, and adds it to the last request of its lane, or to a new request if that is
+    /// full.
+    fn add_to_request(&mut self, partition: &TopicPartition, index: usize, lane: Lane, drafts: &mut Vec<RequestDraft>) {
         let is_transactional = self.is_transactional();
         let queue = self.queue(partition);
         queue.attempt();
@@ -344,18 +371,19 @@ impl Producer {
         let link = self.link(lane.leader);
         link.bytes_in_flight += bytes;
 
-        let has_room =
-            |load: &mut Load| overhead + load.bytes + bytes <= link.request_bytes && load.batches.len() < max_batches;
-        let mut load = loads.pop_if(has_room).unwrap_or_default();
-        load.bytes += bytes;
-        load.backlog_bytes = link.bytes_in_flight;
-        load.deliveries.push((partition.clone(), topic_id, part.bytes.clone()));
-        load.batches.push(SentBatch {
+        let has_room = |draft: &mut RequestDraft| {
+            overhead + draft.bytes + bytes <= link.request_bytes && draft.batches.len() < max_batches
+        };
+        let mut draft = drafts.pop_if(has_room).unwrap_or_default();
+        draft.bytes += bytes;
+        draft.backlog_bytes = link.bytes_in_flight;
+        draft.deliveries.push((partition.clone(), topic_id, part.bytes.clone()));
+        draft.batches.push(SentBatch {
             partition: partition.clone(),
             id: part.batch,
             first_record: part.records.start,
         });
-        loads.push(load);
+        drafts.push(draft);
 
         if is_renumbered {
             self.numbered.push(Numbered { part, sequence });
@@ -364,8 +392,8 @@ impl Producer {
         }
     }
 
-    fn send(&mut self, lane: Lane, load: Load) {
-        self.traffic.count_request(lane.leader, load.bytes);
+    fn send(&mut self, lane: Lane, draft: RequestDraft) {
+        self.traffic.count_request(lane.leader, draft.bytes);
 
         let link = self.link(lane.leader);
         link.requests_in_flight += 1;
@@ -375,7 +403,7 @@ impl Producer {
             Some(second_admin) if lane.connection > 0 => second_admin,
             _ => &self.admin,
         };
-        // If the leader is gone, it has to be looked up again.
+        // The request is tried only once, because after a failure the producer has to look up the leader again.
         let admin = admin.once();
         let transactional_id = self.settings.transactional_id().map(str::to_owned);
         let acks = self.settings.acks;
@@ -386,43 +414,43 @@ impl Producer {
                 transactional_id: transactional_id.as_deref(),
                 acks,
             };
-            let results = request::produce_in_turn(&admin, header, lane.leader, &load.deliveries, turn).await;
+            let results = request::produce_in_turn(&admin, header, lane.leader, &draft.deliveries, turn).await;
 
             Response::Produced(Produced {
                 leader: lane.leader,
-                bytes: load.bytes,
-                backlog_bytes: load.backlog_bytes,
+                bytes: draft.bytes,
+                backlog_bytes: draft.backlog_bytes,
                 latency: sent_at.elapsed(),
-                batches: load.batches,
+                batches: draft.batches,
                 results,
             })
         };
-        self.calls.push(call.boxed());
+        self.pending.push(call.boxed());
     }
 
-    fn look_up(&mut self, partitions: Vec<TopicPartition>) {
-        let names = BTreeSet::from_iter(partitions.iter().map(|partition| partition.topic.clone()));
+    fn request_metadata(&mut self, partitions: Vec<TopicPartition>) {
+        let names: BTreeSet<_> = partitions.iter().map(|partition| partition.topic.clone()).collect();
         let names: Vec<Arc<str>> = names.into_iter().collect();
         let destinations = self.destinations.clone();
         let creates = self.settings.missing_topics.creates;
 
-        let call = async move { Response::LookedUp(partitions, destinations.look_up(&names, creates).await) };
-        self.calls.push(call.boxed());
+        let call = async move { Response::Metadata(partitions, destinations.look_up(&names, creates).await) };
+        self.pending.push(call.boxed());
     }
 
-    fn identify(&mut self, partitions: Vec<TopicPartition>) {
+    fn request_producer_id(&mut self, partitions: Vec<TopicPartition>) {
         let admin = self.admin.clone();
-        let call = async move { Response::Identified(partitions, transaction::new_id(&admin).await) };
-        self.calls.push(call.boxed());
+        let call = async move { Response::ProducerId(partitions, transaction::new_id(&admin).await) };
+        self.pending.push(call.boxed());
     }
 
-    fn join(&mut self, partitions: Vec<TopicPartition>) {
+    fn add_to_transaction(&mut self, partitions: Vec<TopicPartition>) {
         if let Some(transaction) = self.transaction() {
             let call = async move {
                 let added = transaction.add(&partitions).await;
-                Response::Joined(partitions, added)
+                Response::AddedToTransaction(partitions, added)
             };
-            self.calls.push(call.boxed());
+            self.pending.push(call.boxed());
         }
     }
 }

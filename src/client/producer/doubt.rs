@@ -1,14 +1,21 @@
-//! Settles the batches that may have been written, without writing any of them twice.
+//! Resolves batches in doubt without writing any of them twice. A batch is *in doubt* if a request with it got no
+//! definite response, so that the partition may or may not have it.
 //!
-//! A retry with the same sequence numbers usually does that, but a broker's memory of a producer has two limits:
+//! A retry with the same sequence numbers usually resolves the doubt, because the broker discards a duplicate. But a
+//! broker's producer state has two limits:
 //!
-//! - After a restart, it remembers only the last batch, not five. It rejects the retry of an earlier batch as out of order
-//!   even if it has stored it.
-//! - It forgets a producer whose last batch has old timestamps, as those of a copy may. It then appends any retry.
+//! - After a restart, the broker remembers only a producer's last batch, not the last five. It rejects the retry of an
+//!   earlier batch as out of order even if it has stored that batch.
+//! - The broker expires a producer whose last batch has old timestamps, as copied batches may. It then appends any
+//!   retry.
 //!
-//! So the producer makes an `inquiry` before a retry, and another if the retry is rejected. If the user may not read the
-//! topic, it sends the later batches in doubt one by one. The leader recognizes the last one that it has, and it cannot
-//! have accepted that without those before it. What is still in doubt then fails with an unknown outcome.
+//! So the producer makes an `inquiry` before a retry: it checks the leader's producer state and, if necessary, searches
+//! the log. It makes another inquiry if the retry is rejected.
+//!
+//! An inquiry needs the Read permission on the topic. Without evidence from an inquiry, the producer *skips* a batch
+//! that was rejected as out of order, and retries the later batches in doubt one by one. The leader recognizes the last
+//! batch that it has stored, and it cannot have accepted that batch without the skipped ones before it. Batches that
+//! are still in doubt after that fail with an unknown outcome.
 
 use std::collections::HashMap;
 
@@ -17,15 +24,15 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
 use super::batch::{Batch, State};
-use super::inquiry::{self, Absence, Finding, Question, StoredBatch};
+use super::inquiry::{self, Absence, Finding, Query, StoredBatch};
 use super::queue::Queue;
 use super::responses::{Next, Response};
 use super::{Error, Producer, Written};
 use crate::error::ApiError;
 
-/// Why the cluster has to be asked before a partition continues.
+/// Why a partition needs an inquiry before it continues.
 #[derive(Clone, Debug)]
-pub(super) enum Occasion {
+pub(super) enum InquiryReason {
     /// The batches in doubt are about to be sent again.
     Retry,
     /// The leader has rejected the first batch for its sequence number or its content.
@@ -35,21 +42,22 @@ pub(super) enum Occasion {
 }
 
 impl Producer {
+    /// Starts an inquiry about the batches in doubt of these partitions. It ends in [`Self::on_findings`].
     pub(super) fn inquire(&mut self, partitions: Vec<TopicPartition>) {
-        let questions: Vec<_> = partitions
+        let queries: Vec<_> = partitions
             .iter()
-            .filter_map(|partition| self.queues[partition].question(partition))
+            .filter_map(|partition| self.queues[partition].query(partition))
             .collect();
 
         let admin = self.admin.clone();
         let call = async move {
-            let findings = inquiry::ask(&admin, &questions).await;
-            Response::Inquired(partitions, findings)
+            let findings = inquiry::investigate(&admin, &queries).await;
+            Response::Findings(partitions, findings)
         };
-        self.calls.push(call.boxed());
+        self.pending.push(call.boxed());
     }
 
-    pub(super) fn inquired(
+    pub(super) fn on_findings(
         &mut self,
         partitions: Vec<TopicPartition>,
         mut findings: HashMap<TopicPartition, Finding>,
@@ -57,7 +65,7 @@ impl Producer {
         let mut decisions = Vec::new();
         for partition in partitions {
             let next = match findings.remove(&partition) {
-                Some(finding) => self.act_on(&partition, finding),
+                Some(finding) => self.on_finding(&partition, finding),
                 None => Next::Continue,
             };
             decisions.push((partition, next));
@@ -65,81 +73,93 @@ impl Producer {
         decisions
     }
 
-    fn act_on(&mut self, partition: &TopicPartition, finding: Finding) -> Next {
+    /// Decides how a partition continues, from what the inquiry has found and why it was made.
+    fn on_finding(&mut self, partition: &TopicPartition, finding: Finding) -> Next {
         let queue = self.queue(partition);
-        let occasion = queue.inquiry.take().unwrap_or(Occasion::Retry);
+        let trigger = queue.inquiry.take().unwrap_or(InquiryReason::Retry);
 
-        match (finding, occasion) {
-            (Finding::Unanswered(cause), occasion) => {
-                queue.inquiry = Some(occasion);
+        match (finding, trigger) {
+            (Finding::RetriableError(cause), trigger) => {
+                queue.inquiry = Some(trigger);
                 Next::Retry(cause)
             }
             // The lost request may still arrive, so the batches stay in doubt, and keep their numbers.
-            (Finding::Remembered, _) | (Finding::Absent(_), Occasion::Retry) => Next::Continue,
-            (Finding::Absent(proof), Occasion::Rejected(_) | Occasion::Recreated) => {
+            (Finding::RetryIsSafe, _) | (Finding::Absent(_), InquiryReason::Retry) => Next::Continue,
+            // The partition has none of the batches, so they may be split or get new sequence numbers again.
+            (Finding::Absent(proof), InquiryReason::Rejected(_) | InquiryReason::Recreated) => {
                 queue.clear_doubt(&proof);
                 Next::Continue
             }
-            (Finding::Stored(stored), occasion) => {
+            (Finding::Stored(stored), trigger) => {
                 if !queue.mark_stored(&stored) {
                     let reason = ApiError::kafka("its log has other batches with their sequence numbers");
-                    return self.proceed_without_evidence(partition, occasion, &reason);
+                    return self.proceed_without_evidence(partition, trigger, &reason);
                 }
 
-                queue.inquiry = Some(Occasion::Retry);
+                // Any batches that are still in doubt need another inquiry before their retry.
+                queue.inquiry = Some(InquiryReason::Retry);
                 self.settle(partition)
             }
-            (Finding::Forgotten(reason), Occasion::Retry) => {
+            (Finding::ProducerExpired(reason), InquiryReason::Retry) => {
                 let why = "the broker would not recognize a retry";
                 unknown_outcome(partition, ErrorCode::UNKNOWN_PRODUCER_ID, why, Some(&reason))
             }
-            (Finding::Inconclusive(reason) | Finding::Forgotten(reason), occasion) => {
-                self.proceed_without_evidence(partition, occasion, &reason)
+            (Finding::Inconclusive(reason) | Finding::ProducerExpired(reason), trigger) => {
+                self.proceed_without_evidence(partition, trigger, &reason)
             }
         }
     }
 
-    fn proceed_without_evidence(&mut self, partition: &TopicPartition, occasion: Occasion, reason: &ApiError) -> Next {
+    /// Decides how a partition continues after an inconclusive inquiry. `reason` says why the log did not help.
+    fn proceed_without_evidence(
+        &mut self,
+        partition: &TopicPartition,
+        trigger: InquiryReason,
+        reason: &ApiError,
+    ) -> Next {
         let queue = self.queue(partition);
-        let may_be_forgotten = queue.question(partition).is_some_and(|asked| asked.may_be_forgotten());
+        let may_be_forgotten = queue.query(partition).is_some_and(|query| query.may_be_forgotten());
 
-        match occasion {
-            Occasion::Retry if !may_be_forgotten => Next::Continue,
-            Occasion::Retry => {
+        match trigger {
+            InquiryReason::Retry if !may_be_forgotten => Next::Continue,
+            InquiryReason::Retry => {
                 let why = "their timestamps are so old that the broker may not recognize a retry";
                 unknown_outcome(partition, ErrorCode::UNKNOWN_PRODUCER_ID, why, Some(reason))
             }
-            Occasion::Rejected(cause) if is_out_of_order(&cause) => self.pass_over(partition, &cause),
-            Occasion::Rejected(cause) => unknown_outcome(partition, cause.code, &rejected_retry(&cause), Some(reason)),
-            Occasion::Recreated => Next::Fail(Error::TopicRecreated(partition.topic.clone())),
+            InquiryReason::Rejected(cause) if is_out_of_order(&cause) => self.skip_rejected_batch(partition, &cause),
+            InquiryReason::Rejected(cause) => {
+                unknown_outcome(partition, cause.code, &describe_rejected_retry(&cause), Some(reason))
+            }
+            InquiryReason::Recreated => Next::Fail(Error::TopicRecreated(partition.topic.clone())),
         }
     }
 
-    /// Acts on a rejection that would lead to new sequence numbers if no batch were in doubt.
-    pub(super) fn rejected_in_doubt(&mut self, partition: &TopicPartition, cause: ApiError) -> Next {
+    /// Handles a rejection that would lead to new sequence numbers if no batch were in doubt.
+    pub(super) fn on_rejection_in_doubt(&mut self, partition: &TopicPartition, cause: ApiError) -> Next {
         let queue = self.queue(partition);
-        if queue.passed_over() > 0 && is_out_of_order(&cause) {
-            return self.pass_over(partition, &cause);
+        if queue.skipped_count() > 0 && is_out_of_order(&cause) {
+            return self.skip_rejected_batch(partition, &cause);
         }
-        if queue.passed_over() > 0 {
-            return unknown_outcome(partition, cause.code, &rejected_retry(&cause), None);
+        if queue.skipped_count() > 0 {
+            return unknown_outcome(partition, cause.code, &describe_rejected_retry(&cause), None);
         }
 
-        queue.inquiry = Some(Occasion::Rejected(cause));
+        queue.inquiry = Some(InquiryReason::Rejected(cause));
         Next::Continue
     }
 
-    /// Lets the next batch in doubt go ahead of one that the leader has rejected as out of order.
-    fn pass_over(&mut self, partition: &TopicPartition, cause: &ApiError) -> Next {
+    /// Skips a batch in doubt that the leader has rejected as out of order, so that the next batch is retried first. If
+    /// no later batch can prove that the skipped batch was written, the outcome is unknown.
+    fn skip_rejected_batch(&mut self, partition: &TopicPartition, cause: &ApiError) -> Next {
         let queue = self.queue(partition);
-        let index = queue.passed_over();
+        let index = queue.skipped_count();
 
-        let can_tell = |later: &Batch| later.is_in_doubt() || matches!(later.state, State::Written(_));
-        if !queue.batches[index].is_in_doubt() || !queue.batches.get(index + 1).is_some_and(can_tell) {
-            return unknown_outcome(partition, cause.code, &rejected_retry(cause), None);
+        let can_prove_write = |later: &Batch| later.is_in_doubt() || matches!(later.state, State::Written(_));
+        if !queue.batches[index].is_in_doubt() || !queue.batches.get(index + 1).is_some_and(can_prove_write) {
+            return unknown_outcome(partition, cause.code, &describe_rejected_retry(cause), None);
         }
 
-        queue.batches[index].state = State::PassedOver;
+        queue.batches[index].state = State::Skipped;
         self.settle(partition)
     }
 }
@@ -148,17 +168,18 @@ fn is_out_of_order(cause: &ApiError) -> bool {
     cause.code == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
 }
 
-fn rejected_retry(cause: &ApiError) -> String {
+fn describe_rejected_retry(cause: &ApiError) -> String {
     format!(
         "the broker rejects their retry ({})",
         cause.text().trim_end_matches('.')
     )
 }
 
-/// `obstacle` is why the partition's log could not be searched.
-fn unknown_outcome(partition: &TopicPartition, code: ErrorCode, why: &str, obstacle: Option<&ApiError>) -> Next {
+/// Fails a partition's batches with an error that says that they may have been written. `search_error` is why the
+/// partition's log could not be searched.
+fn unknown_outcome(partition: &TopicPartition, code: ErrorCode, why: &str, search_error: Option<&ApiError>) -> Next {
     let mut text = format!("records may have been written: their response was lost, and {why}");
-    match obstacle {
+    match search_error {
         Some(e) if e.is_authorization() => text += "; with the Read permission on the topic, kt could look for them",
         Some(e) => text += &format!("; kt cannot look for them in the partition: {}", e.text()),
         None => {}
@@ -181,21 +202,23 @@ impl Queue {
         self.batches.iter_mut().for_each(|batch| batch.clear_doubt(proof));
     }
 
-    fn question(&self, partition: &TopicPartition) -> Option<Question> {
+    /// Describes the batches in doubt for an inquiry. Returns `None` if there are none.
+    fn query(&self, partition: &TopicPartition) -> Option<Query> {
         let in_doubt = || self.window().filter(|batch| batch.is_in_doubt());
 
-        Some(Question {
+        Some(Query {
             partition: partition.clone(),
             first: in_doubt().next()?.doubtful_sequence()?,
             last: in_doubt().last()?.doubtful_sequence()?,
             first_record_count: in_doubt().next()?.record_count(),
             timestamp_ms: in_doubt().map(Batch::max_timestamp_ms).min()?,
             acknowledged_end: (self.end_offset > 0).then_some(self.end_offset),
-            can_retry: matches!(self.inquiry, Some(Occasion::Retry)),
+            can_retry: matches!(self.inquiry, Some(InquiryReason::Retry)),
         })
     }
 
-    /// Returns whether the first batch is among them.
+    /// Marks the batches in doubt that were found in the log as written. Returns whether the queue's first batch is
+    /// written now.
     fn mark_stored(&mut self, stored: &[StoredBatch]) -> bool {
         for batch in &mut self.batches {
             let Some(sequence) = batch.doubtful_sequence() else {
@@ -213,24 +236,25 @@ impl Queue {
         matches!(self.batches.front().map(|first| &first.state), Some(State::Written(_)))
     }
 
-    /// How many batches at the front wait for the response to a later one.
-    pub(super) fn passed_over(&self) -> usize {
+    /// How many batches at the front of the queue were skipped, and wait for the response to a later batch.
+    pub(super) fn skipped_count(&self) -> usize {
         self.window()
-            .take_while(|batch| matches!(batch.state, State::PassedOver))
+            .take_while(|batch| matches!(batch.state, State::Skipped))
             .count()
     }
 
-    /// Makes the batches that were passed over go first again. Another leader may have other batches.
-    pub(super) fn requeue_passed_over(&mut self) {
-        let count = self.passed_over();
+    /// Queues the skipped batches again, so that the next attempt starts with the first batch. That attempt may go to a
+    /// new leader, which may have stored other batches.
+    pub(super) fn requeue_skipped(&mut self) {
+        let count = self.skipped_count();
         for batch in self.batches.iter_mut().take(count) {
             batch.state = State::Queued;
         }
     }
 
-    /// Marks the batches that were passed over as written, if the leader has acknowledged the one after them.
-    pub(super) fn confirm_passed_over(&mut self) {
-        let count = self.passed_over();
+    /// Marks the skipped batches as written if the leader has acknowledged the batch after them.
+    pub(super) fn confirm_skipped(&mut self) {
+        let count = self.skipped_count();
         let Some(&State::Written(later)) = self.batches.get(count).map(|batch| &batch.state) else {
             return;
         };

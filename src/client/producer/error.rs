@@ -1,4 +1,4 @@
-//! Why records are not written, and the one table of what the brokers' errors mean to a producer.
+//! The producer's [`Error`], and the table that says what each broker error code means for a batch (`meaning`).
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ pub enum Error {
         bytes: usize,
         limit: usize,
     },
-    /// `cause` is the last obstacle. The records may have been written.
+    /// The delivery timeout has passed, and `cause` is the last error. The records may have been written.
     #[error("partition {partition} does not accept records: {}", wording::obstacle(.cause))]
     TimedOut { partition: TopicPartition, cause: ApiError },
     #[error("topic {0} does not exist")]
@@ -67,7 +67,7 @@ fn explain_no_id(cause: &ApiError) -> &'static str {
 }
 
 impl Error {
-    /// What the cluster has said, if it has.
+    /// The underlying error of the cluster or the connection, if there is one.
     pub fn cause(&self) -> Option<&ApiError> {
         match self {
             Self::Record { cause, .. }
@@ -95,7 +95,7 @@ impl Error {
         }
     }
 
-    /// Whether the record itself is at fault. It was not written, and others can be.
+    /// Whether the record itself is at fault. In that case it was not written, and other records can still be.
     pub fn is_about_the_record(&self) -> bool {
         matches!(self, Self::Record { .. } | Self::ExceedsRequestSize { .. })
     }
@@ -112,7 +112,7 @@ impl Error {
         self.cause().is_some_and(is_about_the_producer)
     }
 
-    /// Whether starting again, with a new producer and a new look at the topics, may help.
+    /// Whether it may help to start again with a new producer and fresh metadata.
     pub fn is_retriable(&self) -> bool {
         match self {
             Self::Record { .. } | Self::ExceedsRequestSize { .. } => false,
@@ -123,7 +123,7 @@ impl Error {
 }
 
 impl From<Error> for ApiError {
-    /// With the code that a broker has used, or would.
+    /// Uses the error code that the broker has returned, or would return for the same problem.
     fn from(e: Error) -> Self {
         let code = match &e {
             Error::ExceedsRequestSize { .. } => ErrorCode::MESSAGE_TOO_LARGE,
@@ -138,21 +138,21 @@ impl From<Error> for ApiError {
 /// What a broker's error says about a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Meaning {
-    /// It was not written. Smaller batches may be.
+    /// The batch was not written. Smaller batches may be accepted.
     TooLarge,
-    /// It was not written, because of one of its records.
+    /// The batch was not written, because one of its records is invalid.
     BadRecord,
-    /// It can be sent again as it is.
+    /// The batch can be sent again unchanged.
     Retriable {
         may_be_written: bool,
     },
     /// The broker has forgotten the producer, as Kafka before 2.4 does once retention has removed its records.
     UnknownProducerId,
-    /// The broker expects other numbers, or another epoch.
+    /// The broker expects another sequence number, or another producer epoch.
     OutOfOrderSequence,
     /// The broker has seen these sequence numbers, but no longer knows their offsets.
     DuplicateSequence,
-    /// The transaction cannot go on.
+    /// The transaction cannot continue.
     Fenced,
     Fatal {
         may_be_written: bool,
@@ -172,7 +172,7 @@ pub(super) fn meaning(error: &ApiError) -> Meaning {
     use ErrorCode as E;
     match error.code {
         E::MESSAGE_TOO_LARGE | E::RECORD_LIST_TOO_LARGE => Meaning::TooLarge,
-        // Older brokers call a record corrupt that has no key for a compacted topic.
+        // Older brokers return CORRUPT_MESSAGE for a record without a key in a compacted topic.
         E::INVALID_RECORD | E::INVALID_TIMESTAMP | E::CORRUPT_MESSAGE => Meaning::BadRecord,
         E::UNKNOWN_PRODUCER_ID => Meaning::UnknownProducerId,
         E::OUT_OF_ORDER_SEQUENCE_NUMBER | E::INVALID_PRODUCER_EPOCH => Meaning::OutOfOrderSequence,
@@ -180,7 +180,7 @@ pub(super) fn meaning(error: &ApiError) -> Meaning {
             Meaning::Fenced
         }
         E::DUPLICATE_SEQUENCE_NUMBER => Meaning::DuplicateSequence,
-        // These come before the batch is appended.
+        // The broker returns these errors before it appends the batch.
         E::UNKNOWN_TOPIC_OR_PARTITION | E::UNKNOWN_TOPIC_ID | E::NOT_ENOUGH_REPLICAS => {
             Meaning::Retriable { may_be_written: false }
         }

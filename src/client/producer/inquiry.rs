@@ -1,8 +1,12 @@
-//! Asks the cluster what has become of batches whose responses were lost.
+//! Finds out from the cluster whether batches were written after their responses were lost. `doubt` acts on the result.
 //!
-//! DescribeProducers (KIP-664) shows whether a leader remembers the producer, and its last sequence number. The log shows
-//! the batches themselves. Both need the Read permission. The end of the log does not, and if nothing has been appended
-//! since the last acknowledged batch, that settles it, too.
+//! An inquiry has two steps:
+//!
+//! - DescribeProducers (KIP-664) shows whether the leader remembers the producer, and its last sequence number.
+//! - If that does not decide the matter, a consumer searches the partition's log for the batches.
+//!
+//! Both steps need the Read permission. Listing offsets does not, so even without that permission the producer can
+//! prove that the batches are absent if the log has not grown since the last acknowledged batch.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -18,11 +22,11 @@ use crate::admin::{Admin, IsolationLevel, OffsetSpec, ProducerState};
 use crate::consumer::{self, Assignment, Consumer, Event, Start};
 use crate::error::ApiError;
 
-/// A broker forgets a producer whose last batch has older timestamps than `producer.id.expiration.ms`. That is one day by
-/// default, from which this leaves an hour for retries and for clocks that differ.
+/// How long a broker can be trusted to remember a producer. It expires a producer whose last batch has timestamps older
+/// than `producer.id.expiration.ms`. That is one day by default, and this leaves an hour for retries and clock skew.
 const REMEMBERED_FOR: Duration = Duration::from_secs(23 * 60 * 60);
 
-/// How far a broker's clock may be behind this one's, for a topic that takes its timestamps from the broker.
+/// How far a broker's clock may be behind the client's. This matters for topics with `LogAppendTime`.
 const CLOCK_SKEW_MS: i64 = 60 * 60 * 1000;
 
 /// Proof that a partition has none of the batches in doubt.
@@ -38,13 +42,13 @@ impl Absence {
 
 /// The batches in doubt of one partition.
 #[derive(Debug)]
-pub(super) struct Question {
+pub(super) struct Query {
     pub partition: TopicPartition,
-    /// That of the first batch.
+    /// The sequence of the first batch in doubt.
     pub first: Sequence,
-    /// That of the last batch. Once it is found, the search ends.
+    /// The sequence of the last batch in doubt. The search ends when it finds this batch.
     pub last: Sequence,
-    /// The records of the first batch.
+    /// The number of records in the first batch.
     pub first_record_count: i32,
     /// The lowest of the batches' maximum timestamps.
     pub timestamp_ms: i64,
@@ -54,6 +58,7 @@ pub(super) struct Question {
     pub can_retry: bool,
 }
 
+/// A batch of this producer that was found in the log.
 #[derive(Debug)]
 pub(super) struct StoredBatch {
     pub base_sequence: i32,
@@ -61,187 +66,228 @@ pub(super) struct StoredBatch {
     pub written: Written,
 }
 
+/// The result of an inquiry for one partition.
 #[derive(Debug)]
 pub(super) enum Finding {
     /// The leader remembers the producer, so it does not append a batch twice.
-    Remembered,
+    RetryIsSafe,
     /// All in-sync replicas have these batches of the producer. There is at least one.
     Stored(Vec<StoredBatch>),
+    /// The partition has none of the batches.
     Absent(Absence),
-    /// The leader has failed or moved. Asking again may help.
-    Unanswered(ApiError),
+    /// The leader has failed or moved. Another inquiry may succeed.
+    RetriableError(ApiError),
+    /// The log could not show whether the batches were written, for this reason.
     Inconclusive(ApiError),
-    /// The leader once knew the producer and no longer does, so it would append a retry. The log does not help, for this
-    /// reason.
-    Forgotten(ApiError),
+    /// The leader has expired the producer's state, so it would append a retry as a new batch. The error says why the
+    /// log could not show whether the batches were written.
+    ProducerExpired(ApiError),
 }
 
 impl Finding {
     fn of_error(cause: ApiError) -> Self {
         if cause.is_retriable() {
-            Self::Unanswered(cause)
+            Self::RetriableError(cause)
         } else {
             Self::Inconclusive(cause)
         }
     }
 }
 
-impl Question {
+impl Query {
+    /// Whether the batches' timestamps are so old that the broker may have expired the producer's state.
     pub fn may_be_forgotten(&self) -> bool {
         let age_ms = now_ms().saturating_sub(self.timestamp_ms);
         u128::try_from(age_ms).is_ok_and(|age_ms| age_ms > REMEMBERED_FOR.as_millis())
     }
 
-    fn is_about(&self, producer_id: i64, epoch: i32) -> bool {
+    fn is_same_producer(&self, producer_id: i64, epoch: i32) -> bool {
         let producer = self.first.producer;
         producer.id == producer_id && i32::from(producer.epoch) == epoch
     }
 
-    /// Sequence numbers wrap around, so "later" means less than half of their range ahead.
-    fn has_begun_by(&self, sequence_number: i32) -> bool {
+    /// Whether `sequence_number` is that of the first batch in doubt, or a later one. Sequence numbers wrap around, so
+    /// "later" means less than half of their range ahead.
+    fn starts_at_or_before(&self, sequence_number: i32) -> bool {
         decrement_sequence(sequence_number, self.first.number) < i32::MAX / 2
     }
 }
 
-/// What the leader has said about the producer.
+/// What DescribeProducers has shown, in the cases where the log still has to be searched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Memory {
-    /// It has at least the first batch, but its consumers may not.
-    HasSome,
+enum LeaderState {
+    /// The leader has stored at least the first batch, although consumers may not see it yet.
+    HasFirstBatch,
     DoesNotKnowProducer,
+    /// The request has failed, for example for lack of permission.
     NotAvailable,
 }
 
-/// Returns a finding for each question.
-pub(super) async fn ask(admin: &Admin, questions: &[Question]) -> HashMap<TopicPartition, Finding> {
-    // If a leader is gone, the producer has to look it up again.
+/// Returns a finding for each query.
+pub(super) async fn investigate(admin: &Admin, queries: &[Query]) -> HashMap<TopicPartition, Finding> {
+    // Each request is tried only once, because after a failure the producer has to look up the leader again.
     let admin = &admin.once();
-    let partitions: Vec<_> = questions.iter().map(|question| question.partition.clone()).collect();
+    let partitions: Vec<_> = queries.iter().map(|query| query.partition.clone()).collect();
     let described = admin.describe_producers(&partitions, None).await;
 
     let mut findings = HashMap::new();
-    let mut open = Vec::new();
-    for (question, (partition, producers)) in questions.iter().zip(described) {
-        match judge_memory(admin, question, producers) {
-            Ok(finding) => drop(findings.insert(partition, finding)),
-            Err(memory) => open.push((question, memory)),
+    let mut undecided = Vec::new();
+    for (query, (partition, producers)) in queries.iter().zip(described) {
+        match decide_by_producer_state(admin, query, producers) {
+            Ok(finding) => {
+                findings.insert(partition, finding);
+            }
+            Err(leader_state) => undecided.push((query, leader_state)),
         }
     }
 
-    if !open.is_empty() {
-        findings.extend(search_logs(admin, &open).await);
+    if !undecided.is_empty() {
+        findings.extend(search_logs(admin, &undecided).await);
     }
     findings
 }
 
-/// Returns what the leader remembers if that does not answer the question.
-fn judge_memory(
+/// Returns a finding if the response to DescribeProducers is enough for one. Otherwise returns the leader's state as
+/// the `Err`, and the log has to be searched.
+fn decide_by_producer_state(
     admin: &Admin,
-    question: &Question,
+    query: &Query,
     producers: Result<Vec<ProducerState>, ApiError>,
-) -> Result<Finding, Memory> {
+) -> Result<Finding, LeaderState> {
     let producers = match producers {
         Ok(producers) => producers,
-        Err(cause) if !admin.tolerates(&cause) && cause.is_retriable() => return Ok(Finding::Unanswered(cause)),
-        // Every Kafka producer relies on this.
-        Err(_) if question.can_retry && !question.may_be_forgotten() => return Ok(Finding::Remembered),
-        Err(_) => return Err(Memory::NotAvailable),
+        Err(cause) if !admin.tolerates(&cause) && cause.is_retriable() => return Ok(Finding::RetriableError(cause)),
+        // Without evidence, assume that the leader still remembers a recent producer, as every Kafka producer does.
+        Err(_) if query.can_retry && !query.may_be_forgotten() => return Ok(Finding::RetryIsSafe),
+        Err(_) => return Err(LeaderState::NotAvailable),
     };
 
-    let own = producers
+    let our_state = producers
         .iter()
-        .find(|state| question.is_about(state.producer_id, state.producer_epoch) && state.last_sequence >= 0);
+        .find(|state| query.is_same_producer(state.producer_id, state.producer_epoch) && state.last_sequence >= 0);
 
-    match own {
-        None => Err(Memory::DoesNotKnowProducer),
-        Some(_) if question.can_retry => Ok(Finding::Remembered),
-        Some(state) if question.has_begun_by(state.last_sequence) => Err(Memory::HasSome),
+    match our_state {
+        None => Err(LeaderState::DoesNotKnowProducer),
+        Some(_) if query.can_retry => Ok(Finding::RetryIsSafe),
+        Some(state) if query.starts_at_or_before(state.last_sequence) => Err(LeaderState::HasFirstBatch),
         Some(_) => Ok(Finding::Absent(Absence(()))),
     }
 }
 
 /// The search in one partition's log.
 struct Search<'a> {
-    question: &'a Question,
-    memory: Memory,
+    query: &'a Query,
+    leader_state: LeaderState,
     stored: Vec<StoredBatch>,
     /// The offsets that have not been read yet.
-    left: Range<i64>,
+    unread: Range<i64>,
     /// Why some offsets could not be read.
-    obstacle: Option<ApiError>,
+    read_error: Option<ApiError>,
 }
 
-impl Search<'_> {
-    fn is_over(&self) -> bool {
-        let has_last = |batch: &StoredBatch| batch.base_sequence == self.question.last.number;
-        self.left.is_empty() || self.stored.last().is_some_and(has_last)
+impl<'a> Search<'a> {
+    /// Plans a search from the earliest offset at which the first batch can be, to the end of the log. `by_time` is the
+    /// offset that was listed for [`spec_of_first_record`].
+    fn new(query: &'a Query, leader_state: LeaderState, log: Range<i64>, by_time: i64) -> Self {
+        // The offset is -1 if no record has so late a timestamp.
+        let by_time = if by_time < 0 { log.end } else { by_time };
+
+        // Without an acknowledged offset, only an earlier record shows that the log still reaches back far enough.
+        let start = match query.acknowledged_end {
+            Some(offset) => offset,
+            None if by_time > log.start => by_time,
+            None => 0,
+        };
+        let is_truncated = start < log.start;
+
+        Self {
+            query,
+            leader_state,
+            stored: Vec::new(),
+            unread: start.max(log.start)..log.end,
+            read_error: is_truncated.then(|| ApiError::kafka(format!("its records before {} were deleted", log.start))),
+        }
     }
 
-    /// Moves past offsets that have no batch of records.
+    fn is_done(&self) -> bool {
+        let has_last = |batch: &StoredBatch| batch.base_sequence == self.query.last.number;
+        self.unread.is_empty() || self.stored.last().is_some_and(has_last)
+    }
+
+    /// Advances the search to `offset`, past offsets that hold no batch of records.
     fn skip_to(&mut self, offset: i64) {
-        // Transaction markers also leave holes, but of one offset each.
-        let could_hold_first_batch = offset - self.left.start >= i64::from(self.question.first_record_count);
-        if could_hold_first_batch && self.stored.is_empty() && self.memory != Memory::HasSome {
-            self.obstacle
+        // A hole that is as large as the first batch may be that batch, removed by compaction. Transaction markers also
+        // leave holes, but only of one offset each.
+        let could_hold_first_batch = offset - self.unread.start >= i64::from(self.query.first_record_count);
+        if could_hold_first_batch && self.stored.is_empty() && self.leader_state != LeaderState::HasFirstBatch {
+            self.read_error
                 .get_or_insert_with(|| ApiError::kafka("compaction may have removed them since"));
         }
 
-        self.left.start = self.left.start.max(offset);
+        self.unread.start = self.unread.start.max(offset);
     }
 
+    /// Advances the search past a batch of the log, and remembers that batch if it is one of those in doubt or follows
+    /// them.
     fn note_batch(&mut self, header: &BatchHeader) {
         self.skip_to(header.base_offset);
-        self.left.start = self
-            .left
-            .start
-            .max(header.base_offset + i64::from(header.last_offset_delta) + 1);
+        let next_offset = header.base_offset + i64::from(header.last_offset_delta) + 1;
+        self.unread.start = self.unread.start.max(next_offset);
 
-        let is_own = self.question.is_about(header.producer_id, header.producer_epoch.into());
-        if !is_own || header.base_sequence < 0 || !self.question.has_begun_by(header.base_sequence) {
+        let is_ours = self
+            .query
+            .is_same_producer(header.producer_id, header.producer_epoch.into());
+        if !is_ours || header.base_sequence < 0 || !self.query.starts_at_or_before(header.base_sequence) {
             return;
         }
 
-        let has_brokers_time = header.timestamp_type() == TimestampType::LogAppendTime;
+        let is_log_append_time = header.timestamp_type() == TimestampType::LogAppendTime;
         self.stored.push(StoredBatch {
             base_sequence: header.base_sequence,
             // Compaction removes records, but keeps the offset of the last.
             record_count: header.last_offset_delta.saturating_add(1),
             written: Written {
                 offset: header.base_offset,
-                log_append_time_ms: has_brokers_time.then_some(header.max_timestamp),
+                log_append_time_ms: is_log_append_time.then_some(header.max_timestamp),
             },
         });
     }
 
+    /// Turns the search into a finding. The batches count as absent only if the whole range was read without a problem.
     fn finish(self) -> Finding {
-        let is_forgotten = self.memory == Memory::DoesNotKnowProducer && self.question.first.number > 0;
-        let has_first = |batch: &StoredBatch| batch.base_sequence == self.question.first.number;
+        // A sequence number above 0 means that the partition has had earlier batches of this producer.
+        let is_expired = self.leader_state == LeaderState::DoesNotKnowProducer && self.query.first.number > 0;
+        let has_first = |batch: &StoredBatch| batch.base_sequence == self.query.first.number;
 
-        let obstacle = match self.obstacle {
-            _ if self.stored.first().is_some_and(has_first) => return Finding::Stored(self.stored),
-            Some(cause) if cause.is_retriable() => return Finding::Unanswered(cause),
+        if self.stored.first().is_some_and(has_first) {
+            return Finding::Stored(self.stored);
+        }
+
+        let reason = match self.read_error {
+            Some(cause) if cause.is_retriable() => return Finding::RetriableError(cause),
             Some(cause) => cause,
             None if !self.stored.is_empty() => ApiError::kafka("its log has only the later ones"),
-            None if !self.left.is_empty() => ApiError::kafka("the search in its log took too long"),
-            None if self.memory == Memory::HasSome => {
+            None if !self.unread.is_empty() => ApiError::kafka("the search in its log took too long"),
+            None if self.leader_state == LeaderState::HasFirstBatch => {
                 ApiError::kafka("the leader has records that consumers cannot read yet")
             }
             None => return Finding::Absent(Absence(())),
         };
 
-        if is_forgotten {
-            Finding::Forgotten(obstacle)
+        if is_expired {
+            Finding::ProducerExpired(reason)
         } else {
-            Finding::Inconclusive(obstacle)
+            Finding::Inconclusive(reason)
         }
     }
 }
 
-async fn search_logs(admin: &Admin, open: &[(&Question, Memory)]) -> Vec<(TopicPartition, Finding)> {
-    let list = async |spec: fn(&Question) -> OffsetSpec| {
-        let specs: Vec<_> = open
+/// Searches the logs of the partitions that DescribeProducers has left undecided, for at most `request.timeout.ms`.
+async fn search_logs(admin: &Admin, undecided: &[(&Query, LeaderState)]) -> Vec<(TopicPartition, Finding)> {
+    let list = async |spec: fn(&Query) -> OffsetSpec| {
+        let specs: Vec<_> = undecided
             .iter()
-            .map(|(question, _)| (question.partition.clone(), spec(question)))
+            .map(|(query, _)| (query.partition.clone(), spec(query)))
             .collect();
         admin.list_offsets(&specs, IsolationLevel::ReadUncommitted).await
     };
@@ -254,40 +300,24 @@ async fn search_logs(admin: &Admin, open: &[(&Question, Memory)]) -> Vec<(TopicP
 
     let mut findings = Vec::new();
     let mut searches = HashMap::new();
-    for (&(question, memory), (((partition, log_start), (_, end)), (_, by_time))) in open.iter().zip(offsets) {
-        let (log_start, end, by_time) = match (log_start, end, by_time) {
-            (Ok(log_start), Ok(end), Ok(by_time)) => (log_start.offset, end.offset, by_time.offset),
+    for (&(query, leader_state), listed) in undecided.iter().zip(offsets) {
+        let (((partition, start), (_, end)), (_, by_time)) = listed;
+
+        match (start, end, by_time) {
+            (Ok(start), Ok(end), Ok(by_time)) => {
+                let search = Search::new(query, leader_state, start.offset..end.offset, by_time.offset);
+                searches.insert(partition, search);
+            }
             (Err(cause), ..) | (_, Err(cause), _) | (.., Err(cause)) => {
                 findings.push((partition, Finding::of_error(cause)));
-                continue;
             }
-        };
-
-        // The offset is -1 if no record has so late a timestamp.
-        let by_time = if by_time < 0 { end } else { by_time };
-
-        // Without an acknowledged offset, only an earlier record shows that the log still reaches back far enough.
-        let start = match question.acknowledged_end {
-            Some(offset) => offset,
-            None if by_time > log_start => by_time,
-            None => 0,
-        };
-        let is_truncated = start < log_start;
-
-        let search = Search {
-            question,
-            memory,
-            stored: Vec::new(),
-            left: start.max(log_start)..end,
-            obstacle: is_truncated.then(|| ApiError::kafka(format!("its records before {log_start} were deleted"))),
-        };
-        searches.insert(partition, search);
+        }
     }
 
     let read = tokio::time::timeout(admin.request_timeout(), read_logs(admin, &mut searches)).await;
     if let Ok(Err(cause)) = read {
-        for search in searches.values_mut().filter(|search| !search.is_over()) {
-            search.obstacle.get_or_insert_with(|| cause.clone());
+        for search in searches.values_mut().filter(|search| !search.is_done()) {
+            search.read_error.get_or_insert_with(|| cause.clone());
         }
     }
 
@@ -299,26 +329,27 @@ async fn search_logs(admin: &Admin, open: &[(&Question, Memory)]) -> Vec<(TopicP
     findings
 }
 
-/// Finds an offset that is not after the first batch in doubt.
-fn spec_of_first_record(question: &Question) -> OffsetSpec {
-    if question.timestamp_ms < 0 {
+/// Returns a ListOffsets query for an offset that is not after the first batch in doubt.
+fn spec_of_first_record(query: &Query) -> OffsetSpec {
+    if query.timestamp_ms < 0 {
         OffsetSpec::Earliest
-    } else if question.timestamp_ms > now_ms() {
-        // With LogAppendTime, the batch has got an earlier timestamp than its own.
+    } else if query.timestamp_ms > now_ms() {
+        // The batch's timestamp is in the future. With LogAppendTime, the broker has replaced it with an earlier one.
         OffsetSpec::Timestamp(now_ms() - CLOCK_SKEW_MS)
     } else {
-        OffsetSpec::Timestamp(question.timestamp_ms)
+        OffsetSpec::Timestamp(query.timestamp_ms)
     }
 }
 
+/// Reads the unread ranges with one consumer, and passes each batch header to its partition's search.
 async fn read_logs(admin: &Admin, searches: &mut HashMap<TopicPartition, Search<'_>>) -> Result<(), ApiError> {
     let assignments: Vec<_> = searches
         .iter()
-        .filter(|(_, search)| !search.is_over())
+        .filter(|(_, search)| !search.is_done())
         .map(|(partition, search)| Assignment {
             partition: partition.clone(),
-            start: Start::Offset(search.left.start),
-            end: Some(search.left.end),
+            start: Start::Offset(search.unread.start),
+            end: Some(search.unread.end),
         })
         .collect();
     let mut unfinished = assignments.len();
@@ -333,7 +364,7 @@ async fn read_logs(admin: &Admin, searches: &mut HashMap<TopicPartition, Search<
     while unfinished > 0 {
         match consumer.next().await? {
             Event::Records(chunk) => {
-                let Some(search) = searches.get_mut(chunk.partition()).filter(|search| !search.is_over()) else {
+                let Some(search) = searches.get_mut(chunk.partition()).filter(|search| !search.is_done()) else {
                     continue;
                 };
 
@@ -342,17 +373,19 @@ async fn read_logs(admin: &Admin, searches: &mut HashMap<TopicPartition, Search<
                         search.note_batch(&BatchHeader::parse(header));
                     }
                 }
-                search.skip_to(chunk.offsets().end.min(search.left.end));
-                unfinished -= usize::from(search.is_over());
+                search.skip_to(chunk.offsets().end.min(search.unread.end));
+                if search.is_done() {
+                    unfinished -= 1;
+                }
             }
             Event::Gap(gap) => {
                 for partition in gap.partitions() {
                     if let Some(search) = searches.get_mut(partition) {
-                        search.obstacle = Some(ApiError::kafka(gap.to_string()));
+                        search.read_error = Some(ApiError::kafka(gap.to_string()));
                     }
                 }
             }
-            // A range reports what these take from it as gaps.
+            // The consumer also reports the offsets that these events make unreadable as gaps.
             Event::Recreated(_) | Event::Deleted(_) => {}
             Event::NewPartition(_) | Event::NewTopic(_) | Event::Assigned(_) => {}
             Event::End => break,

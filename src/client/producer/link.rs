@@ -1,4 +1,9 @@
-//! The requests in flight to one leader: their order, their connections, and how large they may be.
+//! Flow control for the Produce requests to one leader: their size, how many are in flight, and their order on a
+//! connection.
+//!
+//! A request that is too large for a slow network would time out on every attempt. So a [`Link`] starts with a cautious
+//! request size, and adapts it to the latency of the responses. With [`Pacing::ByRequests`], it limits only the number
+//! of requests, as Java's producer does.
 
 use std::time::Duration;
 
@@ -17,12 +22,13 @@ const MIN_REQUEST_BYTES: usize = 16 << 10;
 const SHARE_OF_TIMEOUT: f64 = 0.125;
 /// How many requests of full size may be in flight.
 const WINDOW_REQUESTS: usize = 12;
-/// On a slow link, this many take most of `request.timeout.ms`.
+/// The same limit on a slow link, where this many requests take most of `request.timeout.ms`.
 const SLOW_WINDOW_REQUESTS: usize = 6;
-/// Less data is not worth a second connection.
+/// A leader gets a second connection only after this many bytes have been delivered to it.
 const SECOND_CONNECTION_BYTES: usize = 2 << 20;
 
-/// The connection that a partition's batches take. It changes only while none is in flight.
+/// The leader and the connection that a partition's batches are sent to. A partition changes its lane only while none
+/// of its batches is in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Lane {
     pub leader: i32,
@@ -30,26 +36,30 @@ pub(super) struct Lane {
     pub connection: usize,
 }
 
-/// Keeps the requests of a connection in order, although each waits for that connection separately.
+/// A request's place in the order of its connection. Each request is a separate future, so it waits for a signal from
+/// the previous request before it is sent.
 pub(super) struct Turn {
-    /// Whether the previous request was sent.
+    /// Resolves when the previous request has been sent, or could not be sent.
     pub previous: Option<oneshot::Receiver<Result<(), ApiError>>>,
+    /// Gives the same signal to the next request.
     pub sent: oneshot::Sender<Result<(), ApiError>>,
 }
 
 #[derive(Debug)]
 pub(super) struct Link {
-    /// How much one request should carry.
+    /// How many bytes one request should carry at the link's current speed.
     pub request_bytes: usize,
     pub bytes_in_flight: usize,
     pub requests_in_flight: usize,
-    /// `None` if the link limits the bytes in flight instead.
+    /// The limit on the requests in flight. `None` if the link limits the bytes in flight instead.
     max_requests: Option<usize>,
     /// The partitions that wait for room, the oldest first.
     pub blocked: IndexSet<TopicPartition>,
     max_request_bytes: usize,
+    /// How long a request should take.
     target_time: Duration,
     delivered_bytes: usize,
+    /// For each connection, the signal of its latest request.
     last_sent: [Option<oneshot::Receiver<Result<(), ApiError>>>; 2],
     assigned_partitions: usize,
 }
@@ -81,6 +91,7 @@ impl Link {
         };
     }
 
+    /// Whether another request may be sent now.
     pub fn has_room(&self) -> bool {
         let full_request = self.request_bytes.max(MIN_REQUEST_BYTES);
         let window = if self.is_limiting() {
@@ -99,7 +110,7 @@ impl Link {
         self.delivered_bytes > 0
     }
 
-    /// Whether the link, and not the configuration, limits the size of requests.
+    /// Whether the link's speed, and not the configuration, limits the size of requests.
     pub fn is_limiting(&self) -> bool {
         self.request_bytes < self.max_request_bytes
     }
@@ -108,7 +119,7 @@ impl Link {
         self.delivered_bytes >= SECOND_CONNECTION_BYTES && !self.is_limiting()
     }
 
-    /// Spreads partitions over both connections.
+    /// Returns the connection for one more partition, alternating between the two.
     pub fn assign_connection(&mut self) -> usize {
         self.assigned_partitions += 1;
         (self.assigned_partitions - 1) % 2
@@ -118,7 +129,8 @@ impl Link {
         let (sent, is_sent) = oneshot::channel();
         let mut previous = self.last_sent[connection].replace(is_sent);
 
-        // A request that has already failed must not fail its own retry.
+        // There is no need to wait for a request that has already signalled. If it has failed, its error must not fail
+        // its own retry.
         previous.take_if(|previous| previous.try_recv() != Err(oneshot::error::TryRecvError::Empty));
         Turn { previous, sent }
     }

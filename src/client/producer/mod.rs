@@ -1,4 +1,5 @@
-//! kt's one producer. It sends whole batches, and tells the outcome of each record.
+//! The Kafka producer that all of kt's services write with. It sends whole batches, and reports the outcome of each
+//! record.
 //!
 //! ```no_run
 //! # async fn demo(admin: kt_client::admin::Admin) -> Result<(), kt_client::producer::Error> {
@@ -12,16 +13,21 @@
 //! ```
 //!
 //! A request carries one batch for each partition of a leader, and an idempotent producer has up to five batches per
-//! partition in flight. Retries and splits keep their order. Records wait for all in-sync replicas.
+//! partition in flight. Retries and splits keep the order of a partition's records. The producer uses `acks=all`. It
+//! has no thread of its own, and only makes progress while [`Producer::next`] is polled.
 //!
-//! - `outbox` puts records into batches. A copy has batches already, and uses [`Producer::push`].
-//! - `dispatch` sends the batches of each `queue`, as far as the `link` to its leader has room.
-//! - `responses` acts on what comes back, by the table in `error`, and `retries` backs off or gives up.
-//! - `doubt` settles the batches whose responses were lost, with the evidence that an `inquiry` finds.
-//! - `destination` knows the topics and their leaders.
-//! - `stream` takes records one by one, as a console producer does.
-//! - `native` batches and pipelines them exactly as Java's producer does, for load tests.
-//! - `backlog`, `burst`, `record`, `record_size`, `statistics` and `topic_wait` also serve the producers on librdkafka.
+//! To follow a record through the producer, read the modules in this order:
+//!
+//! - `outbox` puts records into batches. A caller that already has batches, such as `kt copy`, uses [`Producer::push`].
+//! - `batch` and `queue` hold the state of one batch and of one partition. `destination` looks up topics and leaders.
+//! - `dispatch` groups the batches into requests, `link` limits the requests to each leader, and `request` sends them.
+//! - `responses` handles each response, using the table in `error`. `retries` backs off or fails the batches.
+//! - `doubt` resolves the batches whose responses were lost, with the evidence that `inquiry` gets from the cluster.
+//! - `transaction` gets producer ids and commits transactions.
+//!
+//! Two front ends take single records. `stream` serves `kt produce`, and `native` batches and pipelines exactly as
+//! Java's producer does, for load tests. The modules `backlog`, `burst`, `record`, `record_size`, `statistics` and
+//! `topic_wait` are shared with the producers that are built on librdkafka.
 
 #[doc(hidden)]
 pub mod arrivals;
@@ -74,7 +80,7 @@ pub use self::settings::{Identity, Options};
 use self::statistics::Traffic;
 use crate::admin::Admin;
 
-/// An idle producer that has written to more partitions starts afresh.
+/// An idle producer with more queues than this drops them all, to bound its memory.
 const MAX_IDLE_QUEUES: usize = 10_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,35 +89,36 @@ pub struct ProducerId {
     pub epoch: i16,
 }
 
-/// The numbers by which a broker knows a batch again, so that it is written once however often it is sent.
+/// The producer id and base sequence of a batch. A broker uses them to discard a retry of a batch that it already has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sequence {
     pub producer: ProducerId,
-    /// That of the first record.
+    /// The sequence number of the batch's first record.
     pub number: i32,
 }
 
-/// Names a batch that was pushed.
+/// Identifies a batch that was passed to [`Producer::push`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct BatchId(u64);
 
-/// All records of a batch, or some if it had to be split. The parts of a partition come in their order.
+/// A pushed batch, or a range of its records if the producer had to split it. The parts of a partition are reported in
+/// order.
 #[derive(Clone, Debug)]
 pub struct Part {
     pub batch: BatchId,
     pub partition: TopicPartition,
-    /// Where they are in the batch that was pushed, counted from 0.
+    /// The indexes of these records in the batch that was pushed.
     pub records: Range<usize>,
-    /// A batch of only these.
+    /// An encoded batch that contains only these records.
     pub bytes: Bytes,
 }
 
-/// All in-sync replicas have a part.
+/// The broker's acknowledgement of a [`Part`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Written {
-    /// That of its first record. See [`Written::known_offset`].
+    /// The offset of the part's first record. See [`Written::known_offset`].
     pub offset: i64,
-    /// The time that has replaced the records' own, in a topic with `LogAppendTime`.
+    /// The broker's timestamp, which replaces those of the records in a topic with `LogAppendTime`.
     pub log_append_time_ms: Option<i64>,
 }
 
@@ -131,11 +138,12 @@ impl Written {
 /// An entry of a response's `record_errors` (KIP-467).
 #[derive(Clone, Debug)]
 struct InvalidRecord {
-    /// Within its part.
+    /// The index of the record within its [`Part`].
     index: usize,
     message: Option<String>,
 }
 
+/// The final result of writing a [`Part`].
 #[derive(Clone, Debug)]
 pub struct Outcome {
     pub part: Part,
@@ -156,47 +164,53 @@ impl Outcome {
     }
 }
 
-/// A part with the numbers that it will be sent with. Without idempotence, it has none.
+/// A part and the sequence number that it will be sent with. Without idempotence, `sequence` is `None`.
 #[derive(Clone, Debug)]
 pub struct Numbered {
     pub part: Part,
     pub sequence: Option<Sequence>,
 }
 
+/// What [`Producer::next`] reports.
 #[derive(Debug)]
 pub enum Progress {
-    /// These go out with the next call. A caller that has to find them again after a crash can note them first.
+    /// These parts have sequence numbers now, and the next call of [`Producer::next`] sends them. A caller that has to
+    /// find them in the topic after a crash can save the numbers first.
     Numbered(Vec<Numbered>),
-    /// Nothing that follows a failed part is written before the next call. After a record that is refused, the others
-    /// continue. After any other error, all that were queued for the partition fail, too.
+    /// These parts were written or have failed. Nothing that follows a failed part is written before the next call of
+    /// [`Producer::next`]. If a broker has refused a record, the partition's other batches continue. After any other
+    /// error, all batches that were queued for the partition fail too.
     Done(Vec<Outcome>),
-    /// Every batch has its outcomes.
+    /// The outcomes of all pushed batches have been reported.
     Idle,
 }
 
+/// Queues batches by partition, and sends them to the partitions' leaders.
 pub struct Producer {
     admin: Admin,
-    /// Without it, the producer has one connection to each leader.
+    /// A client with separate connections. It is set if the producer may open a second connection to a leader.
     second_admin: Option<Admin>,
-    /// By leader.
+    /// The state of the requests to each leader, by broker id.
     links: HashMap<i32, Link>,
     settings: Settings,
     destinations: Destinations,
-    /// For partitions that have no sequence yet.
+    /// The producer id for partitions that have no sequence yet. A partition that has a sequence keeps its own id.
     id: Option<ProducerId>,
     /// The cluster that has issued the producer ids.
     cluster_id: Option<String>,
-    /// How often the bootstrap servers have come to lead to another cluster.
+    /// How many times the cluster id behind the bootstrap servers has changed.
     cluster_changes: u32,
     queues: HashMap<TopicPartition, Queue>,
     /// The partitions that may be able to send.
     ready: IndexSet<TopicPartition>,
-    calls: FuturesUnordered<BoxFuture<'static, Response>>,
+    /// The requests in flight and the running backoff timers.
+    pending: FuturesUnordered<BoxFuture<'static, Response>>,
     partitions_in_transaction: HashSet<TopicPartition>,
-    /// What the caller has not been told yet.
+    /// The parts for the next [`Progress::Numbered`].
     numbered: Vec<Numbered>,
+    /// The outcomes for the next [`Progress::Done`].
     outcomes: Vec<Outcome>,
-    batches: u64,
+    last_batch_id: u64,
     traffic: Traffic,
 }
 
@@ -207,7 +221,8 @@ impl std::fmt::Debug for Producer {
 }
 
 impl Producer {
-    /// Gets a producer id. With a transactional id, that fences its earlier producers and aborts what they have left open.
+    /// Starts a producer and gets its producer id. With a transactional id, this fences the earlier producers with that
+    /// id and aborts their open transaction.
     ///
     /// The client's properties set `enable.idempotence`, `max.request.size`, `delivery.timeout.ms`, `compression.type`,
     /// `partitioner.ignore.keys` and `metadata.max.age.ms`.
@@ -215,7 +230,8 @@ impl Producer {
         async move {
             let settings = Settings::new(&admin, &options);
             let admin = admin.with_timeout(settings.timeout);
-            let id = transaction::identify(&admin, &settings).await?;
+            let id = transaction::initial_id(&admin, &settings).await?;
+
             Ok(Self {
                 destinations: options.destinations.unwrap_or_else(|| Destinations::new(&admin)),
                 cluster_id: admin.router.cache().cluster_id(),
@@ -227,18 +243,18 @@ impl Producer {
                 ready: IndexSet::new(),
                 second_admin: None,
                 links: HashMap::new(),
-                calls: FuturesUnordered::new(),
+                pending: FuturesUnordered::new(),
                 partitions_in_transaction: HashSet::new(),
                 numbered: Vec::new(),
                 outcomes: Vec::new(),
-                batches: 0,
+                last_batch_id: 0,
                 traffic: Traffic::default(),
             })
         }
         .boxed()
     }
 
-    /// Waits until the brokers know a topic. They are asked again if `partition` is not among those that are remembered.
+    /// Looks up a topic, and waits until the brokers know it. Cached metadata is used only if it includes `partition`.
     pub fn destination(
         &self,
         topic: &Arc<str>,
@@ -246,26 +262,28 @@ impl Producer {
     ) -> BoxFuture<'static, Result<Destination, Error>> {
         let missing = self.settings.missing_topics;
         self.destinations
-            .find(topic, partition, missing.creates, missing.patience)
+            .find(topic, partition, missing.creates, missing.timeout)
     }
 
+    /// Returns the queue of a partition, and creates it on first use.
     fn queue(&mut self, partition: &TopicPartition) -> &mut Queue {
         let backoff = self.admin.backoff();
         let queue = self.queues.entry(partition.clone());
         queue.or_insert_with(|| Queue::new(backoff, self.cluster_changes, self.settings.max_in_flight))
     }
 
-    /// Makes writes to a partition fail if its topic has another id. Otherwise the one at the first write counts.
+    /// Makes writes to a partition fail if its topic has another id than `topic_id`. By default, the producer expects
+    /// the id that the topic has at the first write.
     pub fn expect_topic(&mut self, partition: &TopicPartition, topic_id: Uuid) {
         self.queue(partition).topic_id = topic_id;
     }
 
-    /// Goes on with the numbers of an earlier producer, whose last batch may still be on its way.
+    /// Resumes the sequence of an earlier producer, whose last batch may still be in flight.
     pub fn resume(&mut self, partition: &TopicPartition, sequence: Sequence) {
         self.resume_with_unconfirmed(partition, sequence, 1);
     }
 
-    /// Like [`Self::resume`], if batches with up to so many records in all may still be on their way.
+    /// Like [`Self::resume`], if the earlier producer may still have batches with up to `records` records in flight.
     pub fn resume_with_unconfirmed(&mut self, partition: &TopicPartition, sequence: Sequence, records: usize) {
         let queue = self.queue(partition);
         queue.sequence = Some(sequence);
@@ -282,8 +300,10 @@ impl Producer {
         if self.queues.len() > MAX_IDLE_QUEUES && self.is_idle() {
             self.forget_partitions();
         }
-        self.batches += 1;
-        let id = BatchId(self.batches);
+
+        self.last_batch_id += 1;
+        let id = BatchId(self.last_batch_id);
+
         let queue = self.queue(partition);
         queue.batches.push_back(Batch::new(id, bytes));
         if !queue.is_waiting {
@@ -298,19 +318,20 @@ impl Producer {
         self.ready.insert(partition.clone());
     }
 
-    /// Takes back the batches that wait behind a refused record, in their order. They get no outcomes.
+    /// Removes and returns the unsent batches that are queued behind a refused record, in order. They get no outcomes.
     fn withdraw(&mut self, partition: &TopicPartition) -> Vec<Part> {
         let withdrawn = self.queue(partition).take_unsent();
         withdrawn.iter().map(|batch| batch.part(partition)).collect()
     }
 
     /// Whether a part that has failed because its topic was created again can be written to the new one.
-    fn may_readdress(&self, outcome: &Outcome) -> bool {
+    fn may_resend_to_new_topic(&self, outcome: &Outcome) -> bool {
         // Without idempotence, the user has accepted that a retry may duplicate records.
         !outcome.may_be_written || !self.settings.is_idempotent
     }
 
-    /// The partitions that it is told about stay, because it could not know them again.
+    /// Drops all queues, unless they hold state that the producer cannot rebuild: sequence numbers that the caller or a
+    /// transaction depends on, or the topic ids that writes are checked against.
     fn forget_partitions(&mut self) {
         if self.settings.renews_ids() && self.settings.follows_recreated {
             self.queues.clear();
@@ -319,7 +340,7 @@ impl Producer {
     }
 
     pub fn is_idle(&self) -> bool {
-        self.ready.is_empty() && self.calls.is_empty() && self.outcomes.is_empty()
+        self.ready.is_empty() && self.pending.is_empty() && self.outcomes.is_empty()
     }
 
     /// Drops the batches that have not been sent. They get no outcomes.
@@ -328,19 +349,20 @@ impl Producer {
             queue.take_unsent();
         }
 
-        // A retry still has to establish its outcome.
+        // A batch that waits for a retry stays queued, because the producer still has to find out whether it was
+        // written.
         self.ready
             .retain(|partition| !self.queues[partition].batches.is_empty());
     }
 
     /// Drops all batches, also those that were just numbered. The producer must not be used again.
     pub fn abandon(&mut self) {
-        self.calls.clear();
+        self.pending.clear();
         self.ready.clear();
         self.queues.clear();
     }
 
-    /// Sends what can be sent, and waits until there is something to tell. Cancel safe.
+    /// Sends the batches that are ready, and waits until there is progress to report. Cancel safe.
     pub async fn next(&mut self) -> Progress {
         poll_fn(|context| self.poll_next(context)).await
     }
@@ -350,7 +372,9 @@ impl Producer {
             if !self.outcomes.is_empty() {
                 return Poll::Ready(Progress::Done(std::mem::take(&mut self.outcomes)));
             }
-            // This only prepares calls. They begin when they are first polled.
+
+            // `dispatch` only creates the requests' futures. Nothing is sent until they are polled below, so the caller
+            // sees the sequence numbers first.
             self.dispatch();
             if !self.numbered.is_empty() {
                 return Poll::Ready(Progress::Numbered(std::mem::take(&mut self.numbered)));
@@ -358,17 +382,19 @@ impl Producer {
             if !self.outcomes.is_empty() || !self.ready.is_empty() {
                 continue;
             }
-            match ready!(self.calls.poll_next_unpin(context)) {
+
+            match ready!(self.pending.poll_next_unpin(context)) {
                 Some(response) => self.handle(response),
                 None => return Poll::Ready(Progress::Idle),
             }
         }
     }
 
-    /// Sends all that was pushed, and returns the outcomes. After the first error, it only waits for the batches in flight.
+    /// Sends all that was pushed, and returns the outcomes. After the first error, it only waits for the batches in
+    /// flight.
     pub fn flush(&mut self) -> BoxFuture<'_, Vec<Outcome>> {
         async move {
-            let mut all = Vec::new();
+            let mut collected = Vec::new();
             loop {
                 match self.next().await {
                     Progress::Numbered(_) => {}
@@ -376,9 +402,9 @@ impl Producer {
                         if outcomes.iter().any(|outcome| outcome.result.is_err()) {
                             self.discard_queued();
                         }
-                        all.extend(outcomes);
+                        collected.extend(outcomes);
                     }
-                    Progress::Idle => return all,
+                    Progress::Idle => return collected,
                 }
             }
         }

@@ -1,4 +1,5 @@
-//! Records, put into batches by their partitions, and written together.
+//! The simplest way to use the producer: add records to an [`Outbox`], which groups them into batches by partition, and
+//! then write them all with [`Producer::write`].
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use super::batch::parse;
 use super::destination::Destination;
 use super::{BatchId, Error, Outcome, Producer, Progress, Written};
 
-/// Well below what brokers take by default.
+/// The size limit of a batch. It is well below the brokers' default `message.max.bytes`.
 const BATCH_BYTES: usize = 512 << 10;
 /// What Java's producer adds to a record's key, value and headers when it estimates its size.
 const RECORD_OVERHEAD: usize = 85;
@@ -23,7 +24,7 @@ const HEADER_OVERHEAD: usize = 2;
 /// A record to write.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Outgoing<'a> {
-    /// By default the key chooses one.
+    /// By default, the hash of the key chooses the partition.
     pub partition: Option<i32>,
     /// In ms since 1970. By default now.
     pub timestamp: Option<i64>,
@@ -49,57 +50,69 @@ impl<'a> Outgoing<'a> {
     }
 }
 
-/// What is known about a record in a batch.
+/// What the outbox remembers about a record after encoding it into a batch.
 #[derive(Clone, Copy, Debug)]
-struct Ticket {
-    /// How many records were added before it.
+struct RecordInfo {
+    /// The position of the record in the outbox, counted from 0.
     number: usize,
-    /// Whether its partition was named.
+    /// Whether the caller has chosen the record's partition.
     is_pinned: bool,
 }
 
 #[derive(Debug)]
 struct OpenBatch {
     builder: RecordBatchBuilder,
-    tickets: Vec<Ticket>,
+    infos: Vec<RecordInfo>,
 }
 
+/// Records that are collected for one call of [`Producer::write`].
 #[derive(Debug)]
 pub struct Outbox {
     compression: Compression,
     /// `max.request.size`
     max_record_bytes: Option<usize>,
+    /// The batches by topic and partition.
     batches: BTreeMap<Arc<str>, BTreeMap<i32, Vec<OpenBatch>>>,
     count: usize,
 }
 
 impl Outbox {
-    /// Returns the number of the record, by which [`Receipt`] names it.
+    /// Adds a record. Returns its number, by which a [`Receipt`] refers to it.
     ///
     /// # Errors
-    /// Its partition does not exist, or it exceeds `max.request.size`.
+    /// The record's partition does not exist, or the record exceeds `max.request.size`.
     pub fn add(&mut self, to: &Destination, record: &Outgoing<'_>) -> Result<usize, Error> {
         let bytes = record.size();
         if let Some(limit) = self.max_record_bytes.filter(|limit| bytes > *limit) {
             let topic = to.name.clone();
             return Err(Error::ExceedsRequestSize { topic, bytes, limit });
         }
+
         let partition = to.choose(record.partition, record.key)?;
-        let ticket = Ticket {
+        let info = RecordInfo {
             number: self.count,
             is_pinned: record.partition.is_some(),
         };
+
         let timestamp = record.timestamp.unwrap_or_else(now_ms);
-        let builder = self.batch_for(to, partition, ticket, bytes);
+        let builder = self.batch_for(to, partition, info, bytes);
         builder.append_with_headers(timestamp, record.key, record.value, record.headers);
+
         self.count += 1;
-        Ok(ticket.number)
+        Ok(info.number)
     }
 
-    /// The batch to which a record of about this size must be appended.
-    fn batch_for(&mut self, to: &Destination, partition: i32, ticket: Ticket, bytes: usize) -> &mut RecordBatchBuilder {
-        let of_topic = self.batches.entry(to.name.clone()).or_default();
-        let batches = of_topic.entry(partition).or_default();
+    /// Registers a record of about `bytes` bytes, and returns the batch to which the caller must append it.
+    fn batch_for(
+        &mut self,
+        to: &Destination,
+        partition: i32,
+        info: RecordInfo,
+        bytes: usize,
+    ) -> &mut RecordBatchBuilder {
+        let partitions = self.batches.entry(to.name.clone()).or_default();
+        let batches = partitions.entry(partition).or_default();
+
         let has_room = |last: &OpenBatch| last.builder.estimated_size() + bytes <= BATCH_BYTES;
         if !batches.last().is_some_and(has_room) {
             batches.push(OpenBatch {
@@ -107,19 +120,20 @@ impl Outbox {
                     compression: self.compression,
                     ..BatchOptions::default()
                 }),
-                tickets: Vec::new(),
+                infos: Vec::new(),
             });
         }
+
         let last = batches.len() - 1;
-        batches[last].tickets.push(ticket);
+        batches[last].infos.push(info);
         &mut batches[last].builder
     }
 }
 
-/// What has become of some records of an outbox, which follow each other in their partition.
+/// The result for some records of an outbox that are consecutive in their partition.
 #[derive(Clone, Debug)]
 pub struct Receipt {
-    /// Their numbers.
+    /// The numbers that [`Outbox::add`] has returned for these records.
     pub records: Vec<usize>,
     pub partition: i32,
     pub result: Result<Written, Error>,
@@ -128,17 +142,18 @@ pub struct Receipt {
 /// What a write does after a record has failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnRefusal {
-    /// It only waits for what is under way. The other records get no receipts.
+    /// The write only waits for the batches in flight. The unsent records get no receipts.
     Stop,
+    /// The write continues with the other records.
     GoOn,
 }
 
-/// The records of a write that have no receipt yet, by batch.
-type Tickets = HashMap<BatchId, Vec<Ticket>>;
+/// The records of each batch that a write has pushed.
+type RecordsByBatch = HashMap<BatchId, Vec<RecordInfo>>;
 
-fn receipt(tickets: &[Ticket], outcome: Outcome) -> Receipt {
+fn receipt(infos: &[RecordInfo], outcome: Outcome) -> Receipt {
     Receipt {
-        records: tickets.iter().map(|ticket| ticket.number).collect(),
+        records: infos.iter().map(|info| info.number).collect(),
         partition: outcome.part.partition.partition,
         result: outcome.result,
     }
@@ -168,44 +183,58 @@ impl Producer {
         deadline: Option<Instant>,
     ) -> BoxFuture<'_, Vec<Receipt>> {
         async move {
-            let (mut tickets, mut receipts, mut homeless) = (Tickets::new(), Vec::<Receipt>::new(), Vec::new());
-            self.post(outbox, &mut tickets);
+            let mut pushed = RecordsByBatch::new();
+            let mut receipts = Vec::<Receipt>::new();
+            let mut to_resend = Vec::new();
+            self.push_outbox(outbox, &mut pushed);
+
             loop {
-                let told = receipts.len();
+                let first_new_receipt = receipts.len();
+
                 match self.next_before(deadline).await {
                     Progress::Numbered(_) => {}
                     Progress::Done(outcomes) => {
                         for outcome in outcomes {
-                            let Some(own) = tickets.get(&outcome.part.batch) else {
+                            let Some(batch_infos) = pushed.get(&outcome.part.batch) else {
                                 continue;
                             };
-                            let own = &own[outcome.part.records.clone()];
-                            let is_moved = match outcome.result {
-                                Err(Error::TopicRecreated(_)) => self.may_readdress(&outcome),
-                                Err(Error::NoPartition(_)) => true,
-                                _ => false,
-                            };
-                            match is_moved && self.settings.follows_recreated {
-                                true => homeless.push((own.to_vec(), outcome)),
-                                false => receipts.push(receipt(own, outcome)),
+                            let infos = &batch_infos[outcome.part.records.clone()];
+
+                            if self.needs_repartitioning(&outcome) {
+                                to_resend.push((infos.to_vec(), outcome));
+                            } else {
+                                receipts.push(receipt(infos, outcome));
                             }
                         }
                     }
-                    Progress::Idle if homeless.is_empty() => return receipts,
+                    Progress::Idle if to_resend.is_empty() => return receipts,
                     Progress::Idle => {
-                        let outbox = self.readdress(std::mem::take(&mut homeless), &mut receipts).await;
-                        self.post(outbox, &mut tickets);
+                        let outbox = self.repartition(std::mem::take(&mut to_resend), &mut receipts).await;
+                        self.push_outbox(outbox, &mut pushed);
                     }
                 }
-                if on_refusal == OnRefusal::Stop && receipts[told..].iter().any(|receipt| receipt.result.is_err()) {
+
+                let new_receipts = &receipts[first_new_receipt..];
+                if on_refusal == OnRefusal::Stop && new_receipts.iter().any(|receipt| receipt.result.is_err()) {
                     self.discard_queued();
-                    homeless.clear();
+                    to_resend.clear();
                 }
             }
         }
         .boxed()
     }
 
+    /// Whether a part has failed because its topic was created again, and should be written to the new topic.
+    fn needs_repartitioning(&self, outcome: &Outcome) -> bool {
+        let can_resend = match outcome.result {
+            Err(Error::TopicRecreated(_)) => self.may_resend_to_new_topic(outcome),
+            Err(Error::NoPartition(_)) => true,
+            _ => false,
+        };
+        can_resend && self.settings.follows_recreated
+    }
+
+    /// Like [`Self::next`], but fails all remaining batches once the deadline has passed.
     async fn next_before(&mut self, deadline: Option<Instant>) -> Progress {
         if let Some(deadline) = deadline {
             match tokio::time::timeout_at(deadline, self.next()).await {
@@ -216,61 +245,76 @@ impl Producer {
         self.next().await
     }
 
-    fn post(&mut self, outbox: Outbox, tickets: &mut Tickets) {
+    fn push_outbox(&mut self, outbox: Outbox, pushed: &mut RecordsByBatch) {
         for (topic, partitions) in outbox.batches {
             for (number, batches) in partitions {
                 let partition = TopicPartition::new(topic.clone(), number);
                 for batch in batches {
-                    tickets.insert(self.push(&partition, batch.builder.build()), batch.tickets);
+                    let id = self.push(&partition, batch.builder.build());
+                    pushed.insert(id, batch.infos);
                 }
             }
         }
     }
 
-    /// Chooses the partitions of records again, because their topic is another by now.
-    async fn readdress(&mut self, homeless: Vec<(Vec<Ticket>, Outcome)>, receipts: &mut Vec<Receipt>) -> Outbox {
-        let (mut outbox, mut destinations) = (self.outbox(), HashMap::new());
-        for topic in BTreeSet::from_iter(homeless.iter().map(|(_, outcome)| &outcome.part.partition.topic)) {
+    /// Returns an outbox with the records whose topic was deleted and created again. Their partitions are chosen anew,
+    /// because the new topic may have a different number of them. Records that cannot be placed get a failed receipt.
+    async fn repartition(&mut self, to_resend: Vec<(Vec<RecordInfo>, Outcome)>, receipts: &mut Vec<Receipt>) -> Outbox {
+        let mut outbox = self.outbox();
+
+        let topics: BTreeSet<_> = to_resend
+            .iter()
+            .map(|(_, outcome)| &outcome.part.partition.topic)
+            .collect();
+        let mut destinations = HashMap::new();
+        for topic in topics {
             tracing::warn!("topic {topic} was deleted and created again; writing to the new one");
             destinations.insert(topic.clone(), self.destination(topic, None).await);
         }
-        for (tickets, mut outcome) in homeless {
+
+        for (infos, mut outcome) in to_resend {
             let moved = match &destinations[&outcome.part.partition.topic] {
-                Ok(to) => move_records(&outcome, &tickets, to, &mut outbox, receipts),
+                Ok(to) => move_records(&outcome, &infos, to, &mut outbox, receipts),
                 Err(e) => Err(e.clone()),
             };
             if let Err(e) = moved {
                 outcome.result = Err(e);
-                receipts.push(receipt(&tickets, outcome));
+                receipts.push(receipt(&infos, outcome));
             }
         }
         outbox
     }
 }
 
-/// Adds the records of a part to an outbox. Those whose partition was named and is gone get a receipt.
+/// Adds the records of a failed part to an outbox. A record gets a failed receipt instead if the caller has chosen its
+/// partition, and the new topic lacks that partition.
 fn move_records(
     from: &Outcome,
-    tickets: &[Ticket],
+    infos: &[RecordInfo],
     to: &Destination,
     outbox: &mut Outbox,
     receipts: &mut Vec<Receipt>,
 ) -> Result<(), Error> {
     let partition = &from.part.partition;
-    let damaged = |e: RecordError| Error::Record {
+    let to_error = |e: RecordError| Error::Record {
         partition: partition.clone(),
         cause: e.into(),
     };
-    let batch = parse(&from.part.bytes).map_err(damaged)?;
-    let (mut records, mut tickets) = (batch.records().map_err(damaged)?, tickets.iter());
-    while let (Some(record), Some(ticket)) = (records.next(), tickets.next()) {
-        let record = record.map_err(damaged)?;
-        match to.choose(ticket.is_pinned.then_some(partition.partition), record.key) {
+
+    let batch = parse(&from.part.bytes).map_err(to_error)?;
+    let mut records = batch.records().map_err(to_error)?;
+    let mut infos = infos.iter();
+
+    while let (Some(record), Some(info)) = (records.next(), infos.next()) {
+        let record = record.map_err(to_error)?;
+        let pinned_partition = info.is_pinned.then_some(partition.partition);
+
+        match to.choose(pinned_partition, record.key) {
             Ok(chosen) => outbox
-                .batch_for(to, chosen, *ticket, record.size_in_bytes)
+                .batch_for(to, chosen, *info, record.size_in_bytes)
                 .append_record(&record),
             Err(e) => receipts.push(Receipt {
-                records: vec![ticket.number],
+                records: vec![info.number],
                 partition: partition.partition,
                 result: Err(e),
             }),

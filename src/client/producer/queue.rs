@@ -1,7 +1,10 @@
 //! The batches of one partition, and their sequence numbers.
 //!
-//! Up to five batches are in flight. If one fails, the broker rejects the later ones, because their sequence numbers leave
-//! a gap. The queue waits for all responses, and then resumes at the batch that failed.
+//! Up to five batches are in flight, which is as many as a broker can deduplicate. Until the leader has acknowledged a
+//! batch, the limit is one; `pipeline_depth` says why.
+//!
+//! If a batch fails, the broker rejects the later batches too, because their sequence numbers leave a gap. The queue
+//! waits for all responses, and then resumes at the batch that failed.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,7 +17,7 @@ use uuid::Uuid;
 
 use super::Sequence;
 use super::batch::{Batch, State};
-use super::doubt::Occasion;
+use super::doubt::InquiryReason;
 use super::link::Lane;
 use super::request::Rejection;
 use crate::diagnostics::pending_calls::Wait;
@@ -29,15 +32,18 @@ const CONFIRMATION_TIME: Duration = Duration::from_secs(10);
 /// The attempts to write the first batch of a queue.
 #[derive(Debug)]
 pub(super) struct Attempt {
+    /// When the first attempt began. The delivery timeout counts from here.
     pub since: Instant,
-    /// Since when the brokers do not know its topic or partition.
+    /// When the brokers first reported the topic or the partition as unknown.
     pub missing_since: Option<Instant>,
     /// The last retriable error.
-    pub obstacle: Option<ApiError>,
+    pub last_error: Option<ApiError>,
     /// How many requests have failed with a retriable error.
     pub failed_requests: u32,
+    /// Whether the warning about a slow write has been logged.
     pub is_logged: bool,
-    /// Shared by the partitions that have failed together, so that they are reported in one line.
+    /// The entry that shows the user what the producer is waiting for. Partitions that have failed together share it,
+    /// so that they are reported in one line.
     pub wait: Option<Arc<Wait>>,
 }
 
@@ -45,23 +51,24 @@ pub(super) struct Attempt {
 pub(super) struct Queue {
     pub batches: VecDeque<Batch>,
     pub attempt: Option<Attempt>,
-    /// Whether it waits for metadata, a producer id, the transaction coordinator or the end of a backoff.
+    /// Whether the queue waits for metadata, a producer id, the transaction coordinator, an inquiry or the end of a
+    /// backoff.
     pub is_waiting: bool,
     /// Where the last batch was sent.
     pub lane: Option<Lane>,
-    /// Which of its leader's two connections it takes, once there are two.
+    /// Which of the leader's two connections this partition uses, once there are two.
     pub connection: Option<usize>,
-    /// That of the first batch.
+    /// The sequence of the first batch in the queue. The later batches' sequences follow from it.
     pub sequence: Option<Sequence>,
     /// When the leader last accepted a batch, unless an error has occurred since.
     pub confirmed_at: Option<Instant>,
     /// How many of the next sequence numbers an earlier producer may have used for other batches.
     pub inherited_records: usize,
-    /// Set while the batches in doubt must not be sent before the cluster has been asked about them.
-    pub inquiry: Option<Occasion>,
-    /// The producer's count of these when the sequence was chosen.
+    /// Set while the batches in doubt must not be sent before an inquiry has been made about them.
+    pub inquiry: Option<InquiryReason>,
+    /// The value of `Producer::cluster_changes` when the sequence was chosen.
     pub cluster_changes: u32,
-    /// Nil until it is known, and before Kafka 2.8.
+    /// The id of the topic. It is nil until it is known, and before Kafka 2.8.
     pub topic_id: Uuid,
     pub has_seen_topic: bool,
     /// The size of the smallest batch that was too large.
@@ -69,7 +76,7 @@ pub(super) struct Queue {
     /// The offset after the last record that was written.
     pub end_offset: i64,
     pub backoff: Backoff,
-    /// How many batches may have been sent. Only a producer without idempotence can have more than five.
+    /// How many batches at the front may have been sent. Only a producer without idempotence can have more than five.
     window_size: usize,
 }
 
@@ -95,11 +102,12 @@ impl Queue {
         }
     }
 
+    /// Returns the state of the attempts to write the first batch, and starts their clock if it is not running.
     pub fn attempt(&mut self) -> &mut Attempt {
         self.attempt.get_or_insert_with(|| Attempt {
             since: Instant::now(),
             missing_since: None,
-            obstacle: None,
+            last_error: None,
             failed_requests: 0,
             is_logged: false,
             wait: None,
@@ -133,13 +141,14 @@ impl Queue {
             .position(|batch| matches!(batch.state, State::Queued))
     }
 
-    /// Whether one more batch would be sent at once.
+    /// Whether a batch that is pushed now would be sent without waiting.
     pub fn is_open(&self, max_in_flight: usize) -> bool {
         !self.is_waiting
             && self.batches.len() < self.pipeline_depth(max_in_flight)
             && self.batches.iter().all(|batch| matches!(batch.state, State::InFlight))
     }
 
+    /// How many batches at the front of the queue may be sent before the first one is acknowledged.
     fn pipeline_depth(&self, max_in_flight: usize) -> usize {
         // A broker without state for a producer accepts any sequence number, so the second batch could overtake a first
         // one that fails (KAFKA-14312).
@@ -148,7 +157,7 @@ impl Queue {
         if is_confirmed {
             max_in_flight
         } else {
-            self.passed_over() + 1
+            self.skipped_count() + 1
         }
     }
 
@@ -162,7 +171,8 @@ impl Queue {
         })
     }
 
-    /// Returns the first batch's rejection, and queues all rejected batches again. The later errors follow from it.
+    /// Returns the first rejection, and queues all rejected batches again. The later rejections are consequences of the
+    /// first.
     pub fn take_rejection(&mut self) -> Option<Rejection> {
         let mut first = None;
         for batch in self.batches.iter_mut().take(self.window_size) {
@@ -190,16 +200,18 @@ impl Queue {
         self.batches.pop_front()
     }
 
-    /// Replaces a batch with about so many of equal size. Returns false if it has only one record, or is in doubt.
+    /// Replaces a batch with about `parts` batches of equal size. Returns false if it has only one record, or is in
+    /// doubt.
     pub fn split_evenly(&mut self, index: usize, parts: usize) -> Result<bool, RecordError> {
         let count = self.batches[index].records.len().div_ceil(parts);
         self.split(index, count, count)
     }
 
-    /// Splits about so many bytes off the front of a batch.
+    /// Splits about `bytes` bytes off the front of a batch.
     pub fn split_off(&mut self, index: usize, bytes: usize) -> Result<bool, RecordError> {
         let batch = &self.batches[index];
-        let count = batch.records.len().div_ceil(batch.bytes().len().div_ceil(bytes));
+        let parts = batch.bytes().len().div_ceil(bytes);
+        let count = batch.records.len().div_ceil(parts);
         self.split(index, count, batch.records.len())
     }
 
@@ -215,7 +227,7 @@ impl Queue {
         Ok(true)
     }
 
-    /// Removes the batches after the last one that is, or may be, with a broker.
+    /// Removes and returns the batches behind the last batch that a broker has or may have received.
     pub fn take_unsent(&mut self) -> VecDeque<Batch> {
         let is_sent = |batch: &Batch| batch.has_lost_attempt() || !matches!(batch.state, State::Queued);
         let kept = self.batches.iter().rposition(is_sent).map_or(0, |last| last + 1);

@@ -41,7 +41,7 @@ pub struct OutgoingRecord<'a> {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Receipt {
-    /// The number that the caller has sent the record with.
+    /// The number that the caller has passed with the record, usually its line in the input.
     pub line: u64,
     pub partition: i32,
     /// `None` with `acks=0`, and if the broker has only confirmed that a retry was a duplicate.
@@ -53,7 +53,7 @@ pub struct Receipt {
 #[non_exhaustive]
 pub struct Failure {
     pub record: FailedRecord,
-    /// The number that the caller has sent the record with.
+    /// The number that the caller has passed with the record, usually its line in the input.
     pub line: u64,
     /// Whether the topic may have the record anyway, for example because a response was lost.
     pub may_be_written: bool,

@@ -1,5 +1,5 @@
-//! The size that Java's producer compares with `max.request.size` and `buffer.memory` before it queues a record
-//! (`KafkaProducer.ensureValidRecordSize`).
+//! Estimates the size of a record exactly as Java's producer does. Java compares this size with `max.request.size` and
+//! `buffer.memory` before it queues a record (`KafkaProducer.ensureValidRecordSize`).
 
 use crate::error::ApiError;
 use crate::producer::record::OutgoingRecord;
@@ -13,7 +13,9 @@ const TOO_LARGE: &str = "org.apache.kafka.common.errors.RecordTooLargeException"
 
 /// Returns `max.request.size` in bytes, 1 MiB by default.
 pub fn max_request_size(props: &Properties) -> usize {
-    let given = props.get("max.request.size").and_then(|v| v.trim().parse().ok());
+    let given = props
+        .get("max.request.size")
+        .and_then(|value| value.trim().parse().ok());
     given.unwrap_or(1_048_576)
 }
 
@@ -26,15 +28,15 @@ pub fn upper_bound(record: &OutgoingRecord<'_>) -> usize {
 /// Like [`upper_bound`], with these headers instead of the record's.
 #[inline]
 pub(crate) fn with_headers(record: &OutgoingRecord<'_>, headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
-    let [key, value] = [record.key, record.value].map(|bytes| field(bytes.map(<[u8]>::len)));
-    OVERHEAD + key + value + length(headers.len()) + of_headers(headers)
+    let [key, value] = [record.key, record.value].map(|bytes| field_size(bytes.map(<[u8]>::len)));
+    OVERHEAD + key + value + varint_size(headers.len()) + of_headers(headers)
 }
 
 #[inline]
 pub(crate) fn of_headers(headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
     let sizes = headers
         .iter()
-        .map(|(key, value)| field(Some(key.as_ref().len())) + field(value.as_ref().map(Vec::len)));
+        .map(|(key, value)| field_size(Some(key.as_ref().len())) + field_size(value.as_ref().map(Vec::len)));
     sizes.sum()
 }
 
@@ -43,26 +45,26 @@ pub(crate) fn of_headers(headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usi
 pub(crate) fn of_parts(key: Option<&[u8]>, value: &[u8], headers: &[(&str, Option<&[u8]>)]) -> usize {
     let header_sizes = headers
         .iter()
-        .map(|(name, value)| field(Some(name.len())) + field(value.map(<[u8]>::len)));
-    let all_headers = length(headers.len()) + header_sizes.sum::<usize>();
+        .map(|(name, value)| field_size(Some(name.len())) + field_size(value.map(<[u8]>::len)));
+    let all_headers = varint_size(headers.len()) + header_sizes.sum::<usize>();
 
-    OVERHEAD + field(key.map(<[u8]>::len)) + field(Some(value.len())) + all_headers
+    OVERHEAD + field_size(key.map(<[u8]>::len)) + field_size(Some(value.len())) + all_headers
 }
 
 /// Like [`upper_bound`], for a record with only a value of this size.
 pub fn of_value(bytes: usize) -> usize {
-    OVERHEAD + field(None) + field(Some(bytes)) + length(0)
+    OVERHEAD + field_size(None) + field_size(Some(bytes)) + varint_size(0)
 }
 
 /// Returns the size of a length-prefixed field. The length of null is -1, which takes one byte.
 #[inline]
-fn field(bytes: Option<usize>) -> usize {
-    bytes.map_or(1, |n| length(n) + n)
+fn field_size(bytes: Option<usize>) -> usize {
+    bytes.map_or(1, |count| varint_size(count) + count)
 }
 
 #[inline]
-fn length(n: usize) -> usize {
-    varint::size_of_long(i64::try_from(n).unwrap_or(i64::MAX))
+fn varint_size(count: usize) -> usize {
+    varint::size_of_long(i64::try_from(count).unwrap_or(i64::MAX))
 }
 
 /// Returns Java's error for a record that is too large.
@@ -91,7 +93,7 @@ pub struct Limits {
 
 impl Limits {
     pub fn new(props: &Properties) -> Self {
-        let buffer_memory = props.get("buffer.memory").and_then(|v| v.trim().parse().ok());
+        let buffer_memory = props.get("buffer.memory").and_then(|value| value.trim().parse().ok());
         Self {
             max_request_size: max_request_size(props),
             buffer_memory: buffer_memory.unwrap_or(32 << 20),
@@ -144,6 +146,6 @@ mod tests {
         // As reported by Kafka 4.3.1 for values of these sizes.
         assert_eq!((of(1), of(2_000_000)), (86, 2_000_088));
         assert_eq!([1, 2_000_000].map(of_value), [86, 2_000_088]);
-        assert_eq!([0, 63, 64, 8191, 8192].map(length), [1, 1, 2, 2, 3]);
+        assert_eq!([0, 63, 64, 8191, 8192].map(varint_size), [1, 1, 2, 2, 3]);
     }
 }

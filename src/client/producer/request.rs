@@ -1,4 +1,4 @@
-//! The requests of a producer to brokers.
+//! Builds and sends the Produce and InitProducerId requests, and parses their responses.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -7,7 +7,7 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use kt_formats::wire::messages::produce_response::PartitionProduceResponse;
-use kt_formats::wire::messages::{InitProducerIdResponse, ProduceRequest, TopicName, TransactionalId};
+use kt_formats::wire::messages::{InitProducerIdResponse, ProduceRequest, ProduceResponse, TopicName, TransactionalId};
 use kt_formats::wire::protocol::StrBytes;
 use parking_lot::Mutex;
 use uuid::Uuid;
@@ -20,7 +20,8 @@ use crate::net::router::{Target, Verdict, producer_id_request};
 
 /// The first Produce version that identifies topics by id instead of name.
 const FIRST_VERSION_WITH_TOPIC_IDS: i16 = 13;
-/// Later ones promise the transactions of that proposal, see [`crate::admin::Transactor`].
+/// Later Produce versions tell the broker that the client uses the transaction protocol of KIP-890, which kt does not.
+/// See [`crate::admin::Transactor`].
 const LAST_VERSION_BEFORE_KIP_890: i16 = 11;
 
 /// A batch for a partition, with the id of its topic.
@@ -61,9 +62,9 @@ impl From<ApiError> for Rejection {
     }
 }
 
-/// What a response says.
+/// The content of a Produce response.
 pub(super) struct Results {
-    /// One for each batch of the request.
+    /// One result for each batch, in the order of the request.
     pub batches: Vec<Result<Written, Rejection>>,
     pub throttle_time_ms: i32,
 }
@@ -72,14 +73,14 @@ impl Admin {
     /// Gets the id and the epoch of a new idempotent producer.
     ///
     /// # Errors
-    /// The cluster refuses, or does not answer.
+    /// The cluster refuses the request, or does not respond.
     pub async fn new_producer(&self) -> Result<(i64, i16), ApiError> {
         let prefetched = self.router.take_prefetched_producer_id();
         let response = match prefetched.filter(|response| response.error_code == ErrorCode::NONE.code()) {
             Some(response) => response,
             None => {
-                let judge = |response: &InitProducerIdResponse| Verdict::of_code(response.error_code);
-                self.request("initProducerId", Target::Any, |_| producer_id_request(), judge)
+                let verdict_of = |response: &InitProducerIdResponse| Verdict::of_code(response.error_code);
+                self.request("initProducerId", Target::Any, |_| producer_id_request(), verdict_of)
                     .await?
             }
         };
@@ -88,8 +89,8 @@ impl Admin {
         Ok((response.producer_id.0, response.producer_epoch))
     }
 
-    /// Sends a batch to each of some partitions of a leader. Returns the offset of each once all in-sync replicas have
-    /// it. After an error, the batch may have been written.
+    /// Sends one batch to each of several partitions of a leader, with `acks=all`. Returns the base offset of each
+    /// batch. After an error, the batch may still have been written.
     pub async fn produce(&self, leader: i32, batches: &[Delivery]) -> Vec<Result<i64, ApiError>> {
         self.produce_as(None, leader, batches).await
     }
@@ -117,24 +118,28 @@ impl Admin {
 fn request(version: i16, batches: &[Delivery]) -> ProduceRequest {
     let mut topics = BTreeMap::<&str, TopicProduceData>::new();
     for (partition, id, batch) in batches {
-        let name = || TopicName(StrBytes::from_string(partition.topic.to_string()));
-        let new = || match version >= FIRST_VERSION_WITH_TOPIC_IDS {
-            true => TopicProduceData::default().with_topic_id(*id),
-            false => TopicProduceData::default().with_name(name()),
-        };
         let data = PartitionProduceData::default()
             .with_index(partition.partition)
             .with_records(Some(batch.clone()));
-        topics
+
+        let topic = topics
             .entry(&partition.topic)
-            .or_insert_with(new)
-            .partition_data
-            .push(data);
+            .or_insert_with(|| empty_topic_data(version, &partition.topic, *id));
+        topic.partition_data.push(data);
     }
+
     ProduceRequest::default().with_topic_data(topics.into_values().collect())
 }
 
-fn written(response: &PartitionProduceResponse) -> Result<Written, Rejection> {
+fn empty_topic_data(version: i16, name: &str, id: Uuid) -> TopicProduceData {
+    if version >= FIRST_VERSION_WITH_TOPIC_IDS {
+        TopicProduceData::default().with_topic_id(id)
+    } else {
+        TopicProduceData::default().with_name(TopicName(StrBytes::from_string(name.to_owned())))
+    }
+}
+
+fn parse_result(response: &PartitionProduceResponse) -> Result<Written, Rejection> {
     if let Err(cause) = ApiError::check(response.error_code, response.error_message.as_deref()) {
         let record_errors = response.record_errors.iter().filter_map(|error| {
             Some(InvalidRecord {
@@ -154,7 +159,8 @@ fn written(response: &PartitionProduceResponse) -> Result<Written, Rejection> {
     })
 }
 
-/// Sends a request after the previous one of its connection. If that one could not be sent, this one fails, too.
+/// Sends a request after the previous request of its connection. If the previous request could not be sent, this
+/// request fails with the same error.
 pub(super) async fn produce_in_turn(
     admin: &Admin,
     header: Header<'_>,
@@ -162,7 +168,7 @@ pub(super) async fn produce_in_turn(
     batches: &[Delivery],
     turn: Turn,
 ) -> Result<Results, Rejection> {
-    // Returns whether the turn was still this request's.
+    // `pass_turn` signals the next request. Only its first call does so, and returns true.
     let sent = Mutex::new(Some(turn.sent));
     let pass_turn = |result| sent.lock().take().map(|sent| sent.send(result)).is_some();
 
@@ -178,13 +184,17 @@ pub(super) async fn produce_in_turn(
         Err(e) => Err(e),
     };
 
-    results.map_err(|cause| Rejection {
-        was_sent: !pass_turn(Err(cause.clone())),
-        ..cause.into()
+    results.map_err(|cause| {
+        // If the turn has not been passed on yet, `on_send` was never called.
+        let was_never_sent = pass_turn(Err(cause.clone()));
+        Rejection {
+            was_sent: !was_never_sent,
+            ..cause.into()
+        }
     })
 }
 
-/// Calls `on_send` when the request takes its place on the connection.
+/// Sends one Produce request. Calls `on_send` when the request takes its place on the connection.
 async fn produce(
     admin: &Admin,
     header: Header<'_>,
@@ -192,7 +202,7 @@ async fn produce(
     batches: &[Delivery],
     on_send: &(dyn Fn() + Sync),
 ) -> Result<Results, ApiError> {
-    let make = |version| {
+    let build_request = |version| {
         on_send();
         let id = header
             .transactional_id
@@ -211,7 +221,8 @@ async fn produce(
     if header.acks == Acks::None {
         let conn = admin.router.connection_to(&spec).await?;
         let version = conn.version_of::<ProduceRequest>()?;
-        conn.send(&make(version), version, admin.request_timeout()).await?;
+        conn.send(&build_request(version), version, admin.request_timeout())
+            .await?;
 
         return Ok(Results {
             batches: vec![Ok(Written::AT_UNKNOWN_OFFSET); batches.len()],
@@ -219,25 +230,33 @@ async fn produce(
         });
     }
 
-    let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
+    let response = admin.router.call(spec, build_request, |_| Verdict::Done).await?;
 
-    // A response names its topics as the request did.
-    let (mut by_name, mut by_id) = (HashMap::new(), HashMap::new());
+    Ok(match_results(&response, batches))
+}
+
+/// Finds the result for each batch of a request in its response.
+fn match_results(response: &ProduceResponse, batches: &[Delivery]) -> Results {
+    // A response identifies its topics as the request did: by name, or by id.
+    let mut by_name = HashMap::new();
+    let mut by_id = HashMap::new();
     for topic in &response.responses {
         for partition in &topic.partition_responses {
-            match topic.name.is_empty() {
-                true => by_id.insert((topic.topic_id, partition.index), partition),
-                false => by_name.insert((topic.name.as_str(), partition.index), partition),
-            };
+            if topic.name.is_empty() {
+                by_id.insert((topic.topic_id, partition.index), partition);
+            } else {
+                by_name.insert((topic.name.as_str(), partition.index), partition);
+            }
         }
     }
+
     let result = |(partition, id, _): &Delivery| {
         let named = by_name.get(&(&*partition.topic, partition.partition));
         let found = named.or_else(|| by_id.get(&(*id, partition.partition)));
-        written(found.ok_or_else(|| ApiError::kafka("The broker's response has no result for the batch"))?)
+        parse_result(found.ok_or_else(|| ApiError::kafka("The broker's response has no result for the batch"))?)
     };
-    Ok(Results {
+    Results {
         batches: batches.iter().map(result).collect(),
         throttle_time_ms: response.throttle_time_ms,
-    })
+    }
 }

@@ -1,4 +1,8 @@
-//! Acts on the responses to a producer's requests.
+//! Handles the responses to the producer's requests, and decides for each partition whether it continues, retries or
+//! fails.
+//!
+//! Outcomes are reported in the order of a partition's batches. The producer acts on a rejection only when none of the
+//! partition's batches is in flight. `on_rejection` has the decision for each kind of error.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -18,6 +22,7 @@ use crate::consumer::catalog::DELETION_DELAY;
 use crate::error::ApiError;
 use crate::net::metadata::{self, Metadata, is_other_topic};
 
+/// Identifies a batch of a request in its partition's queue.
 pub(super) struct SentBatch {
     pub partition: TopicPartition,
     pub id: BatchId,
@@ -25,6 +30,7 @@ pub(super) struct SentBatch {
     pub first_record: usize,
 }
 
+/// A finished Produce request.
 pub(super) struct Produced {
     pub leader: i32,
     pub bytes: usize,
@@ -36,13 +42,14 @@ pub(super) struct Produced {
     pub results: Result<Results, Rejection>,
 }
 
-/// The end of a call. Each variant names the partitions that could not continue without it.
+/// The result of one of the producer's pending futures. Each variant names the partitions that were waiting for it.
 pub(super) enum Response {
     Produced(Produced),
-    LookedUp(Vec<TopicPartition>, Result<Metadata, ApiError>),
-    Identified(Vec<TopicPartition>, Result<ProducerId, Error>),
-    Joined(Vec<TopicPartition>, Result<(), Error>),
-    Inquired(Vec<TopicPartition>, HashMap<TopicPartition, Finding>),
+    Metadata(Vec<TopicPartition>, Result<Metadata, ApiError>),
+    ProducerId(Vec<TopicPartition>, Result<ProducerId, Error>),
+    AddedToTransaction(Vec<TopicPartition>, Result<(), Error>),
+    Findings(Vec<TopicPartition>, HashMap<TopicPartition, Finding>),
+    /// The backoff before a retry has ended.
     BackedOff(Vec<TopicPartition>),
 }
 
@@ -56,7 +63,7 @@ pub(super) enum Next {
     ReturnInvalid(Error, Vec<InvalidRecord>),
 }
 
-fn for_all(partitions: Vec<TopicPartition>, result: Result<(), Error>) -> Vec<(TopicPartition, Next)> {
+fn same_for_all(partitions: Vec<TopicPartition>, result: Result<(), Error>) -> Vec<(TopicPartition, Next)> {
     let next = result.map_or_else(Next::Fail, |()| Next::Continue);
     partitions
         .into_iter()
@@ -67,21 +74,25 @@ fn for_all(partitions: Vec<TopicPartition>, result: Result<(), Error>) -> Vec<(T
 impl Producer {
     pub(super) fn handle(&mut self, response: Response) {
         let decisions = match response {
-            Response::Produced(produced) => self.produced(produced),
-            Response::LookedUp(partitions, metadata) => {
+            Response::Produced(produced) => self.on_produce_response(produced),
+            Response::Metadata(partitions, metadata) => {
                 let decide =
-                    |partition: &TopicPartition| (partition.clone(), self.looked_up(partition, metadata.as_ref()));
+                    |partition: &TopicPartition| (partition.clone(), self.on_metadata(partition, metadata.as_ref()));
                 partitions.iter().map(decide).collect()
             }
-            Response::Identified(partitions, id) => for_all(partitions, id.map(|id| self.id = Some(id))),
-            Response::Joined(partitions, result) => {
+            Response::ProducerId(partitions, Ok(id)) => {
+                self.id = Some(id);
+                same_for_all(partitions, Ok(()))
+            }
+            Response::ProducerId(partitions, Err(e)) => same_for_all(partitions, Err(e)),
+            Response::AddedToTransaction(partitions, result) => {
                 if result.is_ok() {
                     self.partitions_in_transaction.extend(partitions.iter().cloned());
                 }
-                for_all(partitions, result)
+                same_for_all(partitions, result)
             }
-            Response::Inquired(partitions, findings) => self.inquired(partitions, findings),
-            Response::BackedOff(partitions) => for_all(partitions, Ok(())),
+            Response::Findings(partitions, findings) => self.on_findings(partitions, findings),
+            Response::BackedOff(partitions) => same_for_all(partitions, Ok(())),
         };
 
         let mut retries = Vec::new();
@@ -96,6 +107,7 @@ impl Producer {
         self.retry(retries);
     }
 
+    /// Ends a partition's wait, and marks it as ready if it has batches.
     pub(super) fn release(&mut self, partition: &TopicPartition) {
         let queue = self.queue(partition);
         queue.is_waiting = false;
@@ -107,7 +119,7 @@ impl Producer {
         }
     }
 
-    fn produced(&mut self, produced: Produced) -> Vec<(TopicPartition, Next)> {
+    fn on_produce_response(&mut self, produced: Produced) -> Vec<(TopicPartition, Next)> {
         let link = self.link(produced.leader);
         link.bytes_in_flight -= produced.bytes;
         link.requests_in_flight -= 1;
@@ -122,7 +134,8 @@ impl Producer {
                 results.batches
             }
             Err(rejection) => {
-                // The partitions that wait for the same leader must not time out one after the other.
+                // The partitions that were waiting for room on this link share the failure. Otherwise each of them
+                // would have to time out in turn against the same leader.
                 for partition in &blocked {
                     if rejection.cause.is_retriable() && self.queue(partition).next_to_send(1).is_some() {
                         decisions.push((partition.clone(), Next::Retry(rejection.cause.clone())));
@@ -141,6 +154,7 @@ impl Producer {
         decisions
     }
 
+    /// Stores the broker's result in the state of a batch.
     fn note_result(&mut self, sent: &SentBatch, result: Result<Written, Rejection>) {
         let queue = self.queue(&sent.partition);
         let mut batches = queue.batches.iter_mut();
@@ -163,30 +177,33 @@ impl Producer {
         };
     }
 
-    /// Reports the batches that are written, in their order. Acts on a rejection once all responses have arrived.
+    /// Reports the written batches at the front of a queue, in order. Handles a rejection once no batch is in flight.
     pub(super) fn settle(&mut self, partition: &TopicPartition) -> Next {
-        self.queue(partition).confirm_passed_over();
+        self.queue(partition).confirm_skipped();
         while let Some(&State::Written(written)) = self.queue(partition).batches.front().map(|batch| &batch.state) {
-            self.written(partition, written);
+            self.report_first_written(partition, written);
         }
 
         let queue = self.queue(partition);
         if queue.has_in_flight() {
+            // This starts the clock of the delivery timeout for the batch that is now first.
             queue.attempt();
             return Next::Continue;
         }
 
         match queue.take_rejection() {
-            Some(rejection) => self.rejected(partition, rejection),
+            Some(rejection) => self.on_rejection(partition, rejection),
             None => Next::Continue,
         }
     }
 
-    fn written(&mut self, partition: &TopicPartition, mut written: Written) {
+    /// Removes the first batch of a queue, advances the sequence past it, and reports it as written.
+    fn report_first_written(&mut self, partition: &TopicPartition, mut written: Written) {
         let queue = self.queue(partition);
         let Some(batch) = queue.pop() else { return };
 
-        // For a batch that it already has, a broker names the newest timestamp, even if it has not replaced it.
+        // For a duplicate, the broker returns the batch's highest timestamp as the log append time, even if the topic
+        // does not use `LogAppendTime`.
         if batch.has_lost_attempt() || queue.inherited_records > 0 {
             written.log_append_time_ms.take_if(|ms| *ms == batch.max_timestamp_ms());
         }
@@ -195,12 +212,19 @@ impl Producer {
             sequence.number = increment_sequence(sequence.number, batch.record_count());
         }
         queue.inherited_records = queue.inherited_records.saturating_sub(batch.records.len());
-        queue.inquiry = queue.inquiry.take().filter(|_| queue.has_doubt());
+        if queue.inquiry.is_some() && !queue.has_doubt() {
+            queue.inquiry = None;
+        }
 
         // A batch that was found in the log does not show that the leader remembers the producer.
-        queue.confirmed_at = (!batch.is_in_doubt()).then(Instant::now);
+        queue.confirmed_at = if batch.is_in_doubt() {
+            None
+        } else {
+            Some(Instant::now())
+        };
 
-        // Before Kafka 4.1 and in transactions, nothing else hints that the topic was created again.
+        // An offset that goes backwards suggests that the topic was created again, so the metadata is refreshed. There
+        // is no other sign of that if requests carry no topic ids, as before Kafka 4.1 and in transactions.
         if written.offset != Written::UNKNOWN_OFFSET {
             let has_gone_back = written.offset < queue.end_offset;
             queue.end_offset = written.offset.saturating_add(batch.record_count().into());
@@ -213,7 +237,8 @@ impl Producer {
         self.outcomes.push(Outcome::written(batch.part(partition), written));
     }
 
-    fn rejected(&mut self, partition: &TopicPartition, rejection: Rejection) -> Next {
+    /// Decides what to do about the rejection of a queue's first batch.
+    fn on_rejection(&mut self, partition: &TopicPartition, rejection: Rejection) -> Next {
         let renews_ids = self.settings.renews_ids();
         let max_retries = self.settings.max_retries;
         let queue = self.queue(partition);
@@ -230,19 +255,22 @@ impl Producer {
                 queue.attempt().failed_requests += u32::from(rejection.was_sent);
                 Next::Retry(rejection.cause)
             }
-            // A first attempt cannot be a duplicate. The same sequence number once more is safe in either case.
+            // A first attempt cannot be a duplicate, so this error does not prove that the batch was written. A retry
+            // with the same sequence number is safe whether it was or not.
             Meaning::DuplicateSequence if !may_be_taken => Next::Retry(rejection.cause),
+            // The arms below split or renumber batches, which is not safe while one of them may have been written.
             Meaning::TooLarge | Meaning::BadRecord | Meaning::UnknownProducerId | Meaning::OutOfOrderSequence
                 if queue.has_doubt() =>
             {
-                self.rejected_in_doubt(partition, rejection.cause)
+                self.on_rejection_in_doubt(partition, rejection.cause)
             }
             Meaning::TooLarge if keeps_order => {
                 queue.too_large_bytes = queue.too_large_bytes.min(queue.batches[0].bytes().len());
                 self.isolate_invalid(partition, rejection)
             }
             Meaning::BadRecord if keeps_order => self.isolate_invalid(partition, rejection),
-            // No batch is in doubt, so the partition has none of them, and they can start under a new producer id (KIP-360).
+            // No batch is in doubt, so the partition has none of the queued batches. They can start again under a new
+            // producer id (KIP-360).
             meaning @ (Meaning::UnknownProducerId | Meaning::OutOfOrderSequence)
                 if renews_ids && keeps_order && (meaning == Meaning::UnknownProducerId || !may_be_taken) =>
             {
@@ -257,7 +285,7 @@ impl Producer {
         }
     }
 
-    /// Spares the valid records of a batch that the broker has rejected for its content.
+    /// Handles a batch that the broker has rejected for its size or content, so that only the records at fault fail.
     fn isolate_invalid(&mut self, partition: &TopicPartition, rejection: Rejection) -> Next {
         let Rejection {
             mut cause,
@@ -272,7 +300,7 @@ impl Producer {
         let count = queue.batches[0].records.len();
         record_errors.retain(|error| error.index < count);
 
-        // Smaller batches find the records at fault, unless the broker has named them (KIP-467).
+        // Halving the batch repeatedly finds the records at fault, unless the broker has named them (KIP-467).
         let is_isolated = record_errors.len() == count || (returns_invalid && !record_errors.is_empty());
         if may_split && !is_isolated && queue.split_evenly(0, 2) == Ok(true) {
             return Next::Continue;
@@ -282,7 +310,9 @@ impl Producer {
             cause.message = Some(message);
         }
 
-        // The later batches would move to other sequence numbers, while a lost request may still arrive with their old ones.
+        // If only this batch failed, the later batches would take over its sequence numbers, while a lost request may
+        // still arrive with their old numbers. That is only safe under a new producer id. Without one, all batches
+        // fail.
         let partition = partition.clone();
         if queue.batches.iter().skip(1).any(Batch::has_lost_attempt) && !renews_ids {
             return Next::Fail(Error::Refused {
@@ -294,11 +324,14 @@ impl Producer {
         Next::ReturnInvalid(Error::Record { partition, cause }, record_errors)
     }
 
-    fn looked_up(&mut self, partition: &TopicPartition, metadata: Result<&Metadata, &ApiError>) -> Next {
+    /// Decides how a partition continues after a Metadata response. A missing topic or partition is retried for a
+    /// while, because it may be new and not have reached all brokers yet.
+    fn on_metadata(&mut self, partition: &TopicPartition, metadata: Result<&Metadata, &ApiError>) -> Next {
         let name = partition.topic.clone();
         let missing = self.settings.missing_topics;
         let queue = self.queue(partition);
-        let (patience, error) = match metadata.map(|metadata| metadata.topics.get(&name)) {
+
+        let (timeout, error) = match metadata.map(|metadata| metadata.topics.get(&name)) {
             Ok(Some(metadata::Answer::Exists(topic))) => {
                 if partition.partition < topic.partitions() || is_other_topic(queue.topic_id, topic.id) {
                     queue.attempt().missing_since = None;
@@ -308,10 +341,8 @@ impl Producer {
             }
             Ok(Some(metadata::Answer::Absent)) => {
                 let is_deleted = queue.has_seen_topic && !missing.creates;
-                (
-                    if is_deleted { DELETION_DELAY } else { missing.patience },
-                    Error::NoTopic(name),
-                )
+                let timeout = if is_deleted { DELETION_DELAY } else { missing.timeout };
+                (timeout, Error::NoTopic(name))
             }
             Ok(Some(metadata::Answer::Pending) | None) => return Next::Retry(ErrorCode::LEADER_NOT_AVAILABLE.into()),
             Err(cause) if cause.is_retriable() => return Next::Retry(cause.clone()),
@@ -322,9 +353,12 @@ impl Producer {
                 });
             }
         };
-        match queue.attempt().missing_since.get_or_insert_with(Instant::now).elapsed() > patience {
-            true => Next::Fail(error),
-            false => Next::Retry(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into()),
+
+        let missing_since = queue.attempt().missing_since.get_or_insert_with(Instant::now);
+        if missing_since.elapsed() > timeout {
+            Next::Fail(error)
+        } else {
+            Next::Retry(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into())
         }
     }
 }

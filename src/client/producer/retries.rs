@@ -7,18 +7,19 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
 use super::batch::{Batch, State};
-use super::doubt::Occasion;
+use super::doubt::InquiryReason;
 use super::responses::Response;
 use super::{Error, InvalidRecord, Outcome, Producer};
 use crate::diagnostics::pending_calls::Wait;
 use crate::error::ApiError;
 use crate::wording;
 
-/// Longer than it takes Kafka to replace a dead leader. A batch that fails for so long is logged.
+/// A batch that keeps failing for this long is logged. It is longer than Kafka takes to replace a dead leader.
 const SLOW_WRITE: Duration = Duration::from_secs(15);
 
 impl Producer {
-    /// Has partitions look up their leaders again after a backoff, unless their time is up.
+    /// Schedules a retry for each partition, or fails the partition if its delivery timeout has passed. The partitions
+    /// share one backoff timer, and then look up their leaders again.
     pub(super) fn retry(&mut self, failures: Vec<(TopicPartition, ApiError)>) {
         let timeout = self.settings.timeout;
         let request_timeout = self.settings.request_timeout;
@@ -32,10 +33,11 @@ impl Producer {
             self.destinations.forget(&partition.topic);
             let queue = self.queue(&partition);
 
-            // The leader may restart or move during the backoff, so what is known about its memory no longer holds.
-            queue.requeue_passed_over();
+            // The leader may restart or move during the backoff, so what is known about its producer state no longer
+            // holds.
+            queue.requeue_skipped();
             if queue.has_doubt() {
-                queue.inquiry.get_or_insert(Occasion::Retry);
+                queue.inquiry.get_or_insert(InquiryReason::Retry);
             }
 
             let attempt = queue.attempt();
@@ -43,11 +45,12 @@ impl Producer {
                 self.fail(&partition.clone(), Error::TimedOut { partition, cause });
                 continue;
             }
-            if attempt.since.elapsed() >= SLOW_WRITE && !std::mem::replace(&mut attempt.is_logged, true) {
+            if attempt.since.elapsed() >= SLOW_WRITE && !attempt.is_logged {
+                attempt.is_logged = true;
                 slow.push(partition.clone());
             }
 
-            attempt.obstacle = Some(cause.clone());
+            attempt.last_error = Some(cause.clone());
             is_persistent |= attempt.since.elapsed() >= request_timeout || queue.backoff.is_persistent();
             backoff = backoff.min(queue.backoff.next_pause(Some(&cause)));
             queue.is_waiting = true;
@@ -56,6 +59,8 @@ impl Producer {
         }
 
         let Some(cause) = first_cause else { return };
+
+        // After persistent failures, metadata is requested from another broker.
         if is_persistent {
             self.destinations.switch_broker();
         }
@@ -68,6 +73,7 @@ impl Producer {
             );
         }
 
+        // Show the user which partitions the producer is waiting for, and why.
         let earlier = self.queue(&waiting[0]).attempt().wait.clone();
         let wait = Wait::for_partitions(earlier, self.admin.observer(), waiting.iter().collect(), &cause);
         for partition in &waiting {
@@ -75,10 +81,11 @@ impl Producer {
         }
 
         let call = tokio::time::sleep(backoff).map(|()| Response::BackedOff(waiting));
-        self.calls.push(call.boxed());
+        self.pending.push(call.boxed());
     }
 
-    /// The next batch of a partition then begins under a new id, so that no broker takes it for an earlier one.
+    /// Drops a partition's sequence. Its next batch then starts under a new producer id, so that no broker mistakes it
+    /// for an earlier batch.
     pub(super) fn forget_sequence(&mut self, partition: &TopicPartition) {
         let queue = self.queue(partition);
         queue.inherited_records = 0;
@@ -90,9 +97,9 @@ impl Producer {
         }
     }
 
-    /// Fails the first batch of a queue, and all others unless a record is at fault.
+    /// Fails only the first batch of a queue if one of its records is at fault, and otherwise all batches.
     pub(super) fn fail(&mut self, partition: &TopicPartition, error: Error) {
-        // The batches behind a failed one get other sequence numbers, which those in doubt cannot.
+        // The batches behind a failed batch get new sequence numbers. That is not allowed for a batch in doubt.
         if error.is_about_the_record() && !self.queue(partition).has_doubt() {
             self.fail_first(partition, error, Vec::new());
         } else {
@@ -113,7 +120,8 @@ impl Producer {
             });
         }
 
-        // The later batches move to other sequence numbers, while a lost request may still arrive with their old ones.
+        // The later batches take over the failed batch's sequence numbers, while a lost request may still arrive with
+        // their old numbers. A new producer id keeps the two apart.
         if has_lost_attempt && self.settings.renews_ids() {
             self.forget_sequence(partition);
         }
@@ -123,7 +131,7 @@ impl Producer {
     fn fail_all(&mut self, partition: &TopicPartition, error: &Error) {
         let is_recreated = matches!(error, Error::TopicRecreated(_));
         let queue = self.queue(partition);
-        let may_be_taken = queue.has_lost_attempt() || queue.has_later_write();
+        let sequence_may_be_used = queue.has_lost_attempt() || queue.has_later_write();
         queue.inquiry = None;
 
         while let Some(batch) = self.queue(partition).pop() {
@@ -139,7 +147,7 @@ impl Producer {
             });
         }
 
-        if self.settings.renews_ids() && (is_recreated || may_be_taken) {
+        if self.settings.renews_ids() && (is_recreated || sequence_may_be_used) {
             self.forget_sequence(partition);
         }
         if is_recreated {
@@ -149,9 +157,9 @@ impl Producer {
         self.release(partition);
     }
 
-    /// Gives up all batches, including those in flight.
+    /// Fails all batches with [`Error::TimedOut`], including those in flight.
     pub(super) fn time_out(&mut self) {
-        self.calls.clear();
+        self.pending.clear();
         self.ready.clear();
         self.links.clear();
 
@@ -169,8 +177,8 @@ impl Producer {
                 }
             }
 
-            let obstacle = queue.attempt().obstacle.take();
-            let cause = obstacle.unwrap_or_else(|| ErrorCode::REQUEST_TIMED_OUT.into());
+            let last_error = queue.attempt().last_error.take();
+            let cause = last_error.unwrap_or_else(|| ErrorCode::REQUEST_TIMED_OUT.into());
             self.fail(&partition.clone(), Error::TimedOut { partition, cause });
         }
     }

@@ -1,4 +1,5 @@
-//! What a producer's caller chooses, and what its properties say.
+//! The producer's configuration. The caller chooses the [`Options`], and `Settings` combines them with the client's
+//! properties.
 
 use std::time::Duration;
 
@@ -10,49 +11,56 @@ use super::request::Acks;
 use crate::admin::Admin;
 use crate::props::Properties;
 
-/// The size up to which batches share a request, without `max.request.size`. Some hosted services close the connection
-/// at a request that is slightly below Java's default of 1 MiB.
+/// The size limit of a request if `max.request.size` is not set. Some hosted services close the connection on a request
+/// that is slightly below Java's default of 1 MiB.
 const REQUEST_BYTES: usize = 1_040_000;
 /// How long a topic or a partition may take to reach all brokers.
 pub(super) const PROPAGATION_TIME: Duration = Duration::from_secs(10);
 
+/// Where a producer gets its producer id and sequence numbers from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Identity {
-    /// An idempotent producer, unless `enable.idempotence` is off. It takes a new id if a broker has forgotten it.
+    /// The producer requests its own id, unless `enable.idempotence` is off. It requests a new id if a broker has lost
+    /// its state.
     #[default]
     Own,
+    /// A transactional producer with this transactional id.
     Transactional(String),
-    /// The caller gives each partition its numbers, with [`super::Producer::resume`]. They are never replaced.
+    /// The caller sets each partition's id and sequence with [`super::Producer::resume`]. The producer never replaces
+    /// them.
     Given,
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     pub identity: Identity,
-    /// How long a batch is tried. By default `delivery.timeout.ms`, or else the timeout of the client's calls.
+    /// How long a batch is retried. By default `delivery.timeout.ms`, or else the client's API timeout.
     pub timeout: Option<Duration>,
-    /// Lets brokers with `auto.create.topics.enable` create a topic that is missing, and waits so long for it.
+    /// If set, brokers with `auto.create.topics.enable` may create a missing topic, and the producer waits this long
+    /// for it.
     pub creates_topics: Option<Duration>,
-    /// Whether the records of an outbox go to the new topic if theirs was deleted and created again. Otherwise they fail.
+    /// Whether the records of an outbox go to the new topic if theirs was deleted and created again. Otherwise they
+    /// fail.
     pub follows_recreated: bool,
-    /// A batch is then written or refused as a whole.
+    /// Forbids splitting, so that each batch is written or refused as a whole.
     pub keeps_batches_whole: bool,
-    /// For producers that share what they know about topics.
+    /// Lets several producers share their topic lookups.
     pub destinations: Option<Destinations>,
 }
 
+/// Whether a missing topic may be auto-created, and how long the producer waits for it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MissingTopics {
     pub creates: bool,
-    pub patience: Duration,
+    pub timeout: Duration,
 }
 
 /// What limits the requests to one leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pacing {
-    /// Their size and their bytes in flight follow the speed of the link.
+    /// The size of requests and the bytes in flight adapt to the speed of the link.
     ByLink,
-    /// As in Java: `max.in.flight.requests.per.connection` of them, each of up to `max.request.size`.
+    /// As in Java: up to `max.in.flight.requests.per.connection` requests, each of up to `max.request.size`.
     ByRequests,
 }
 
@@ -60,16 +68,18 @@ pub(super) enum Pacing {
 pub(super) struct Settings {
     pub identity: Identity,
     pub is_idempotent: bool,
-    /// Only a stream and a load test change this and `max_retries`, because the services rely on their writes.
+    /// Only `stream` and `native` change `acks` and `max_retries`. The services keep the defaults, because they rely on
+    /// their writes being durable.
     pub acks: Acks,
     pub max_retries: u32,
     pub timeout: Duration,
     pub missing_topics: MissingTopics,
     pub follows_recreated: bool,
+    /// Whether the producer may split a batch.
     pub splits: bool,
     /// Whether a batch with invalid records fails as a whole, for a caller that removes them and pushes it again.
     pub returns_invalid_batches: bool,
-    /// Batches per partition.
+    /// The most batches in flight for one partition.
     pub max_in_flight: usize,
     pub pacing: Pacing,
     pub request_timeout: Duration,
@@ -92,7 +102,7 @@ fn is_true(value: &str) -> bool {
 
 pub(super) fn millis(admin: &Admin, key: &str) -> Option<Duration> {
     let ms: u64 = admin.property(key)?.parse().ok()?;
-    // 35 years. Some systems cannot add much more to the time.
+    // The limit is 35 years, because some systems cannot add much more to the current time.
     Some(Duration::from_millis(ms.min(1 << 40)))
 }
 
@@ -119,7 +129,7 @@ impl Settings {
             timeout: timeout.unwrap_or(admin.timeout()),
             missing_topics: MissingTopics {
                 creates: options.creates_topics.is_some(),
-                patience: options.creates_topics.unwrap_or(PROPAGATION_TIME),
+                timeout: options.creates_topics.unwrap_or(PROPAGATION_TIME),
             },
             follows_recreated: options.follows_recreated,
             splits: !options.keeps_batches_whole,
@@ -135,6 +145,7 @@ impl Settings {
         }
     }
 
+    /// Whether the producer may replace its producer id with a new one.
     pub fn renews_ids(&self) -> bool {
         self.identity == Identity::Own
     }

@@ -35,7 +35,7 @@ pub struct TopicStatistics {
 /// All statistics of a producer.
 #[derive(Clone, Debug, Default)]
 pub struct Statistics {
-    /// How often librdkafka has reported them.
+    /// How many times librdkafka has reported statistics.
     pub reports: u64,
     /// By node id. Bootstrap servers have the id -1.
     pub nodes: BTreeMap<i32, NodeStatistics>,
@@ -47,20 +47,20 @@ pub struct Statistics {
 impl Statistics {
     /// Returns the sum of all connections.
     pub fn all_nodes(&self) -> NodeStatistics {
-        let mut all = NodeStatistics::default();
+        let mut total = NodeStatistics::default();
         for node in self.nodes.values() {
-            all.connects += node.connects;
-            all.disconnects += node.disconnects;
-            all.requests += node.requests;
-            all.request_bytes += node.request_bytes;
-            all.responses += node.responses;
-            all.response_bytes += node.response_bytes;
-            all.in_flight += node.in_flight;
-            all.latency_us.merge(&node.latency_us);
-            all.queue_us.merge(&node.queue_us);
-            all.throttle_ms.merge(&node.throttle_ms);
+            total.connects += node.connects;
+            total.disconnects += node.disconnects;
+            total.requests += node.requests;
+            total.request_bytes += node.request_bytes;
+            total.responses += node.responses;
+            total.response_bytes += node.response_bytes;
+            total.in_flight += node.in_flight;
+            total.latency_us.merge(&node.latency_us);
+            total.queue_us.merge(&node.queue_us);
+            total.throttle_ms.merge(&node.throttle_ms);
         }
-        all
+        total
     }
 
     /// Returns the number of open connections.

@@ -1,4 +1,5 @@
-//! A producer's id, and its transactions. They are those before KIP-890, which all brokers take.
+//! Gets a producer's id, and commits its transactions. They use the protocol from before KIP-890, which all brokers
+//! support.
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
@@ -15,7 +16,7 @@ pub(super) async fn new_id(admin: &Admin) -> Result<ProducerId, Error> {
 }
 
 /// The id that a producer starts with, if it needs one.
-pub(super) async fn identify(admin: &Admin, settings: &Settings) -> Result<Option<ProducerId>, Error> {
+pub(super) async fn initial_id(admin: &Admin, settings: &Settings) -> Result<Option<ProducerId>, Error> {
     match &settings.identity {
         Identity::Own if settings.is_idempotent => new_id(admin).await.map(Some),
         Identity::Own | Identity::Given => Ok(None),
@@ -34,7 +35,8 @@ fn refusal(transactional_id: &str, cause: ApiError) -> Error {
     }
 }
 
-/// What calls to the coordinator need.
+/// What a request to the transaction coordinator needs. It owns its data, so that a pending request does not borrow the
+/// producer.
 pub(super) struct Transaction {
     admin: Admin,
     transactional_id: String,
@@ -70,7 +72,8 @@ impl Producer {
         })
     }
 
-    /// After an error that is not about a record, such a producer has to be replaced, which aborts its transaction.
+    /// Whether the producer has a transactional id. After any error that is not about a record, the caller has to
+    /// replace a transactional producer, which aborts its transaction.
     pub fn is_transactional(&self) -> bool {
         self.settings.transactional_id().is_some()
     }
@@ -113,9 +116,11 @@ impl Producer {
         async move {
             let no_id = || refused(ApiError::config("offsets need a transactional id"));
             let transaction = self.transaction().ok_or_else(no_id)?;
+
             let admin = &transaction.admin;
             let added = admin.add_offsets_with_metadata(transaction.transactor(), group, offsets, metadata);
             added.await.map_err(refused)?;
+
             transaction.commit().await?;
             self.partitions_in_transaction.clear();
             Ok(())

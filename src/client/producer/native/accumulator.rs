@@ -1,5 +1,5 @@
-//! The batches that wait for a request, and the partition of each record (Kafka: `RecordAccumulator`,
-//! `BuiltInPartitioner`).
+//! Chooses the partition of each record, and collects the records into batches until the sender drains them (Kafka:
+//! `RecordAccumulator`, `BuiltInPartitioner`).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,12 +17,12 @@ use crate::producer::partition_of;
 /// memory that records which compress very well can take.
 const MAX_UNCOMPRESSED_BYTES: usize = 2 << 20;
 
-/// The partitions that have no leader are drained together, as if they had this one.
+/// A placeholder broker id, so that the partitions without a leader are drained together.
 pub(super) const NO_LEADER: i32 = -1;
 
 pub(super) enum Content {
     Open(RecordBatchBuilder),
-    /// The application's thread compresses it, without holding the lock.
+    /// The application's thread is compressing the batch, without holding the lock.
     Closing,
     Closed(Bytes),
 }
@@ -30,7 +30,7 @@ pub(super) enum Content {
 pub(super) struct Batch {
     pub content: Content,
     pub created: Instant,
-    /// Its share of `buffer.memory`. As in Java, that is at least `batch.size`, however few records it has.
+    /// The batch's share of `buffer.memory`. As in Java, that is at least `batch.size`, however few records it has.
     pub reserved_bytes: usize,
     pub runs: Vec<Run>,
 }
@@ -53,7 +53,7 @@ pub(super) struct RequestSize {
 
 #[derive(Default)]
 pub(super) struct Drained {
-    /// With their partitions. They make up at most one request for each leader.
+    /// The batches with their partitions. They make up at most one request for each leader.
     pub batches: Vec<(usize, Batch)>,
     /// When the next batch that could be sent has lingered long enough.
     pub next_due: Option<Instant>,
@@ -63,15 +63,16 @@ pub(super) struct Accumulator {
     settings: Arc<Settings>,
     topic: Arc<Topic>,
     queues: Vec<VecDeque<Batch>>,
-    /// The partitions with batches. One that is drained moves to the back, so that full requests starve none.
+    /// The partitions that have batches. A drained partition moves to the back, so that full requests starve no
+    /// partition.
     waiting: VecDeque<usize>,
     longest_queue: usize,
-    /// Where the records go that may go anywhere, and how many bytes of them it has got.
+    /// The partition for records that are not partitioned by key, and how many bytes of them it has received.
     sticky_partition: usize,
     sticky_bytes: usize,
     /// The expected size of a batch after compression, as a share of its size before.
     compression_ratio: f32,
-    /// Of all batches that have no outcome yet, also those in flight.
+    /// The memory reserved for all batches without an outcome, including those in flight.
     pub reserved_bytes: usize,
     pub pending_records: usize,
     /// Set while the application waits for a flush or for memory. Batches then do not linger.
@@ -100,7 +101,8 @@ impl Accumulator {
     }
 
     pub fn set_topic(&mut self, topic: Arc<Topic>) {
-        // A topic that was created again may have fewer partitions. The batches of the others fail when they are sent.
+        // A topic that was created again may have fewer partitions. The queues of the removed partitions stay, and
+        // their batches fail when they are sent.
         let partitions = topic.leaders.len().max(self.queues.len());
         self.queues.resize_with(partitions, VecDeque::new);
         self.topic = topic;
@@ -128,8 +130,8 @@ impl Accumulator {
             return self.sticky_partition;
         }
 
-        // A partition keeps the records until it has had `batch.size` of them. To leave no batch half empty, it may get
-        // up to twice as much (KIP-794).
+        // The sticky partition changes after it has received `batch.size` bytes. To leave no batch half empty, it may
+        // receive up to twice as much (KIP-794).
         let batch_bytes = self.settings.batch_bytes;
         let may_switch = self.sticky_bytes >= batch_bytes
             && (self.sticky_bytes >= 2 * batch_bytes || self.open_batch(self.sticky_partition).is_none());
@@ -152,14 +154,15 @@ impl Accumulator {
             };
 
             let is_available = !has_leaders || self.leader(self.sticky_partition) != NO_LEADER;
-            if is_available && !self.is_passed_over(self.sticky_partition) {
+            if is_available && !self.should_redraw(self.sticky_partition) {
                 return;
             }
         }
     }
 
-    /// Draws whether to choose again. The longer its queue is, the less likely a partition is to be taken.
-    fn is_passed_over(&self, partition: usize) -> bool {
+    /// Decides at random whether to reject a partition and draw another. The longer the partition's queue is, the more
+    /// likely it is to be rejected.
+    fn should_redraw(&self, partition: usize) -> bool {
         let is_adaptive = self.settings.avoids_long_queues && self.settings.partitioning != Partitioning::RoundRobin;
         let queued = self.queues[partition].len().min(self.longest_queue);
 
@@ -183,8 +186,8 @@ impl Accumulator {
         }
     }
 
-    /// The estimate improves slowly and deteriorates quickly, so that few batches turn out too large (Kafka:
-    /// `CompressionRatioEstimator`).
+    /// Updates the expected compression ratio. The estimate improves slowly and deteriorates quickly, so that few
+    /// batches turn out too large (Kafka: `CompressionRatioEstimator`).
     pub fn note_compression(&mut self, uncompressed_bytes: usize, compressed_bytes: usize) {
         let observed = compressed_bytes as f32 / uncompressed_bytes as f32;
         let step = if observed > self.compression_ratio {
@@ -221,7 +224,8 @@ impl Accumulator {
     }
 
     pub fn finish_closing(&mut self, partition: usize, bytes: Bytes) {
-        // Only the caller adds batches. The one that is closing is gone if it has expired or was withdrawn.
+        // Only the calling thread adds batches, so the last batch is the one that is closing. The queue is empty if
+        // that batch has expired or was withdrawn meanwhile.
         if let Some(batch) = self.queues[partition].back_mut() {
             batch.content = Content::Closed(bytes);
         }
@@ -286,17 +290,17 @@ impl Accumulator {
             let request = requests.iter_mut().find(|request| request.leader == leader);
             let batch_bytes = self.sendable_bytes(partition, pipeline);
 
-            match request.zip(batch_bytes) {
-                Some((request, bytes))
-                    if request.bytes == 0 || request.bytes + bytes + limit.overhead_per_batch <= limit.bytes =>
-                {
-                    request.bytes += bytes + limit.overhead_per_batch;
-                    drained
-                        .batches
-                        .extend(self.queues[partition].pop_front().map(|batch| (partition, batch)));
-                    served.push(partition);
+            if let Some(request) = request
+                && let Some(bytes) = batch_bytes
+                && request.has_room(bytes, limit)
+            {
+                request.bytes += bytes + limit.overhead_per_batch;
+                if let Some(batch) = self.queues[partition].pop_front() {
+                    drained.batches.push((partition, batch));
                 }
-                _ => self.waiting.push_back(partition),
+                served.push(partition);
+            } else {
+                self.waiting.push_back(partition);
             }
         }
 
@@ -305,6 +309,7 @@ impl Accumulator {
         drained
     }
 
+    /// Returns an empty request for each leader that is ready. Sets `next_due` to when the next batch ends its linger.
     fn ready_leaders(&mut self, pipeline: &impl Pipeline, next_due: &mut Option<Instant>) -> Vec<Request> {
         let now = Instant::now();
         let mut requests = Vec::<Request>::new();
@@ -344,13 +349,13 @@ impl Accumulator {
         pipeline.is_open(partition).then_some(bytes)
     }
 
-    /// Takes the batches that are due to be given up. It is called for the oldest first.
-    pub fn take_if(&mut self, is_due: impl Fn(&Batch) -> bool) -> Vec<Batch> {
+    /// Removes and returns the batches at the front of each queue for which `should_take` returns true.
+    pub fn take_if(&mut self, should_take: impl Fn(&Batch) -> bool) -> Vec<Batch> {
         let mut taken = Vec::new();
 
         self.waiting.retain(|&partition| {
             let queue = &mut self.queues[partition];
-            let count = queue.iter().take_while(|batch| is_due(batch)).count();
+            let count = queue.iter().take_while(|batch| should_take(batch)).count();
 
             taken.extend(queue.drain(..count));
             !queue.is_empty()
@@ -363,6 +368,13 @@ impl Accumulator {
 struct Request {
     leader: i32,
     bytes: usize,
+}
+
+impl Request {
+    /// An empty request takes a batch of any size.
+    fn has_room(&self, batch_bytes: usize, limit: RequestSize) -> bool {
+        self.bytes == 0 || self.bytes + batch_bytes + limit.overhead_per_batch <= limit.bytes
+    }
 }
 
 #[cfg(test)]

@@ -1,8 +1,9 @@
-//! kt's producer, made to batch and pipeline as Java's `KafkaProducer` does, so that a load test predicts a Java
-//! application.
+//! A producer for load tests. It batches and pipelines as Java's `KafkaProducer` does, so that a test predicts the
+//! performance of a Java application.
 //!
-//! As in Java, the application's thread appends records to the `accumulator`, and a `sender` thread drains it. Sequence
-//! numbers, retries and transactions are those of [`Producer`].
+//! As in Java, the application's thread appends records to the `accumulator`, and a `sender` thread drains it. The
+//! sender passes the batches to a [`Producer`], which handles sequence numbers, retries and transactions. `settings`
+//! reads Java's producer properties.
 
 mod accumulator;
 mod sender;
@@ -37,7 +38,8 @@ use crate::{ConnectConfig, allocator, config_def};
 
 /// What a record takes in a batch besides its key, value and headers: its length, attributes, time and offset.
 const TYPICAL_RECORD_OVERHEAD: usize = 6;
-/// A leader that does not accept a connection within this time is left to the first batch for it.
+/// How long the producer waits for its initial connection to a leader. After that, the first batch for the leader
+/// connects.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// What the application's thread and the sender share.
@@ -53,7 +55,7 @@ struct Shared {
 }
 
 impl Shared {
-    /// The caller must not hold the accumulator's lock.
+    /// Encodes and compresses a batch. The caller must not hold the accumulator's lock.
     fn build(&self, builder: RecordBatchBuilder) -> Bytes {
         let uncompressed_bytes = builder.estimated_size();
         let bytes = builder.build_without_checksum();
@@ -70,7 +72,7 @@ impl Shared {
         self.settings.batch_options.compression != Compression::None
     }
 
-    /// To be called after these records have been reported, because a flush ends with it.
+    /// Frees the buffer space of finished records. Report them first, because this call can end a flush.
     fn release(&self, records: usize, reserved_bytes: usize) {
         let mut accumulator = self.accumulator.lock();
         accumulator.pending_records -= records;
@@ -93,7 +95,8 @@ impl std::fmt::Debug for NativeProducer {
 }
 
 impl NativeProducer {
-    /// Waits for the topic, gets a producer id, and connects to the leaders. `props` have been validated as a producer's.
+    /// Waits for the topic, gets a producer id, and connects to the leaders. `props` have been validated as a
+    /// producer's.
     ///
     /// # Errors
     /// The topic does not appear within `max.block.ms`, access is denied, or the cluster gives no producer id.
@@ -139,14 +142,15 @@ impl NativeProducer {
         })
     }
 
-    /// Returns the partition whose open batch can take the record. `size` is Java's upper bound for a batch of only it.
+    /// Chooses a record's partition, and makes sure that its open batch has room for the record. `size` is Java's upper
+    /// bound for a batch of only this record. Sets `wake_sender` if it closes or adds a batch.
     #[inline]
-    fn place(
+    fn reserve_space(
         &self,
         accumulator: &mut MutexGuard<'_, Accumulator>,
         record: &Record<'_>,
         size: usize,
-        has_news: &mut bool,
+        wake_sender: &mut bool,
     ) -> Result<usize, ApiError> {
         let record_bytes = size - record_size::OVERHEAD + TYPICAL_RECORD_OVERHEAD;
 
@@ -155,8 +159,9 @@ impl NativeProducer {
             if accumulator.fits(partition, record_bytes) {
                 return Ok(partition);
             }
-            *has_news = true;
+            *wake_sender = true;
 
+            // If the partition has no open batch, start one.
             let Some(full) = accumulator.begin_closing(partition) else {
                 let reserved_bytes = size.max(self.shared.settings.batch_bytes);
                 self.wait_for_memory(accumulator, reserved_bytes)?;
@@ -164,15 +169,17 @@ impl NativeProducer {
                 return Ok(partition);
             };
 
-            // Closing a batch may end the stay on its partition, so the next round chooses again.
-            let bytes = match self.shared.is_compressing() {
-                true => MutexGuard::unlocked(accumulator, || self.shared.build(full)),
-                false => full.build_without_checksum(),
+            // The open batch is full. Closing it may switch the sticky partition, so the loop then chooses again.
+            let bytes = if self.shared.is_compressing() {
+                MutexGuard::unlocked(accumulator, || self.shared.build(full))
+            } else {
+                full.build_without_checksum()
             };
             accumulator.finish_closing(partition, bytes);
         }
     }
 
+    /// Blocks for up to `max.block.ms` until `buffer.memory` has room for `bytes`.
     fn wait_for_memory(&self, accumulator: &mut MutexGuard<'_, Accumulator>, bytes: usize) -> Result<(), ApiError> {
         let settings = &self.shared.settings;
         let is_full =
@@ -196,8 +203,8 @@ impl NativeProducer {
         Ok(())
     }
 
-    /// Returns `None` if the sender has ended.
-    fn ask<T>(&self, command: fn(oneshot::Sender<T>) -> Command) -> Option<T> {
+    /// Sends a command to the sender thread, and blocks until it replies. Returns `None` if the thread has ended.
+    fn send_command<T>(&self, command: fn(oneshot::Sender<T>) -> Command) -> Option<T> {
         let (reply, replied) = oneshot::channel();
         self.commands.send(command(reply)).ok()?;
 
@@ -209,14 +216,14 @@ impl BurstProducer for NativeProducer {
     fn send_burst(&self, burst: &Burst<'_>) {
         let limits = self.shared.settings.limits;
         let timestamp_ms = now_ms();
-        let mut has_news = false;
+        let mut wake_sender = false;
         let mut accumulator = self.shared.accumulator.lock();
 
         for record in burst.records() {
             let size = record_size::of_parts(record.key, record.value, record.headers);
             let placed = match limits.error(size) {
                 Some(too_large) => Err(too_large),
-                None => self.place(&mut accumulator, &record, size, &mut has_news),
+                None => self.reserve_space(&mut accumulator, &record, size, &mut wake_sender),
             };
 
             match placed {
@@ -230,7 +237,7 @@ impl BurstProducer for NativeProducer {
         drop(accumulator);
 
         // Records that only join an open batch change nothing for the sender.
-        if has_news {
+        if wake_sender {
             self.shared.has_work.notify_one();
         }
     }
@@ -245,7 +252,7 @@ impl BurstProducer for NativeProducer {
         accumulator.is_urgent = false;
     }
 
-    /// The first batch begins the transaction.
+    /// Does nothing, because the first batch begins the transaction.
     fn begin_transaction(&self) -> Result<(), ApiError> {
         Ok(())
     }
@@ -253,7 +260,7 @@ impl BurstProducer for NativeProducer {
     fn commit_transaction(&self) -> Result<(), ApiError> {
         self.flush();
 
-        let committed = self.ask(Command::Commit);
+        let committed = self.send_command(Command::Commit);
         committed.unwrap_or_else(|| Err(ApiError::kafka("The producer's thread has stopped.")))
     }
 
@@ -271,7 +278,7 @@ impl BurstProducer for NativeProducer {
     }
 
     fn statistics(&self) -> Statistics {
-        self.ask(Command::Statistics).unwrap_or_default()
+        self.send_command(Command::Statistics).unwrap_or_default()
     }
 
     fn backlog(&self) -> Backlog {
@@ -306,9 +313,9 @@ async fn start_producer(admin: Admin, settings: &Settings) -> Result<Producer, A
     Ok(producer)
 }
 
-/// Keeps the handshakes out of the latency of the first records.
+/// Connects to all leaders in advance, so that the handshakes do not count in the latency of the first records.
 async fn connect_to_leaders(admin: &Admin, topic: &Topic) {
-    let mut leaders = Vec::from_iter(topic.leaders.iter().flatten().map(|leader| leader.broker));
+    let mut leaders: Vec<_> = topic.leaders.iter().flatten().map(|leader| leader.broker).collect();
     leaders.sort_unstable();
     leaders.dedup();
 

@@ -25,15 +25,16 @@ const EXPIRY_INTERVAL: Duration = Duration::from_millis(250);
 const UNACKNOWLEDGED_METADATA_AGE: Duration = Duration::from_secs(1);
 const MIN_METADATA_AGE: Duration = Duration::from_millis(100);
 
+/// A message from the application's thread to the sender.
 pub(super) enum Command {
-    /// All records must have their outcomes.
+    /// Commits the transaction. All records must have their outcomes.
     Commit(oneshot::Sender<Result<(), ApiError>>),
     Statistics(oneshot::Sender<Statistics>),
     /// Fails all records.
     Discard,
 }
 
-/// A batch that the producer has.
+/// A batch that has been passed to the producer, and is not finished yet.
 struct Pushed {
     partition: usize,
     reserved_bytes: usize,
@@ -46,7 +47,7 @@ pub(super) struct Sender {
     shared: Arc<Shared>,
     topic: Arc<str>,
     pushed: HashMap<BatchId, Pushed>,
-    /// By partition: how many batches the producer has.
+    /// The number of such batches for each partition.
     pushed_counts: Vec<usize>,
     /// The first failure of a record in the open transaction.
     transaction_error: Option<ApiError>,
@@ -64,7 +65,7 @@ impl Pipeline for Sender {
             return true;
         }
 
-        let queue = self.producer.queues.get(&self.name(partition));
+        let queue = self.producer.queues.get(&self.topic_partition(partition));
         queue.is_none_or(|queue| queue.is_open(self.producer.settings.max_in_flight))
     }
 }
@@ -83,13 +84,13 @@ impl Sender {
         }
     }
 
-    fn name(&self, partition: usize) -> TopicPartition {
+    fn topic_partition(&self, partition: usize) -> TopicPartition {
         TopicPartition::new(self.topic.clone(), partition as i32)
     }
 
     pub async fn run(mut self, mut commands: mpsc::UnboundedReceiver<Command>) {
         let shared = self.shared.clone();
-        let mut renewal = self.renew_metadata();
+        let mut metadata_refresh = self.refresh_metadata();
         let mut expiry = tokio::time::interval(EXPIRY_INTERVAL);
 
         loop {
@@ -98,14 +99,14 @@ impl Sender {
             tokio::select! {
                 biased;
                 command = commands.recv() => match command {
-                    Some(command) => self.obey(command).await,
+                    Some(command) => self.handle_command(command).await,
                     None => return,
                 },
                 _ = expiry.tick() => self.expire(),
-                () = &mut renewal => renewal = self.renew_metadata(),
+                () = &mut metadata_refresh => metadata_refresh = self.refresh_metadata(),
                 progress = self.producer.next(), if !self.producer.is_idle() => {
                     if let Progress::Done(outcomes) = progress {
-                        self.conclude(outcomes);
+                        self.report_outcomes(outcomes);
                     }
                 }
                 () = shared.has_work.notified() => {}
@@ -114,18 +115,18 @@ impl Sender {
         }
     }
 
-    /// Renews the metadata before it is too old, so that no batch has to wait for it.
-    fn renew_metadata(&self) -> BoxFuture<'static, ()> {
+    /// Refreshes the metadata before it is too old, so that no batch has to wait for it.
+    fn refresh_metadata(&self) -> BoxFuture<'static, ()> {
         let settings = &self.shared.settings;
         let age = match settings.acks {
             Acks::None => UNACKNOWLEDGED_METADATA_AGE,
             Acks::Leader | Acks::InSyncReplicas => (settings.metadata_max_age / 2).max(MIN_METADATA_AGE),
         };
 
-        self.producer.destinations.renew_after(&self.topic, age)
+        self.producer.destinations.refresh_after(&self.topic, age)
     }
 
-    /// Sends requests while leaders are ready. Returns when the next one will be.
+    /// Sends requests until no leader is ready. Returns when the next batch will have lingered long enough.
     fn send_ready(&mut self) -> Option<Instant> {
         let request_bytes = self.shared.settings.limits.max_request_size();
         let limit = RequestSize {
@@ -150,7 +151,8 @@ impl Sender {
                 self.push(partition, batch);
             }
 
-            // The producer makes one request of all that it has for a leader, so it must do so before the next drain.
+            // The producer puts all the batches that it has for a leader into one request. Dispatching before the next
+            // drain keeps each drain a request of its own, as in Java.
             self.producer.dispatch();
             self.producer.numbered.clear();
         }
@@ -173,7 +175,7 @@ impl Sender {
         }
         self.pushed_counts[partition] += 1;
 
-        let id = self.producer.push(&self.name(partition), bytes);
+        let id = self.producer.push(&self.topic_partition(partition), bytes);
         let pushed = Pushed {
             partition,
             reserved_bytes: batch.reserved_bytes,
@@ -182,7 +184,7 @@ impl Sender {
         self.pushed.insert(id, pushed);
     }
 
-    fn conclude(&mut self, outcomes: Vec<Outcome>) {
+    fn report_outcomes(&mut self, outcomes: Vec<Outcome>) {
         let mut records = 0;
         let mut bytes = 0;
 
@@ -221,11 +223,12 @@ impl Sender {
 
     fn expire(&mut self) {
         let timeout = self.shared.settings.delivery_timeout;
-        self.give_up(|batch| batch.created.elapsed() >= timeout);
+        self.fail_queued(|batch| batch.created.elapsed() >= timeout);
     }
 
-    fn give_up(&mut self, is_due: impl Fn(&Batch) -> bool) {
-        let batches = self.shared.accumulator.lock().take_if(is_due);
+    /// Fails the selected batches that are still in the accumulator, as expired.
+    fn fail_queued(&mut self, should_fail: impl Fn(&Batch) -> bool) {
+        let batches = self.shared.accumulator.lock().take_if(should_fail);
 
         for batch in batches {
             self.fail(&batch.runs, expired());
@@ -233,8 +236,8 @@ impl Sender {
         }
     }
 
-    /// A caller that has stopped waiting needs no reply.
-    async fn obey(&mut self, command: Command) {
+    /// A reply that cannot be sent is dropped, because the caller has stopped waiting for it.
+    async fn handle_command(&mut self, command: Command) {
         match command {
             Command::Commit(reply) => {
                 let committed = match self.transaction_error.clone() {
@@ -249,13 +252,13 @@ impl Sender {
             }
             Command::Discard => {
                 self.producer.time_out();
-                self.give_up(|_| true);
+                self.fail_queued(|_| true);
             }
         }
     }
 
-    /// A broker handles the requests of a connection in order. So after one more response, it has read all records that
-    /// were sent with `acks=0`, and closing the connection loses none.
+    /// With `acks=0`, waits until the leaders have read all records, so that closing the connections loses none. A
+    /// broker handles the requests of a connection in order, so the response to one more request proves that.
     async fn await_unacknowledged(&mut self) {
         if self.shared.settings.acks == Acks::None {
             let admin = self.producer.admin.once();
@@ -292,7 +295,7 @@ pub(super) fn count_records(runs: &[Run]) -> usize {
     runs.iter().map(|run| run.records).sum()
 }
 
-/// Removes so many records from the front.
+/// Removes and returns the first `count` records of `runs`.
 fn take_records(runs: &mut Vec<Run>, mut count: usize) -> Vec<Run> {
     if count >= count_records(runs) {
         return std::mem::take(runs);

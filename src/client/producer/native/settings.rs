@@ -1,4 +1,4 @@
-//! What the native producer makes of Java's producer properties.
+//! Reads the native producer's settings from Java's producer properties, with Java's defaults.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! The batches of a topic that still take records, and those that are being compressed.
+//! Collects a stream's records into one open batch for each partition, and compresses the closed batches on blocking
+//! threads. It also counts the buffered bytes, and remembers the line number of every record that has no outcome yet.
 
 use std::collections::VecDeque;
 
@@ -11,15 +12,16 @@ use kt_formats::record::{BatchOptions, Compression, RecordBatchBuilder};
 /// How much one thread compresses at a time. A single small batch would not be worth waking it.
 const TASK_BYTES: usize = 256 << 10;
 
+/// The buffered records of one partition.
 #[derive(Default)]
-struct Slot {
+struct PartitionState {
     open: Option<RecordBatchBuilder>,
     /// The size that the next batch will probably have.
     expected_bytes: usize,
-    /// Of the records that are closed, and have no outcome yet.
+    /// The number and the size of the records in closed batches that have no outcome yet.
     closed_records: usize,
     closed_bytes: usize,
-    /// How many of those records the producer has.
+    /// How many of the closed records have been passed to the producer.
     pushed_records: usize,
     /// The line numbers of all records without an outcome, in their order.
     lines: VecDeque<u64>,
@@ -28,11 +30,12 @@ struct Slot {
 pub(super) struct Batches {
     compression: Compression,
     batch_bytes: usize,
-    slots: Vec<Slot>,
+    partitions: Vec<PartitionState>,
     pub open_bytes: usize,
     pub closed_bytes: usize,
-    /// With their partitions.
+    /// The closed batches that have not been built yet, with their partitions.
     closed: VecDeque<(i32, RecordBatchBuilder)>,
+    /// The running compression tasks.
     building: FuturesOrdered<BoxFuture<'static, Vec<(i32, Bytes)>>>,
     threads: usize,
 }
@@ -42,7 +45,7 @@ impl Batches {
         Self {
             compression,
             batch_bytes,
-            slots: Vec::new(),
+            partitions: Vec::new(),
             open_bytes: 0,
             closed_bytes: 0,
             closed: VecDeque::new(),
@@ -54,7 +57,8 @@ impl Batches {
         }
     }
 
-    /// Lets `write` append a record of at most `size` bytes. Returns how many it has taken.
+    /// Calls `write` to append a record of at most `size` bytes to the partition's batch. Returns the bytes that it has
+    /// added.
     #[inline]
     pub fn append(
         &mut self,
@@ -64,80 +68,88 @@ impl Batches {
         write: impl FnOnce(&mut RecordBatchBuilder),
     ) -> usize {
         let index = partition as usize;
-        if index >= self.slots.len() {
-            self.slots.resize_with(index + 1, Slot::default);
+        if index >= self.partitions.len() {
+            self.partitions.resize_with(index + 1, PartitionState::default);
         }
-        if self.slots[index]
-            .open
-            .as_ref()
-            .is_some_and(|open| open.estimated_size() + size > self.batch_bytes)
-        {
+
+        let open = self.partitions[index].open.as_ref();
+        if open.is_some_and(|open| open.estimated_size() + size > self.batch_bytes) {
             self.close(index);
         }
-        let slot = &mut self.slots[index];
-        slot.lines.push_back(line);
 
-        let before = slot.open.as_ref().map_or(0, RecordBatchBuilder::estimated_size);
-        let open = slot.open.get_or_insert_with(|| {
+        let state = &mut self.partitions[index];
+        state.lines.push_back(line);
+
+        let before = state.open.as_ref().map_or(0, RecordBatchBuilder::estimated_size);
+        let open = state.open.get_or_insert_with(|| {
             RecordBatchBuilder::new(BatchOptions {
                 compression: self.compression,
                 ..BatchOptions::default()
             })
-            .with_capacity(slot.expected_bytes)
+            .with_capacity(state.expected_bytes)
         });
         write(open);
-        self.open_bytes += open.estimated_size() - before;
-        open.estimated_size() - before
+
+        let added = open.estimated_size() - before;
+        self.open_bytes += added;
+        added
     }
 
     fn close(&mut self, index: usize) {
-        let slot = &mut self.slots[index];
-        let Some(open) = slot.open.take() else { return };
+        let state = &mut self.partitions[index];
+        let Some(open) = state.open.take() else { return };
+
         let bytes = open.estimated_size();
-        slot.expected_bytes = self.batch_bytes.min(bytes + bytes / 4);
-        slot.closed_records += open.record_count() as usize;
-        slot.closed_bytes += bytes;
+        state.expected_bytes = self.batch_bytes.min(bytes + bytes / 4);
+        state.closed_records += open.record_count() as usize;
+        state.closed_bytes += bytes;
+
         self.open_bytes -= bytes;
         self.closed_bytes += bytes;
         self.closed.push_back((index as i32, open));
     }
 
-    /// Closes the batches that can be sent at once. The others may as well grow while they wait.
+    /// Closes the open batch of each partition that has no closed batch outstanding. The other open batches would have
+    /// to wait anyway, so they keep growing.
     pub fn close_idle(&mut self) {
-        for index in 0..self.slots.len() {
-            let slot = &mut self.slots[index];
-            if slot.lines.is_empty() {
-                *slot = Slot::default();
-            } else if slot.closed_records == 0 {
+        for index in 0..self.partitions.len() {
+            let state = &mut self.partitions[index];
+            if state.lines.is_empty() {
+                *state = PartitionState::default();
+            } else if state.closed_records == 0 {
                 self.close(index);
             }
         }
     }
 
     pub fn close_all(&mut self) {
-        (0..self.slots.len()).for_each(|index| self.close(index));
+        (0..self.partitions.len()).for_each(|index| self.close(index));
     }
 
     /// The line numbers of a partition's records. The caller removes those that it releases.
     pub fn lines(&mut self, partition: i32) -> &mut VecDeque<u64> {
-        &mut self.slots[partition as usize].lines
+        &mut self.partitions[partition as usize].lines
     }
 
     /// How many of a partition's records the producer has. They are the first of its lines.
     pub fn pushed_records(&mut self, partition: i32) -> &mut usize {
-        &mut self.slots[partition as usize].pushed_records
+        &mut self.partitions[partition as usize].pushed_records
     }
 
     pub fn last_line(&self) -> Option<u64> {
-        self.slots.iter().filter_map(|slot| slot.lines.back()).max().copied()
+        self.partitions
+            .iter()
+            .filter_map(|state| state.lines.back())
+            .max()
+            .copied()
     }
 
-    /// So many closed records have their outcome.
+    /// Frees the buffer space of `records` closed records, estimated from their average size.
     pub fn release(&mut self, partition: i32, records: usize) {
-        let slot = &mut self.slots[partition as usize];
-        let share = (slot.closed_bytes as u64 * records as u64 / slot.closed_records as u64) as usize;
-        slot.closed_records -= records;
-        slot.closed_bytes -= share;
+        let state = &mut self.partitions[partition as usize];
+        let share = (state.closed_bytes as u64 * records as u64 / state.closed_records as u64) as usize;
+        state.closed_records -= records;
+        state.closed_bytes -= share;
         self.closed_bytes -= share;
     }
 
@@ -145,26 +157,36 @@ impl Batches {
         !self.closed.is_empty() || !self.building.is_empty()
     }
 
-    /// The next closed batches, in their order. Cancel safe.
+    /// Returns the next closed batches in order, encoded and compressed. Cancel safe.
     pub async fn built(&mut self) -> Vec<(i32, Bytes)> {
-        let build = |(partition, open): (i32, RecordBatchBuilder)| (partition, open.build_without_checksum());
         if self.compression == Compression::None {
             return self.closed.drain(..).map(build).collect();
         }
+
         while self.building.len() <= self.threads && !self.closed.is_empty() {
-            let (mut task, mut bytes) = (Vec::new(), 0);
-            while bytes < TASK_BYTES
-                && let Some(closed) = self.closed.pop_front()
-            {
-                bytes += closed.1.estimated_size();
-                task.push(closed);
-            }
-            let task = tokio::task::spawn_blocking(move || task.into_iter().map(build).collect());
-            self.building.push_back(
-                task.map(|built| built.expect("compressing into memory does not fail"))
-                    .boxed(),
-            );
+            self.spawn_compression();
         }
         self.building.next().await.unwrap_or_default()
     }
+
+    /// Compresses about [`TASK_BYTES`] of the closed batches on a blocking thread.
+    fn spawn_compression(&mut self) {
+        let mut batches = Vec::new();
+        let mut bytes = 0;
+        while bytes < TASK_BYTES
+            && let Some((partition, builder)) = self.closed.pop_front()
+        {
+            bytes += builder.estimated_size();
+            batches.push((partition, builder));
+        }
+
+        let task = tokio::task::spawn_blocking(move || batches.into_iter().map(build).collect());
+        let built = task.map(|built| built.expect("compressing into memory does not fail"));
+        self.building.push_back(built.boxed());
+    }
+}
+
+/// Leaves out the checksum, which is computed when the producer writes the sequence number into the header.
+fn build((partition, builder): (i32, RecordBatchBuilder)) -> (i32, Bytes) {
+    (partition, builder.build_without_checksum())
 }

@@ -1,8 +1,8 @@
-//! Which records must not be written because an earlier one has failed.
+//! Tracks which records must be held back because an earlier record has failed. A held record fails without being sent.
 //!
-//! The user sends the failed records again in a later run. If a key's newer value were written meanwhile, that retry
-//! would put the older value after it. So a failed delivery stops its partition. A record that is refused for its content
-//! says nothing about the others, and stops only its key.
+//! The user sends the failed records again in a later run. If a key's newer value were written meanwhile, that run
+//! would put the older value after it. So a failed delivery stops the record's whole partition. A record that is
+//! refused for its content says nothing about the other records, and stops only its key.
 
 use std::collections::HashMap;
 
@@ -11,11 +11,12 @@ use crate::error::ApiError;
 /// If more keys are refused, all records are held back, so that memory stays bounded.
 const MAX_KEYS: usize = 100_000;
 
-/// Each value is the line of the first failure.
+/// The partitions and keys that are stopped, each with the line of its first failure. Only later lines are held back.
 #[derive(Debug, Default)]
 pub(super) struct Holds {
     partitions: HashMap<i32, u64>,
     keys: HashMap<Box<[u8]>, u64>,
+    /// Set if every record after this line is held back.
     all: Option<u64>,
     /// Whether the number of partitions has changed, which moves the keys of a stopped partition to any other.
     pub have_keys_moved: bool,
@@ -38,7 +39,8 @@ impl Holds {
         self.all = Some(self.all.map_or(line, |first| first.min(line)));
     }
 
-    /// Returns whether that holds back any records. Those without a key have no order among each other.
+    /// Holds back the later records with this key. Returns false for a null key, because such records have no order to
+    /// keep.
     pub fn stop_key(&mut self, key: Option<&[u8]>, line: u64) -> bool {
         let Some(key) = key else { return false };
 
@@ -54,15 +56,15 @@ impl Holds {
 
     /// Why a record is held back, if it is.
     pub fn reason(&self, partition: i32, key: Option<&[u8]>, line: u64) -> Option<ApiError> {
-        let follows = |failed_line: Option<&u64>| failed_line.is_some_and(|failed_line| *failed_line < line);
+        let is_after = |failed_line: Option<&u64>| failed_line.is_some_and(|failed_line| *failed_line < line);
 
-        let earlier = if follows(self.partitions.get(&partition)) {
+        let earlier = if is_after(self.partitions.get(&partition)) {
             "an earlier record of the partition"
-        } else if follows(key.and_then(|key| self.keys.get(key))) {
+        } else if is_after(key.and_then(|key| self.keys.get(key))) {
             "an earlier record with the same key"
-        } else if key.is_some() && self.have_keys_moved && follows(self.partitions.values().min()) {
+        } else if key.is_some() && self.have_keys_moved && is_after(self.partitions.values().min()) {
             "the number of partitions has changed, and an earlier record"
-        } else if follows(self.all.as_ref()) {
+        } else if is_after(self.all.as_ref()) {
             "an earlier record"
         } else {
             return None;

@@ -1,7 +1,13 @@
-//! Writes records to one topic as they come. It builds their batches in place, so a record costs no allocation.
+//! A producer that takes records one at a time and writes them to one topic, for `kt produce`. It encodes each record
+//! directly into its batch, so a record costs no allocation.
 //!
-//! To a user it is like the producer on librdkafka, with the same settings and errors. It only works while one of its
-//! futures is polled, and all of these are cancel safe.
+//! A stream has the same settings and errors as the producer on librdkafka. It only makes progress while one of its
+//! futures is polled, and all of those futures are cancel safe.
+//!
+//! - `batches` collects the records of each partition, and compresses the closed batches.
+//! - `outcomes` passes those batches to the [`Producer`], and turns its outcomes into a result for each record.
+//! - `holds` knows which records must not be sent after a failure.
+//! - `settings` reads the properties.
 
 mod batches;
 mod holds;
@@ -39,18 +45,20 @@ type Header = (Vec<u8>, Option<Vec<u8>>);
 #[derive(Debug, Default)]
 struct Shared {
     acknowledged: AtomicU64,
-    /// The records without an outcome.
+    /// The number of records without an outcome.
     pending: AtomicU64,
+    /// Tells the stream to fail all those records.
     discard: Notify,
 }
 
-/// What there is once the topic is found.
-struct Link {
+/// The part of a stream that exists once [`Stream::connect`] has found the topic.
+struct Connected {
     producer: Producer,
-    to: Destination,
-    /// Finds new partitions while no record comes, so that the next key does not go by an old count.
-    renewal: BoxFuture<'static, ()>,
-    /// What the current partition still gets of the records that may go anywhere.
+    destination: Destination,
+    /// Refreshes the metadata even while no record comes, so that the next key is not hashed with an outdated partition
+    /// count.
+    metadata_refresh: BoxFuture<'static, ()>,
+    /// How many more bytes of keyless records go to the current sticky partition.
     sticky_bytes: usize,
     /// The topic as of the last refresh.
     last_seen: Arc<Topic>,
@@ -63,19 +71,20 @@ struct Link {
 pub struct Stream {
     settings: Settings,
     topic: Arc<str>,
-    link: Option<Link>,
+    connected: Option<Connected>,
     batches: Batches,
     /// When the open batches have lingered enough.
-    due: Option<Instant>,
+    linger_deadline: Option<Instant>,
     shared: Arc<Shared>,
-    /// They are concluded one at a time, because the failures of a whole buffer would take much memory.
+    /// The producer's outcomes that have not been processed yet. Processing stops at each failure until the caller has
+    /// taken it, because the failures of a whole buffer would take much memory.
     outcomes: VecDeque<Outcome>,
-    /// What has failed, if the records that depend on it are held back.
+    /// The partitions and keys that have failed. `None` unless [`Stream::hold_back_after_failures`] was called.
     holds: Option<Holds>,
-    /// Batches that have to be checked for such records before the producer gets them, with their partitions.
+    /// Batches, with their partitions, that have to be checked against `holds` before the producer gets them.
     unchecked: VecDeque<(i32, Bytes)>,
     failed: Vec<Failure>,
-    /// `None` unless the caller takes them.
+    /// `None` unless [`Stream::keep_receipts`] was called.
     receipts: Option<Vec<Receipt>>,
     failed_partitions: BTreeSet<TopicPartition>,
 }
@@ -88,19 +97,22 @@ impl std::fmt::Debug for Stream {
     }
 }
 
-impl Link {
-    /// Takes what the producer has learned about the topic, and the next partition for records that may go anywhere.
-    fn turn(&mut self, sticky_bytes: usize) {
-        let (known, name) = (&self.producer.destinations, &self.to.name);
-        self.to = known.destination(
-            name.clone(),
-            known.cached(name).unwrap_or_else(|| self.to.topic.clone()),
-        );
+impl Connected {
+    /// Moves on to the next partition for keyless records, using the latest cached metadata.
+    fn switch_sticky_partition(&mut self, sticky_bytes: usize) {
+        let destinations = &self.producer.destinations;
+        let name = &self.destination.name;
+        let topic = destinations
+            .cached(name)
+            .unwrap_or_else(|| self.destination.topic.clone());
+
+        self.destination = destinations.destination(name.clone(), topic);
         self.sticky_bytes = sticky_bytes;
     }
 
+    /// Adopts the latest cached metadata, and notes whether the topic was created again.
     fn refresh(&mut self, batches: &Batches) {
-        if let Some(topic) = self.producer.destinations.cached(&self.to.name) {
+        if let Some(topic) = self.producer.destinations.cached(&self.destination.name) {
             let before = std::mem::replace(&mut self.last_seen, topic.clone());
             if is_other_topic(before.id, topic.id) {
                 self.was_recreated = true;
@@ -109,8 +121,16 @@ impl Link {
                 }
             }
 
-            self.to.topic = topic;
-            if self.to.any >= self.to.topic.partitions() || self.to.topic.leader(self.to.any).is_none() {
+            self.destination.topic = topic;
+
+            // If the sticky partition is gone or has no leader, the next keyless record switches to another.
+            if self.destination.keyless_partition >= self.destination.topic.partitions()
+                || self
+                    .destination
+                    .topic
+                    .leader(self.destination.keyless_partition)
+                    .is_none()
+            {
                 self.sticky_bytes = 0;
             }
         }
@@ -118,14 +138,14 @@ impl Link {
 }
 
 impl Stream {
-    /// Does not connect yet.
+    /// Creates a stream. It does not connect yet.
     pub fn new(settings: Settings, topic: &str) -> Self {
         Self {
             batches: Batches::new(settings.compression, settings.batch_bytes),
             settings,
             topic: topic.into(),
-            link: None,
-            due: None,
+            connected: None,
+            linger_deadline: None,
             shared: Arc::default(),
             outcomes: VecDeque::new(),
             holds: None,
@@ -136,8 +156,8 @@ impl Stream {
         }
     }
 
-    /// Makes a failure final for the records that must not overtake it, so that all failed records can be sent again
-    /// later without changing the order of any key.
+    /// After a record has failed, also fails the later records that must not overtake it. All failed records can then
+    /// be sent again later without changing the order of any key.
     #[doc(hidden)]
     pub fn hold_back_after_failures(&mut self) {
         self.holds = Some(Holds::default());
@@ -176,16 +196,18 @@ impl Stream {
         producer.settings.acks = self.settings.acks;
         producer.settings.max_retries = self.settings.max_retries;
 
-        let to = producer.destination(&self.topic, None).await?;
-        let (partitions, renewal) = (to.partitions(), producer.destinations.renew(&self.topic));
-        self.link = Some(Link {
+        let destination = producer.destination(&self.topic, None).await?;
+        let partitions = destination.partitions();
+        let metadata_refresh = producer.destinations.refresh_when_stale(&self.topic);
+
+        self.connected = Some(Connected {
             producer,
-            last_seen: to.topic.clone(),
+            last_seen: destination.topic.clone(),
             misplaced_until: None,
             was_recreated: false,
             first_partition_count: partitions,
-            to,
-            renewal,
+            destination,
+            metadata_refresh,
             sticky_bytes: 0,
         });
         Ok(partitions)
@@ -199,7 +221,8 @@ impl Stream {
         }
     }
 
-    /// The same for as many as there is room for, and at least one. Returns their number.
+    /// Like [`Stream::send`], for as many records as there is room for, and at least one. Returns how many it has
+    /// taken.
     pub async fn send_some<'a>(&mut self, partition: Option<i32>, records: &[KeyAndValue<'a>], lines: &[u64]) -> usize {
         let outgoing = |(key, value): KeyAndValue<'a>| OutgoingRecord {
             partition,
@@ -233,7 +256,7 @@ impl Stream {
         self.batches.open_bytes + self.batches.closed_bytes < self.settings.buffer_bytes
     }
 
-    /// Returns false if the record has failed for lack of it.
+    /// Waits until the buffer has room. If the wait times out, fails the record and returns false.
     async fn make_room(&mut self, record: &OutgoingRecord<'_>, headers: &[Header], line: u64) -> bool {
         let limit = self.settings.max_buffer_wait;
         let room = async {
@@ -242,6 +265,7 @@ impl Stream {
             }
         };
         let has_room = tokio::time::timeout(limit, room).await.is_ok();
+
         if !has_room {
             let size = record_size::with_headers(record, headers);
             self.fail(record, line, record::buffer_exhausted(size, limit));
@@ -253,12 +277,16 @@ impl Stream {
         has_room
     }
 
-    /// Returns false if the record has failed at once.
+    /// Appends a record to its partition's batch. If the record is invalid, fails it and returns false.
     #[inline(always)]
     fn add(&mut self, record: &OutgoingRecord<'_>, headers: &[Header], line: u64, now: i64) -> bool {
-        self.try_add(record, headers, line, now)
-            .map_err(|e| self.fail(record, line, e))
-            .is_ok()
+        match self.try_add(record, headers, line, now) {
+            Ok(()) => true,
+            Err(e) => {
+                self.fail(record, line, e);
+                false
+            }
+        }
     }
 
     #[inline(always)]
@@ -269,16 +297,18 @@ impl Stream {
         line: u64,
         now: i64,
     ) -> Result<(), ApiError> {
-        let link = self.link.as_mut().expect("the topic is known");
-        let goes_anywhere = record.partition.is_none() && (record.key.is_none() || link.to.ignores_keys);
-        if goes_anywhere && link.sticky_bytes == 0 {
-            link.turn(self.settings.batch_bytes.min(KAFKAS_BATCH_BYTES));
+        let connected = self.connected.as_mut().expect("the topic is known");
+        let is_sticky = record.partition.is_none() && (record.key.is_none() || connected.destination.ignores_keys);
+        if is_sticky && connected.sticky_bytes == 0 {
+            connected.switch_sticky_partition(self.settings.batch_bytes.min(KAFKAS_BATCH_BYTES));
         }
+
         let size = record::checked_size(&self.settings.limits, record, headers)?;
-        let partition = link
-            .to
+        let partition = connected
+            .destination
             .choose(record.partition, record.key)
             .map_err(|_| record::unknown_partition())?;
+
         let timestamp = record.timestamp.unwrap_or(now);
         let bytes = self.batches.append(partition, line, size, |batch| match headers {
             [] => batch.append(timestamp, record.key, record.value),
@@ -289,8 +319,9 @@ impl Stream {
                 headers.iter().map(|(name, value)| (&name[..], value.as_deref())),
             ),
         });
-        if goes_anywhere {
-            link.sticky_bytes = link.sticky_bytes.saturating_sub(bytes);
+
+        if is_sticky {
+            connected.sticky_bytes = connected.sticky_bytes.saturating_sub(bytes);
         }
         Ok(())
     }
@@ -305,47 +336,57 @@ impl Stream {
         }
     }
 
-    /// Waits until something has happened, and acts on it.
+    /// Does one unit of work: processes pending outcomes or batches, or else waits for the next event and handles it.
     async fn step(&mut self) {
         if !self.outcomes.is_empty() {
-            return self.conclude_until_failure();
+            return self.process_outcomes();
         }
         if !self.unchecked.is_empty() {
-            return self.push_until_failure();
+            return self.push_unchecked();
         }
 
-        let (Some(link), batches) = (&mut self.link, &mut self.batches) else {
+        let Some(connected) = &mut self.connected else {
             return std::future::pending().await;
         };
-        // The other half is filled while this one is in flight.
+        let batches = &mut self.batches;
+
+        // Close the batches when they fill half of the buffer, so that the other half can fill while they are in
+        // flight.
         if batches.open_bytes > self.settings.buffer_bytes / 2 {
             batches.close_idle();
         }
-        self.due = (batches.open_bytes > 0).then(|| self.due.unwrap_or_else(|| Instant::now() + self.settings.linger));
+
+        if batches.open_bytes == 0 {
+            self.linger_deadline = None;
+        } else if self.linger_deadline.is_none() {
+            self.linger_deadline = Some(Instant::now() + self.settings.linger);
+        }
+
+        let deadline = self.linger_deadline;
         tokio::select! {
             biased;
             built = batches.built(), if batches.has_closed() => {
                 self.unchecked.extend(built);
-                self.push_until_failure();
+                self.push_unchecked();
             }
             () = self.shared.discard.notified() => {
-                link.producer.time_out();
+                connected.producer.time_out();
                 batches.close_all();
             }
-            progress = link.producer.next(), if !link.producer.is_idle() => {
-                link.refresh(batches);
+            progress = connected.producer.next(), if !connected.producer.is_idle() => {
+                connected.refresh(batches);
                 if let Progress::Done(outcomes) = progress {
                     self.outcomes.extend(outcomes);
-                    self.conclude_until_failure();
+                    self.process_outcomes();
                 }
             }
-            () = &mut link.renewal => {
-                link.refresh(batches);
-                link.renewal = link.producer.destinations.renew(&self.topic);
+            () = &mut connected.metadata_refresh => {
+                connected.refresh(batches);
+                connected.metadata_refresh = connected.producer.destinations.refresh_when_stale(&self.topic);
             }
-            () = tokio::time::sleep_until(self.due.unwrap_or_else(Instant::now)), if self.due.is_some() => {
+            () = tokio::time::sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => {
                 batches.close_idle();
-                self.due = None;
+                self.linger_deadline = None;
             }
         }
     }
@@ -355,7 +396,7 @@ impl Stream {
         self.batches.close_all();
 
         while self.shared.pending.load(Relaxed) > 0 {
-            if self.has_news() {
+            if self.has_results() {
                 return false;
             }
             self.step().await;
@@ -363,18 +404,20 @@ impl Stream {
         true
     }
 
-    /// Works until [`Stream::take_failures`] has something to return.
+    /// Keeps the stream running until [`Stream::take_failures`] has something to return.
     pub async fn wait_for_failure(&mut self) {
-        while !self.has_news() {
+        while !self.has_results() {
             self.step().await;
         }
     }
 
-    fn has_news(&self) -> bool {
+    /// Whether there are failures or receipts for the caller to take.
+    fn has_results(&self) -> bool {
         !self.failed.is_empty() || self.receipts.as_ref().is_some_and(|receipts| !receipts.is_empty())
     }
 
-    /// From now on, whatever waits for failures also returns for receipts.
+    /// Starts collecting a receipt for each written record. The methods that return early for a failure then also
+    /// return for a receipt.
     #[doc(hidden)]
     pub fn keep_receipts(&mut self) {
         self.receipts = Some(Vec::new());
@@ -389,7 +432,7 @@ impl Stream {
         std::mem::take(&mut self.failed)
     }
 
-    /// The partitions that have not taken a record.
+    /// The partitions in which a queued record has failed.
     pub fn failed_partitions(&self) -> Vec<TopicPartition> {
         self.failed_partitions.iter().cloned().collect()
     }
@@ -397,14 +440,16 @@ impl Stream {
     /// Whether the topic was deleted and created again since the stream has connected.
     #[doc(hidden)]
     pub fn was_topic_recreated(&self) -> bool {
-        self.link.as_ref().is_some_and(|link| link.was_recreated)
+        self.connected.as_ref().is_some_and(|connected| connected.was_recreated)
     }
 
     pub fn backlog(&self) -> Backlog {
-        let (counted, told) = (self.shared.clone(), self.shared.clone());
+        let for_counting = self.shared.clone();
+        let for_discarding = self.shared.clone();
+
         Backlog::new(
-            move || counted.pending.load(Relaxed) as usize,
-            move || told.discard.notify_one(),
+            move || for_counting.pending.load(Relaxed) as usize,
+            move || for_discarding.discard.notify_one(),
         )
     }
 

@@ -1,4 +1,7 @@
-//! Turns the outcomes of batches into those of records.
+//! Passes a stream's batches to the producer, and turns the outcomes of batches into a result for each record.
+//!
+//! The stream keeps no copy of a record, only its line number in its partition's queue of lines. When a batch fails,
+//! the stream decodes the batch to report the failed records, and builds a new batch from the others.
 
 use std::collections::HashMap;
 use std::sync::atomic::Ordering::Relaxed;
@@ -13,28 +16,29 @@ use crate::producer::record::{Failure, Receipt};
 use crate::producer::{Error, Outcome, batch};
 
 /// What is left of a batch after some of its records have failed.
-struct Sifted {
+struct Filtered {
     rest: Option<Bytes>,
     failed_records: usize,
 }
 
 impl Stream {
-    pub(super) fn conclude_until_failure(&mut self) {
+    /// Processes the producer's outcomes, and stops as soon as there is a result for the caller to take.
+    pub(super) fn process_outcomes(&mut self) {
         while let Some(outcome) = self.outcomes.pop_front() {
-            self.conclude(outcome);
-            if self.has_news() {
+            self.process_outcome(outcome);
+            if self.has_results() {
                 return;
             }
         }
     }
 
-    fn conclude(&mut self, outcome: Outcome) {
+    fn process_outcome(&mut self, outcome: Outcome) {
         let partition = outcome.part.partition.partition;
         let count = outcome.part.records.len();
         let first_line = self.batches.lines(partition).front().copied();
         let is_stopped = self.holds.as_ref().is_some_and(|holds| holds.has_stopped(partition));
 
-        let concluded = match (&outcome.result, &mut self.link) {
+        let finished_records = match (&outcome.result, &mut self.connected) {
             (Ok(written), _) => {
                 self.shared.acknowledged.fetch_add(count as u64, Relaxed);
 
@@ -48,39 +52,44 @@ impl Stream {
                 }
                 count
             }
-            // All batches of the partition come back together, so they keep their order.
-            (Err(Error::TopicRecreated(_)), Some(link))
-                if first_line > link.misplaced_until && link.producer.may_readdress(&outcome) && !is_stopped =>
+            // The topic was created again, and these records still belong in this partition, so they are sent again.
+            // All batches of the partition fail together, so they keep their order.
+            (Err(Error::TopicRecreated(_)), Some(connected))
+                if first_line > connected.misplaced_until
+                    && connected.producer.may_resend_to_new_topic(&outcome)
+                    && !is_stopped =>
             {
-                link.producer.push(&outcome.part.partition, outcome.part.bytes);
+                connected.producer.push(&outcome.part.partition, outcome.part.bytes);
                 return;
             }
             (Err(e), _) => self.fail_part(&outcome, e),
         };
 
-        *self.batches.pushed_records(partition) -= concluded;
-        self.release(partition, concluded);
+        *self.batches.pushed_records(partition) -= finished_records;
+        self.release(partition, finished_records);
     }
 
-    /// So many records of a partition have their outcome.
+    /// Frees the buffer space of records that have their outcome.
     fn release(&mut self, partition: i32, records: usize) {
         self.batches.release(partition, records);
         self.shared.pending.fetch_sub(records as u64, Relaxed);
     }
 
-    /// Returns how many records have failed. If the broker has named them, the others are sent again.
+    /// Fails the records of a failed part, and returns their number. If the broker has named the invalid records, only
+    /// those fail, and the others are sent again.
     fn fail_part(&mut self, outcome: &Outcome, cause: &Error) -> usize {
         let part = &outcome.part;
         let partition = part.partition.partition;
         let error = cause.as_in_java();
-        let named: HashMap<_, _> = outcome.record_errors.iter().map(|e| (e.index, &e.message)).collect();
+        let invalid_records: HashMap<_, _> = outcome.record_errors.iter().map(|e| (e.index, &e.message)).collect();
 
         let mut holds = self.holds.take();
         let mut has_new_hold = false;
-        let sifted = self.sift(partition, &part.bytes, 0, outcome.may_be_written, |index, key, line| {
-            let error = match named.get(&index) {
+        let filtered = self.filter_batch(partition, &part.bytes, 0, outcome.may_be_written, |index, key, line| {
+            let error = match invalid_records.get(&index) {
                 Some(Some(message)) => ApiError::with_text(error.code, message),
-                None if !named.is_empty() => return None,
+                // The broker has named other records, so this record is valid.
+                None if !invalid_records.is_empty() => return None,
                 Some(None) | None => error.clone(),
             };
 
@@ -93,72 +102,75 @@ impl Stream {
         });
         self.holds = holds;
 
-        let Some(link) = &mut self.link else {
-            return sifted.failed_records;
+        let Some(connected) = &mut self.connected else {
+            return filtered.failed_records;
         };
-        if let Some(valid) = sifted.rest {
-            link.producer.push_front(&part.partition, part.batch, valid);
+        if let Some(valid) = filtered.rest {
+            connected.producer.push_front(&part.partition, part.batch, valid);
         }
 
-        // The batches that the producer already has may contain later records with the same key.
+        // The batches that the producer already has may contain later records with a key that is now held back. They
+        // are taken back and checked again.
         if has_new_hold {
-            for withdrawn in link.producer.withdraw(&part.partition).into_iter().rev() {
+            for withdrawn in connected.producer.withdraw(&part.partition).into_iter().rev() {
                 *self.batches.pushed_records(partition) -= withdrawn.records.len();
                 self.unchecked.push_front((partition, withdrawn.bytes));
             }
         }
-        sifted.failed_records
+        filtered.failed_records
     }
 
-    /// Gives batches to the producer, without the records that are held back.
-    pub(super) fn push_until_failure(&mut self) {
+    /// Passes the unchecked batches to the producer, without the records that are held back. Stops after a batch in
+    /// which records have failed.
+    pub(super) fn push_unchecked(&mut self) {
         while let Some((partition, bytes)) = self.unchecked.pop_front() {
-            let sifted = self.remove_held(partition, bytes);
+            let filtered = self.remove_held(partition, bytes);
 
-            if let (Some(bytes), Some(link)) = (sifted.rest, &mut self.link) {
+            if let (Some(bytes), Some(connected)) = (filtered.rest, &mut self.connected) {
                 let records = batch::parse(&bytes).map_or(0, |batch| batch.header.record_count);
                 *self.batches.pushed_records(partition) += records as usize;
-                link.producer
+                connected
+                    .producer
                     .push(&TopicPartition::new(self.topic.clone(), partition), bytes);
             }
 
-            if sifted.failed_records > 0 {
-                return self.release(partition, sifted.failed_records);
+            if filtered.failed_records > 0 {
+                return self.release(partition, filtered.failed_records);
             }
         }
     }
 
-    fn remove_held(&mut self, partition: i32, bytes: Bytes) -> Sifted {
+    fn remove_held(&mut self, partition: i32, bytes: Bytes) -> Filtered {
         let Some(mut holds) = self.holds.take_if(|holds| !holds.is_empty()) else {
-            return Sifted {
+            return Filtered {
                 rest: Some(bytes),
                 failed_records: 0,
             };
         };
 
-        if let Some(link) = &self.link {
-            holds.have_keys_moved |= link.to.partitions() != link.first_partition_count;
+        if let Some(connected) = &self.connected {
+            holds.have_keys_moved |= connected.destination.partitions() != connected.first_partition_count;
         }
 
         let position = *self.batches.pushed_records(partition);
-        let sifted = self.sift(partition, &bytes, position, false, |_, key, line| {
+        let filtered = self.filter_batch(partition, &bytes, position, false, |_, key, line| {
             holds.reason(partition, key, line)
         });
 
         self.holds = Some(holds);
-        sifted
+        filtered
     }
 
-    /// Fails the records of a batch for which `judge` returns an error. It gets the index, the key and the line of each.
-    /// `position` is where the batch begins among the lines of its partition.
-    fn sift(
+    /// Fails the records of a batch for which `error_for(index, key, line)` returns an error, and removes their lines.
+    /// `position` is the index of the batch's first record in its partition's queue of lines.
+    fn filter_batch(
         &mut self,
         partition: i32,
         bytes: &Bytes,
         position: usize,
         may_be_written: bool,
-        mut judge: impl FnMut(usize, Option<&[u8]>, u64) -> Option<ApiError>,
-    ) -> Sifted {
+        mut error_for: impl FnMut(usize, Option<&[u8]>, u64) -> Option<ApiError>,
+    ) -> Filtered {
         let mut rest = RecordBatchBuilder::new(BatchOptions {
             compression: self.settings.compression,
             ..BatchOptions::default()
@@ -174,7 +186,7 @@ impl Stream {
             let record = record.expect("the batch was built here");
             let line = lines[position + count];
 
-            match judge(count, record.key, line) {
+            match error_for(count, record.key, line) {
                 Some(error) => self.failed.push(Failure {
                     may_be_written,
                     ..Failure::not_written(&self.topic, (record.key, record.value), line, error)
@@ -187,6 +199,8 @@ impl Stream {
             }
             count += 1;
         }
+
+        // The loop has moved the lines of the kept records to the front of the batch's range.
         lines.drain(position + kept..position + count);
 
         if kept < count {
@@ -194,7 +208,7 @@ impl Stream {
                 .insert(TopicPartition::new(self.topic.clone(), partition));
         }
 
-        Sifted {
+        Filtered {
             rest: match kept {
                 0 => None,
                 _ if kept == count => Some(bytes.clone()),

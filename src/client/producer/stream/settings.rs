@@ -1,4 +1,5 @@
-//! What a stream makes of a producer's properties.
+//! Reads a stream's settings from the producer properties, and decides whether a stream can honour those properties or
+//! the caller has to use librdkafka.
 
 use std::time::Duration;
 
@@ -11,8 +12,8 @@ use crate::producer::request::Acks;
 use crate::producer::topic_wait::max_block;
 use crate::props::Properties;
 
-/// With any of these, librdkafka writes the records, unless the caller needs a stream.
-const OF_LIBRDKAFKA: [&str; 10] = [
+/// If the user sets any of these keys, librdkafka writes the records, unless the caller needs a stream.
+const LIBRDKAFKA_KEYS: [&str; 10] = [
     "compression.gzip.level",
     "compression.lz4.level",
     "compression.zstd.level",
@@ -24,10 +25,10 @@ const OF_LIBRDKAFKA: [&str; 10] = [
     "send.buffer.bytes",
     "transactional.id",
 ];
-/// Those that a stream obeys as well.
-const OF_BOTH: [&str; 2] = ["max.in.flight.requests.per.connection", "retries"];
-/// A batch takes up to three times its size: it grows by doubling, and leaves gaps in the heap. So a stream fills only a
-/// third of a large `buffer.memory`, and this much of a usual one.
+/// The keys among [`LIBRDKAFKA_KEYS`] that a stream honours too.
+const ALSO_SUPPORTED_KEYS: [&str; 2] = ["max.in.flight.requests.per.connection", "retries"];
+/// How much a stream buffers with a usual `buffer.memory`. Of a large `buffer.memory` it fills only a third, because a
+/// batch takes up to three times its size: it grows by doubling, and leaves gaps in the heap.
 const USUAL_BUFFER_BYTES: usize = 12 << 20;
 
 #[derive(Debug)]
@@ -36,7 +37,7 @@ pub struct Settings {
     pub(super) limits: Limits,
     pub(super) compression: Compression,
     pub(super) batch_bytes: usize,
-    /// Of all records without an outcome, before compression.
+    /// The limit on the bytes of all records without an outcome, before compression.
     pub(super) buffer_bytes: usize,
     pub(super) linger: Duration,
     pub(super) max_block: Duration,
@@ -59,7 +60,7 @@ fn acks(props: &Properties) -> Acks {
 impl Settings {
     /// Whether a stream obeys these properties. `given` are those that the user has set.
     pub fn are_supported(props: &Properties, given: &Properties) -> bool {
-        acks(props) == Acks::InSyncReplicas && !OF_LIBRDKAFKA.iter().any(|key| given.contains_key(key))
+        acks(props) == Acks::InSyncReplicas && !LIBRDKAFKA_KEYS.iter().any(|key| given.contains_key(key))
     }
 
     /// Whether a stream writes the same records to the same partitions, even if it ignores some tuning.
@@ -73,8 +74,8 @@ impl Settings {
     /// The properties that the user has set and a stream does not obey.
     #[doc(hidden)]
     pub fn ignored(given: &Properties) -> Vec<&'static str> {
-        let is_ignored = |key: &&str| given.contains_key(key) && !OF_BOTH.contains(key);
-        let mut ignored: Vec<_> = OF_LIBRDKAFKA.into_iter().filter(is_ignored).collect();
+        let is_ignored = |key: &&str| given.contains_key(key) && !ALSO_SUPPORTED_KEYS.contains(key);
+        let mut ignored: Vec<_> = LIBRDKAFKA_KEYS.into_iter().filter(is_ignored).collect();
 
         if given.get("acks").map(str::trim) == Some("0") {
             ignored.push("acks=0");
@@ -104,10 +105,12 @@ impl Settings {
         let limits = Limits::new(&props);
         let batch_bytes = config::int(&props, "batch.size").map_or(KAFKAS_BATCH_BYTES, |bytes| bytes.max(1) as usize);
 
-        // Java's default would drop a record after a minute, while the records before it are still being retried.
-        let max_buffer_wait = match given.contains_key("max.block.ms") {
-            true => max_block(&props),
-            false => Duration::MAX,
+        // Unless the user sets a limit, a record waits for room forever. Java's default would drop the record after a
+        // minute, while the records before it are still being retried.
+        let max_buffer_wait = if given.contains_key("max.block.ms") {
+            max_block(&props)
+        } else {
+            Duration::MAX
         };
 
         Self {
