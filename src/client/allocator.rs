@@ -1,9 +1,9 @@
-//! Allocator settings.
+//! Tunes how much freed memory glibc's allocator keeps for reuse.
 
 /// Makes glibc keep up to 256 MiB of freed memory. By default it returns each buffer of a few hundred kilobytes to the
 /// kernel, which has to zero the pages of the next one. Does nothing with other C libraries.
 pub fn keep_freed_memory() {
-    // glibc accepts no larger first threshold.
+    // 32 MiB is the largest mmap threshold that glibc accepts.
     set_thresholds(32 << 20, 256 << 20);
 }
 

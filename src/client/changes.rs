@@ -4,7 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use kt_formats::wire::api::ApiKey;
 
-/// Whether a request of this API may change anything. An API that is not listed here does.
+/// Whether a request of this API may change the cluster. Every API counts as a change unless it is listed here as
+/// read-only.
 #[doc(hidden)]
 pub fn is_change(key: i16) -> bool {
     use ApiKey as K;
@@ -52,7 +53,7 @@ impl Changes {
         self.answered.load(Ordering::Acquire)
     }
 
-    /// Requests without a response. Nobody knows whether they take effect.
+    /// The number of requests without a response. It is unknown whether they have taken effect.
     pub fn unanswered(&self) -> u64 {
         let answered = self.answered();
         self.sent.load(Ordering::Acquire) - answered

@@ -25,22 +25,27 @@ impl ConnectConfig {
         connect.inside_client()
     }
 
-    /// Adapts the properties of a producer or consumer to the Admin client with which it looks up topics, offsets and
-    /// coordinators. Java's clients do that themselves, so the rules of an Admin client must not stop them.
+    /// Adapts the properties of a producer or consumer for its internal Admin client, which looks up topics, offsets
+    /// and coordinators. Java's producer and consumer need no Admin client for that, so properties that are valid for
+    /// them must not fail the Admin client's validation.
     #[must_use]
     pub fn inside_client(&self) -> Self {
-        // If they cannot be resolved, the Admin client says why.
+        // If the config providers fail, the Admin client reports that error later.
         let mut props = config_def::effective(&self.props).unwrap_or_else(|_| self.props.clone());
-        // A producer's `retries` is about its records. Neither client knows controllers.
+
+        // A producer's `retries` applies to its records, not to lookups. Producers and consumers never connect to
+        // controllers.
         props.remove("retries");
         props.remove("bootstrap.controllers");
-        let least = int(&props, "request.timeout.ms").unwrap_or(REQUEST_TIMEOUT_MS.into());
-        let valid = least..=i32::MAX.into();
-        if int(&props, "default.api.timeout.ms").is_none_or(|ms| !valid.contains(&ms))
-            && props.contains_key("default.api.timeout.ms")
-        {
-            props.set("default.api.timeout.ms", least.to_string());
+
+        // The Admin client rejects an API timeout that is invalid, or shorter than the request timeout.
+        let request_timeout_ms = int(&props, "request.timeout.ms").unwrap_or(REQUEST_TIMEOUT_MS.into());
+        let valid = request_timeout_ms..=i32::MAX.into();
+        let is_valid = int(&props, "default.api.timeout.ms").is_some_and(|ms| valid.contains(&ms));
+        if props.contains_key("default.api.timeout.ms") && !is_valid {
+            props.set("default.api.timeout.ms", request_timeout_ms.to_string());
         }
+
         Self {
             bootstrap: self.bootstrap.clone(),
             props,
@@ -118,6 +123,7 @@ impl ClientConfig {
             }
             Bootstrap::FromProps => {}
         }
+
         let props = config_def::effective(&props).map_err(|e| config_providers::in_kafkas_words(&props, e))?;
         config_def::validate(&props, Client::ADMIN)?;
         Self::from_valid(props)
@@ -128,7 +134,8 @@ impl ClientConfig {
     pub(crate) fn max_idle(&self) -> Duration {
         match int(&self.props, "connections.max.idle.ms") {
             Some(..0) => Duration::MAX,
-            // As for librdkafka. A connection must outlast the moment between two steps of a call.
+            // The minimum is one second, as for librdkafka, because a connection must stay open between two requests of
+            // one call.
             _ => millis(&self.props, "connections.max.idle.ms", 300_000).max(Duration::from_secs(1)),
         }
     }
@@ -136,16 +143,19 @@ impl ClientConfig {
     fn from_valid(props: Properties) -> Result<Self, ApiError> {
         let mut warnings = Vec::new();
         let (list, to_controllers) = bootstrap_list(&props, &mut warnings)?;
+
         let request_timeout = millis(&props, "request.timeout.ms", REQUEST_TIMEOUT_MS.into());
         let mut api_timeout = millis(&props, "default.api.timeout.ms", 60_000);
         if api_timeout < request_timeout {
             if props.contains_key("default.api.timeout.ms") {
                 return Err(ApiError::config(
-                    "The specified value of default.api.timeout.ms must be no smaller than the value of request.timeout.ms.",
+                    "The specified value of default.api.timeout.ms must be no smaller than the value of \
+                     request.timeout.ms.",
                 ));
             }
             api_timeout = request_timeout;
         }
+
         let waits = Waits::new(&props);
         let mut bootstrap = parse_addresses(&list)?;
         if props.get("client.dns.lookup") == Some("resolve_canonical_bootstrap_servers_only") {
@@ -176,8 +186,8 @@ impl ClientConfig {
     }
 }
 
-/// The pauses and limits that all of Java's clients derive from pairs of keys (Kafka: `CommonClientConfigs`). A first
-/// value never exceeds its maximum.
+/// The backoffs and timeouts that all of Java's clients derive from pairs of keys, an initial value and a maximum
+/// (Kafka: `CommonClientConfigs`). The initial value never exceeds the maximum.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Waits {
     pub retry_backoff: Duration,
@@ -196,6 +206,7 @@ impl Waits {
             None if props.contains_key("reconnect.backoff.ms") => reconnect_backoff,
             _ => millis(props, "reconnect.backoff.max.ms", 1000),
         };
+
         let setup = millis(props, "socket.connection.setup.timeout.ms", 10_000);
         let setup_max = millis(props, "socket.connection.setup.timeout.max.ms", 30_000);
         Self {
@@ -203,14 +214,15 @@ impl Waits {
             retry_backoff_max,
             reconnect_backoff: reconnect_backoff.min(reconnect_backoff_max),
             reconnect_backoff_max,
-            // Java doubles a short timeout until it suffices, and does not count TLS and the login.
+            // The minimum is one second. Java can use a shorter timeout, because it doubles the timeout after each
+            // failure, and does not count TLS and authentication.
             connection_setup_timeout: setup.min(setup_max).max(Duration::from_secs(1)),
         }
     }
 }
 
-/// Replaces an alias by the names of the hosts behind it, which are those in the brokers' Kerberos principals (KIP-235).
-/// Keeps a name that does not resolve.
+/// Replaces a DNS alias with the canonical names of the hosts behind it, because the brokers' Kerberos principals use
+/// those names (KIP-235). A name that does not resolve is kept.
 fn canonical(alias: Address) -> Vec<Address> {
     use std::net::ToSocketAddrs;
     let Ok(sockets) = (alias.host.as_str(), alias.port).to_socket_addrs() else {
@@ -224,24 +236,9 @@ fn canonical(alias: Address) -> Vec<Address> {
 
 /// Returns the bootstrap list that is set, without duplicates, and whether it names controllers.
 fn bootstrap_list(props: &Properties, warnings: &mut Vec<String>) -> Result<(Vec<String>, bool), ApiError> {
-    let mut items = |key: &str| {
-        let all = config_def::list(props.get(key).unwrap_or_default());
-        let mut unique: Vec<String> = Vec::new();
-        for item in &all {
-            if !unique.contains(item) {
-                unique.push(item.clone());
-            }
-        }
-        if unique.len() < all.len() {
-            let (all, unique) = (all.join(", "), unique.join(", "));
-            warnings.push(format!(
-                "Configuration key \"{key}\" contains duplicate values. Duplicates will be removed. \
-                 The original value is: [{all}], the updated value is: [{unique}]"
-            ));
-        }
-        unique
-    };
-    let (servers, controllers) = (items("bootstrap.servers"), items("bootstrap.controllers"));
+    let servers = unique_items(props, "bootstrap.servers", warnings);
+    let controllers = unique_items(props, "bootstrap.controllers", warnings);
+
     match (servers.is_empty(), controllers.is_empty()) {
         (true, true) => Err(ApiError::config(
             "You must set either bootstrap.servers or bootstrap.controllers",
@@ -252,6 +249,27 @@ fn bootstrap_list(props: &Properties, warnings: &mut Vec<String>) -> Result<(Vec
         (false, true) => Ok((servers, false)),
         (true, false) => Ok((controllers, true)),
     }
+}
+
+/// Returns the items of a list without duplicates, and adds Kafka's warning if there were any.
+fn unique_items(props: &Properties, key: &str, warnings: &mut Vec<String>) -> Vec<String> {
+    let items = config_def::list(props.get(key).unwrap_or_default());
+    let mut unique: Vec<String> = Vec::new();
+    for item in &items {
+        if !unique.contains(item) {
+            unique.push(item.clone());
+        }
+    }
+
+    if unique.len() < items.len() {
+        let original = items.join(", ");
+        let updated = unique.join(", ");
+        warnings.push(format!(
+            "Configuration key \"{key}\" contains duplicate values. Duplicates will be removed. \
+             The original value is: [{original}], the updated value is: [{updated}]"
+        ));
+    }
+    unique
 }
 
 /// Parses `host:port` entries, with an optional `NAME://` prefix and brackets around IPv6 addresses.
@@ -273,12 +291,14 @@ pub(crate) fn parse_address(url: &str) -> Result<Address, ApiError> {
         Some((scheme, rest)) if scheme.chars().all(name_char) => rest,
         _ => url,
     };
+
     let (host, port) = rest.rsplit_once(':').ok_or_else(bad_url)?;
     let host = host.strip_prefix('[').unwrap_or(host);
     let host = host.strip_suffix(']').unwrap_or(host);
     if !host.chars().all(|c| name_char(c) || c == ':') || port.is_empty() || !port.chars().all(|c| c.is_ascii_digit()) {
         return Err(bad_url());
     }
+
     let port = port
         .parse()
         .map_err(|_| ApiError::config(format!("Invalid port in bootstrap.servers: {url}")))?;
@@ -296,7 +316,7 @@ pub(crate) fn int(props: &Properties, key: &str) -> Option<i64> {
 
 pub(crate) fn millis(props: &Properties, key: &str, default: u64) -> Duration {
     let value = int(props, key).and_then(|n| u64::try_from(n).ok());
-    // 35 years. Some systems cannot add much more to the time.
+    // The limit is 35 years, because some systems cannot add much more to the current time.
     Duration::from_millis(value.unwrap_or(default).min(1 << 40))
 }
 

@@ -221,7 +221,8 @@ static KEYS: &[Key] = &[
 /// Prefixes of plugin and Kafka keys that are read from the same file but missing from every `ConfigDef`.
 const KNOWN_PREFIXES: [&str; 3] = ["metrics.context.", "config.providers.", "kt.jmx."];
 
-/// The keys that only kt's clients have. They can start programs, so they must come from the user, never over a network.
+/// The keys that only kt's clients have. They can start programs, so they must come from the user, never over a
+/// network.
 #[doc(hidden)]
 pub const OWN_KEYS: [&str; 3] = [route::VIA, route::MAP, crate::oauth::TOKEN_COMMAND];
 
@@ -254,17 +255,20 @@ pub fn is_password(name: &str) -> bool {
 
 /// Returns the keys unknown to every Kafka client, in file order. Kafka's `logUnused` reports them.
 pub fn unknown_keys(props: &Properties) -> Vec<String> {
-    let known = |k: &str| find(k).is_some() || OWN_KEYS.contains(&k) || KNOWN_PREFIXES.iter().any(|p| k.starts_with(p));
+    let is_known = |key: &str| {
+        find(key).is_some() || OWN_KEYS.contains(&key) || KNOWN_PREFIXES.iter().any(|prefix| key.starts_with(prefix))
+    };
+
     props
         .iter()
-        .map(|(k, _)| k)
-        .filter(|k| !known(k))
+        .map(|(key, _)| key)
+        .filter(|key| !is_known(key))
         .map(str::to_string)
         .collect()
 }
 
-/// Returns the properties as a client uses them: with the variables of config providers resolved, and trimmed. Doing so
-/// again changes nothing.
+/// Returns the properties as every client uses them: with the variables of config providers resolved, and the values
+/// trimmed. Calling it again on the result changes nothing.
 ///
 /// # Errors
 /// See [`config_providers::resolve`].

@@ -58,11 +58,14 @@ impl Provider {
                 let gave_up = |_| ApiError::config(format!("allowlist.pattern is too costly for the variable {key}"));
                 let is_allowed = allowed
                     .as_ref()
-                    .map_or(Ok(true), |p| p.is_match(key).map_err(gave_up))?;
-                Ok(std::env::var(key).ok().filter(|_| is_allowed))
+                    .map_or(Ok(true), |pattern| pattern.is_match(key).map_err(gave_up))?;
+                if !is_allowed {
+                    return Ok(None);
+                }
+                Ok(std::env::var(key).ok())
             }
             Self::File(allowed) => {
-                let Some(file) = within(path, allowed) else {
+                let Some(file) = allowed_path(path, allowed) else {
                     return Ok(None);
                 };
                 let unreadable =
@@ -72,12 +75,12 @@ impl Provider {
                 Ok(props.get(key).map(str::to_string))
             }
             Self::Directory(allowed) => {
-                let file = within(path, allowed).map(|dir| dir.join(key));
+                let file = allowed_path(path, allowed).map(|dir| dir.join(key));
                 let Some(file) = file.filter(|file| is_file_name(key) && file.is_file()) else {
                     return Ok(None);
                 };
                 let unreadable = |e| ApiError::config(format!("Could not read file {}: {e}", file.display()));
-                // The file is the value, with its line ends.
+                // The whole content of the file is the value, including its line ends.
                 let bytes = text::read_bytes(&file, text::MAX_SETTINGS_BYTES);
                 let value = bytes.and_then(|bytes| Ok(text::decode_keeping_line_ends(&bytes)?));
                 value.map(Some).map_err(unreadable)
@@ -87,7 +90,7 @@ impl Provider {
 }
 
 /// Returns the path to read, if it may be read. An empty `allowed` permits any path.
-fn within(path: &str, allowed: &[PathBuf]) -> Option<PathBuf> {
+fn allowed_path(path: &str, allowed: &[PathBuf]) -> Option<PathBuf> {
     match (path, allowed) {
         ("", _) => None,
         (_, []) => Some(path.into()),
@@ -95,7 +98,7 @@ fn within(path: &str, allowed: &[PathBuf]) -> Option<PathBuf> {
     }
 }
 
-/// Takes out each `..` with the name before it, so that it cannot lead out of the allowed paths.
+/// Removes each `..` together with the name before it, so that a path cannot escape from the allowed paths.
 fn normalize(path: &Path) -> PathBuf {
     let mut out = PathBuf::new();
     for part in path.components() {
@@ -111,8 +114,8 @@ fn is_file_name(key: &str) -> bool {
     Path::new(key).file_name().is_some_and(|name| name == key)
 }
 
-/// Returns the properties with their variables resolved. Without `config.providers`, nothing changes, and neither
-/// does it if they are resolved already.
+/// Returns the properties with their variables resolved. Nothing changes without `config.providers`, or if the
+/// variables are already resolved.
 ///
 /// # Errors
 /// A provider class that only a JVM could load, or a file that cannot be read.
@@ -122,6 +125,7 @@ pub fn resolve(props: &Properties) -> Result<Properties, ApiError> {
         let provider = Provider::new(&name, class, props)?;
         providers.push((name, provider));
     }
+
     let mut resolved = props.clone();
     for (key, value) in props.iter() {
         if key.starts_with("config.providers") || props.is_provided(key) {
@@ -144,7 +148,8 @@ fn classes(props: &Properties) -> impl Iterator<Item = (String, &str)> {
     })
 }
 
-/// If [`resolve`] failed for a Java class, makes its error the cause of Kafka's, which some scripts print to stdout.
+/// If [`resolve`] has failed because of an unknown provider class, wraps its error in the one that Kafka gives, which
+/// some scripts print to stdout.
 pub(crate) fn in_kafkas_words(props: &Properties, e: ApiError) -> ApiError {
     match classes(props).find(|(_, class)| ![ENVIRONMENT, FILE, DIRECTORY].contains(class)) {
         Some((name, class)) => {
@@ -155,6 +160,7 @@ pub(crate) fn in_kafkas_words(props: &Properties, e: ApiError) -> ApiError {
     }
 }
 
+/// Replaces each `${...}` in a value, if a provider can resolve it.
 fn replace(value: &str, providers: &[(String, Provider)]) -> Result<String, ApiError> {
     let mut out = String::new();
     let mut rest = value;
@@ -162,8 +168,9 @@ fn replace(value: &str, providers: &[(String, Provider)]) -> Result<String, ApiE
         let Some(end) = rest[start..].find('}').map(|n| start + n) else {
             break;
         };
-        let (before, variable) = (&rest[..start], &rest[start..=end]);
-        out.push_str(before);
+        let variable = &rest[start..=end];
+
+        out.push_str(&rest[..start]);
         match look_up(&rest[start + 2..end], providers)? {
             Some(found) => out.push_str(&found),
             None => out.push_str(variable),
@@ -174,13 +181,13 @@ fn replace(value: &str, providers: &[(String, Provider)]) -> Result<String, ApiE
     Ok(out)
 }
 
-/// `provider:key` or `provider:path:key`.
+/// Resolves a variable of the form `provider:key` or `provider:path:key`.
 fn look_up(variable: &str, providers: &[(String, Provider)]) -> Result<Option<String>, ApiError> {
     let Some((name, rest)) = variable.split_once(':') else {
         return Ok(None);
     };
     let (path, key) = rest.split_once(':').unwrap_or(("", rest));
-    match providers.iter().find(|(n, _)| n == name) {
+    match providers.iter().find(|(provider_name, _)| provider_name == name) {
         Some((_, provider)) => provider.get(path, key),
         None => Ok(None),
     }

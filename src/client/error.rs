@@ -26,12 +26,12 @@ pub struct ApiError {
     pub(crate) class: Option<&'static str>,
     /// What Java prints as `Caused by:`.
     cause: Option<Box<ApiError>>,
-    /// The error whose text is this one's message.
+    /// The error that this one wraps. Its text is this error's message, and Java prints no `Caused by:` for it.
     wrapped: Option<Box<ApiError>>,
     logged: Option<Box<ClientLog>>,
     /// What the node lacks, if it is too old for the request.
     pub(crate) missing: Option<MissingApi>,
-    /// Whether the call timed out before any node could take it. The code is that of every timeout.
+    /// Whether the call timed out before it was assigned to any node. Its code is the same as for any other timeout.
     pub(crate) is_unassigned: bool,
     /// Whether the cluster never serves this request, whatever the code usually means.
     is_withheld: bool,
@@ -207,10 +207,10 @@ impl ApiError {
         }
     }
 
-    /// Whether the cluster does not offer what a request asked to read. Neither a retry nor a permission changes that.
+    /// Whether the cluster does not support this read request. Neither a retry nor a permission changes that.
     ///
-    /// Kafka has only `UNSUPPORTED_VERSION` for this. Hosted services also call a well-formed request invalid, or forbid
-    /// it by a policy. In the response to a change, those two codes mean that its values were refused.
+    /// Kafka has only `UNSUPPORTED_VERSION` for this. Hosted services also call a well-formed request invalid, or
+    /// forbid it by a policy. In the response to a change, those two codes mean that its values were refused.
     #[doc(hidden)]
     pub fn is_not_offered(&self) -> bool {
         let codes = [
@@ -222,7 +222,8 @@ impl ApiError {
         self.is_withheld || codes.contains(&self.code)
     }
 
-    /// Marks the error as [not offered](Self::is_not_offered). The code's default text would point to another cause.
+    /// Marks the error as [not offered](Self::is_not_offered). It replaces the code's default text, which would suggest
+    /// another cause.
     pub(crate) fn withholding(mut self, what: &str) -> Self {
         if self.text().is_empty() || self.text() == self.code.message() {
             self.message = Some(format!("This cluster does not offer {what}."));
@@ -261,7 +262,8 @@ impl ApiError {
 
     /// The texts of this error and of its causes, in one line.
     pub fn full_text(&self) -> String {
-        Vec::from_iter(self.chain().map(|e| e.text().trim_end_matches('.'))).join(": ")
+        let texts: Vec<_> = self.chain().map(|e| e.text().trim_end_matches('.')).collect();
+        texts.join(": ")
     }
 
     /// Returns the same error, with a text that first says what it is about.
@@ -275,7 +277,7 @@ impl ApiError {
         }
     }
 
-    /// Whether a node refused the request. Otherwise, the connection failed, or a retry may help.
+    /// Whether a node has definitely refused the request, as opposed to a failed connection or a retriable error.
     pub fn is_refusal(&self) -> bool {
         self.class.is_none() && !self.is_retriable() && !self.is_authentication()
     }

@@ -1,4 +1,5 @@
-//! Settings that name Java classes: which of Kafka's own are built in, and what to say about all others.
+//! Handles the settings that name Java classes. kt has built-in equivalents for some of Kafka's own classes, and
+//! reports an error or a warning for any other class.
 //!
 //! The classes of `sasl.*` and `ssl.*` belong to [`super::security`]. Serializers have no effect, because the tools
 //! replace them, as Kafka's do.
@@ -21,7 +22,7 @@ pub fn in_setting(key: &str, class: &str, advice: &str) -> ApiError {
 
 /// Returns a warning for each interceptor and metrics reporter. Clients work without them.
 pub fn left_out(props: &Properties) -> Vec<String> {
-    /// It only offers metrics to those who connect to the JVM.
+    /// This reporter needs no warning, because it only offers metrics to those who connect to the JVM.
     const JMX_REPORTER: &str = "org.apache.kafka.common.metrics.JmxReporter";
     let mut warnings = Vec::new();
     for (key, advice) in [
@@ -35,13 +36,13 @@ pub fn left_out(props: &Properties) -> Vec<String> {
         ),
     ] {
         let classes = config_def::list(props.get(key).unwrap_or_default());
-        let own = classes.iter().filter(|class| *class != JMX_REPORTER);
-        warnings.extend(own.map(|class| format!("{key}: {}", cannot_run(class, advice))));
+        let ignored = classes.iter().filter(|class| *class != JMX_REPORTER);
+        warnings.extend(ignored.map(|class| format!("{key}: {}", cannot_run(class, advice))));
     }
     warnings
 }
 
-/// Checks the classes of a setting, if it is one that has any.
+/// Fails if a setting names a partitioner class that kt cannot run. Other settings pass.
 pub(crate) fn check(key: &str, value: &str) -> Result<(), ApiError> {
     for class in config_def::list(value) {
         let advice = match (key, class.as_str()) {

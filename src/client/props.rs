@@ -15,7 +15,8 @@ use crate::net::reach::Observer;
 #[derive(Clone, Debug, Default)]
 pub struct Properties {
     map: IndexMap<String, String>,
-    /// The keys whose values come from config providers. A `${` in a secret is not another variable.
+    /// The keys whose values have come from config providers. They are not resolved again, because a `${` in a secret
+    /// is not a variable.
     provided: HashSet<String>,
     observer: Option<Observer>,
     context: Option<String>,
@@ -79,7 +80,7 @@ impl Properties {
         }
     }
 
-    /// Notes which of `kt`'s contexts these properties come from. Their copies keep that.
+    /// Records which of kt's contexts these properties come from. Clones keep the name.
     #[doc(hidden)]
     pub fn set_context(&mut self, name: Option<String>) {
         self.context = name;
@@ -90,7 +91,7 @@ impl Properties {
         self.context.as_deref()
     }
 
-    /// Where the clients with these properties report.
+    /// The observer to which the clients with these properties report.
     pub fn observer(&self) -> Observer {
         Observer::choose(self.observer.as_ref())
     }
@@ -182,7 +183,7 @@ fn read_file(path: &Path) -> Result<Vec<u8>, ApiError> {
         path
     };
     text::read_bytes(to_read, text::MAX_SETTINGS_BYTES).map_err(|e| match e.kind() {
-        // Windows only denies the access.
+        // A directory is detected separately, because Windows only reports it as "access denied".
         _ if to_read.is_dir() => ApiError::with_class("java.io.IOException", "Is a directory"),
         std::io::ErrorKind::NotFound => {
             ApiError::with_class("java.nio.file.NoSuchFileException", path.display().to_string())

@@ -1,4 +1,5 @@
-//! One server with a REST API in JSON, such as a Connect worker: its URL, login, TLS and proxy. The calls block.
+//! A blocking HTTP client for one server with a JSON REST API, such as a Connect worker. It handles the server's URL,
+//! authentication, TLS and proxy.
 
 use std::fmt;
 use std::io::ErrorKind;
@@ -15,10 +16,10 @@ use crate::net::route::Route;
 use crate::props::Properties;
 
 const MAX_RESPONSE_BYTES: u64 = 64 << 20;
-/// A server that is away must leave time for the next one.
+/// The connect timeout is short, so that an unreachable server leaves time to try the next one.
 const CONNECT_LIMIT: Duration = Duration::from_secs(5);
 
-/// The settings with a login, after their prefix.
+/// The names of the settings that hold credentials, without their prefix.
 pub const LOGINS: [&str; 2] = ["basic.auth.user.info", "bearer.auth.token"];
 
 pub struct Server {
@@ -37,46 +38,52 @@ impl fmt::Debug for Server {
 /// Why a request got no response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoAnswer {
-    /// It was not sent.
+    /// The server is unreachable, so the request was not sent.
     Away(String),
-    /// It may have arrived.
+    /// The request may have reached the server.
     Lost(String),
     /// Another attempt would end the same way, as when TLS is refused.
     Final(String),
 }
 
 impl Server {
-    /// Reads [`LOGINS`] and `ssl.*` after `prefix`. A login in the URL goes first.
+    /// Reads the settings [`LOGINS`] and `ssl.*` under `prefix`. Credentials in the URL have priority over those
+    /// settings.
     ///
     /// # Errors
     /// The URL or a setting is invalid, or a store cannot be read.
     pub fn new(url: &str, props: &Properties, prefix: &str) -> Result<Self, String> {
         let setting = |name: &str| props.get(&format!("{prefix}{name}"));
         let (url, login) = split_login(url);
-        // The text may be a part of a password.
+        // The error does not quote the URL, because it may be a piece of a password that was split at a comma.
         if parts(&url).is_none() {
             return Err("a URL is invalid; write http[s]://[USER:PASSWORD@]HOST:PORT, with %2C for a comma".to_owned());
         }
+
         let [user, token] = LOGINS.map(|name| setting(name).filter(|value| !value.is_empty()));
         if user.is_some_and(|user| !user.contains(':')) {
             return Err(format!("{prefix}{} must be USER:PASSWORD", LOGINS[0]));
         }
-        let basic = login.as_deref().or(user).map(|login| STANDARD.encode(login));
+        let authorization = match (login.as_deref().or(user), token) {
+            (Some(login), _) => Some(format!("Basic {}", STANDARD.encode(login))),
+            (None, Some(token)) => Some(format!("Bearer {token}")),
+            (None, None) => None,
+        };
+
         let mut tls = http::tls_for(&url, &setting).map_err(|e| format!("{prefix}ssl.*: {}", e.with_cause()))?;
         let identification = setting("ssl.endpoint.identification.algorithm");
         tls.verify_hostname = identification.is_none_or(|name| !matches!(name.trim(), "" | "none"));
+
         let route = Route::of(props).map_err(|e| e.text().to_owned())?;
         let config = http::config_for(&url).http_status_as_error(false).max_redirects(0);
         Ok(Self {
-            authorization: basic
-                .map(|login| format!("Basic {login}"))
-                .or_else(|| Some(format!("Bearer {}", token?))),
+            authorization,
             agent: http::agent_by(route.for_url(&url), config.timeout_connect(Some(CONNECT_LIMIT)), tls),
             url,
         })
     }
 
-    /// Without its login.
+    /// The server's URL, without credentials.
     pub fn url(&self) -> &str {
         &self.url
     }
@@ -84,7 +91,7 @@ impl Server {
     /// Returns the status and the body of the response.
     ///
     /// # Errors
-    /// There is none within `limit`.
+    /// No response has arrived within `limit`.
     pub fn send(
         &self,
         method: &str,
@@ -101,6 +108,7 @@ impl Server {
             if let Some(authorization) = &self.authorization {
                 request = request.header("Authorization", authorization);
             }
+
             let mut response = match (method, body) {
                 ("GET" | "DELETE", None) => self.run(request.body(())?, limit),
                 _ => self.run(request.body(body.unwrap_or_default())?, limit),
@@ -160,7 +168,7 @@ pub fn urls(list: &str) -> impl Iterator<Item = &str> {
 
 /// Whether two lists of URLs have a server in common, however they spell it.
 pub fn share_a_server(ours: &str, theirs: &str) -> bool {
-    let servers = |list| Vec::from_iter(urls(list).filter_map(|url| parts(&split_login(url).0)));
+    let servers = |list| -> Vec<_> { urls(list).filter_map(|url| parts(&split_login(url).0)).collect() };
     let theirs = servers(theirs);
     servers(ours).iter().any(|server| theirs.contains(server))
 }
@@ -178,7 +186,8 @@ pub fn endpoints(list: &str) -> Vec<(crate::config::Address, String)> {
     urls(list).filter_map(endpoint).collect()
 }
 
-/// Host, port and path.
+/// Returns the host, the port and the path of a URL, normalized for comparison. `None` if the URL is not a valid HTTP
+/// URL.
 fn parts(url: &str) -> Option<(String, u16, String)> {
     let uri: Uri = url.parse().ok().filter(|uri: &Uri| uri.query().is_none())?;
     let default = match uri.scheme_str()? {
@@ -186,6 +195,7 @@ fn parts(url: &str) -> Option<(String, u16, String)> {
         "https" => 443,
         _ => return None,
     };
+
     let host = uri.host().filter(|host| !host.is_empty())?;
     let port = match uri.authority()?.as_str().strip_prefix(host)? {
         "" => default,
@@ -211,7 +221,7 @@ fn split_login(url: &str) -> (String, Option<String>) {
     )
 }
 
-/// A name as a segment of a path.
+/// Percent-encodes a name for use as a segment of a URL's path.
 pub fn segment(name: &str) -> String {
     String::from_iter(form_urlencoded::byte_serialize(name.as_bytes())).replace('+', "%20")
 }

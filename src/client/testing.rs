@@ -67,13 +67,13 @@ async fn handle_requests(mut stream: impl AsyncRead + AsyncWrite + Unpin, script
         let Ok((key, header)) = frame::decode_request_header(&mut body) else {
             return;
         };
-        let asked = ScriptedRequest {
+        let request = ScriptedRequest {
             key,
             version: header.request_api_version,
             body,
             correlation_id: header.correlation_id,
         };
-        match script(&asked) {
+        match script(&request) {
             Reply::Bytes(out) => stream.write_all(&out).await.unwrap(),
             Reply::Silence => {}
             Reply::HangUp => return,
@@ -82,16 +82,16 @@ async fn handle_requests(mut stream: impl AsyncRead + AsyncWrite + Unpin, script
 }
 
 /// Answers ApiVersions with all APIs of this build, and Metadata with one broker at `host:port`.
-pub(crate) fn one_broker(asked: &ScriptedRequest, host: &str, port: u16) -> Option<Reply> {
-    match asked.key {
-        ApiKey::ApiVersions => Some(asked.answer(&versions())),
+pub(crate) fn one_broker(request: &ScriptedRequest, host: &str, port: u16) -> Option<Reply> {
+    match request.key {
+        ApiKey::ApiVersions => Some(request.answer(&versions())),
         ApiKey::Metadata => {
             let broker = MetadataResponseBroker::default()
                 .with_node_id(BrokerId(1))
                 .with_host(StrBytes::from_string(host.to_string()))
                 .with_port(i32::from(port));
             Some(
-                asked.answer(
+                request.answer(
                     &MetadataResponse::default()
                         .with_brokers(vec![broker])
                         .with_controller_id(BrokerId(1)),

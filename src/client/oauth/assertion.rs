@@ -1,5 +1,5 @@
-//! The JWT that a client shows a token endpoint instead of a secret: read from a file, or signed with a private key
-//! (`sasl.oauthbearer.assertion.*`; Kafka: `AssertionSupplierFactory`, KIP-1139).
+//! Creates the assertion, a JWT that a client sends to a token endpoint instead of a secret. It is read from a file, or
+//! signed with a private key (`sasl.oauthbearer.assertion.*`; Kafka: `AssertionSupplierFactory`, KIP-1139).
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -25,14 +25,14 @@ pub(super) enum Assertion {
 }
 
 pub(super) struct Signed {
-    is_elliptic: bool,
+    uses_es256: bool,
     key_file: String,
     passphrase: Option<String>,
     template_file: Option<String>,
     claims: Map<String, Value>,
-    valid_after_seconds: i64,
-    valid_before_seconds: i64,
-    has_id: bool,
+    expires_after_seconds: i64,
+    backdate_seconds: i64,
+    includes_jti: bool,
 }
 
 fn get<'a>(props: &'a Properties, key: &str) -> Option<&'a str> {
@@ -50,19 +50,26 @@ impl Assertion {
         if let Some(file) = text("file") {
             return Ok(Self::File(file));
         }
-        let is = |key: &str, value: &str| get(props, key).is_some_and(|v| v.eq_ignore_ascii_case(value));
-        let seconds =
-            |key: &str, default: i32| i64::from(get(props, key).and_then(|n| n.parse().ok()).unwrap_or(default));
+
+        let has_value = |key: &str, value: &str| get(props, key).is_some_and(|given| given.eq_ignore_ascii_case(value));
+        let seconds = |key: &str, default: i32| {
+            i64::from(
+                get(props, key)
+                    .and_then(|number| number.parse().ok())
+                    .unwrap_or(default),
+            )
+        };
         let claim = |name: &str| Some((name.to_owned(), json!(get(props, &format!("claim.{name}"))?)));
+
         Ok(Self::Signed(Box::new(Signed {
-            is_elliptic: is("algorithm", "ES256"),
+            uses_es256: has_value("algorithm", "ES256"),
             key_file: required(text("private.key.file"), &format!("{PREFIX}private.key.file"))?,
             passphrase: text("private.key.passphrase"),
             template_file: text("template.file"),
             claims: ["aud", "iss", "sub"].into_iter().filter_map(claim).collect(),
-            valid_after_seconds: seconds("claim.exp.seconds", 300),
-            valid_before_seconds: seconds("claim.nbf.seconds", 60),
-            has_id: is("claim.jti.include", "true"),
+            expires_after_seconds: seconds("claim.exp.seconds", 300),
+            backdate_seconds: seconds("claim.nbf.seconds", 60),
+            includes_jti: has_value("claim.jti.include", "true"),
         })))
     }
 
@@ -78,23 +85,27 @@ impl Assertion {
 }
 
 impl Signed {
-    /// The template overrides the settings, and the algorithm, the times and the id override the template.
+    /// Builds and signs the JWT. The template's claims override those in the settings. The algorithm, the timestamps
+    /// and the `jti` claim override the template.
     fn create(&self) -> Result<String, String> {
         let [mut header, template] = match &self.template_file {
             Some(path) => template(&read_text(path)?).map_err(|why| format!("{path}: {why}"))?,
             None => Default::default(),
         };
-        header.insert("alg".into(), json!(if self.is_elliptic { "ES256" } else { "RS256" }));
+        header.insert("alg".into(), json!(if self.uses_es256 { "ES256" } else { "RS256" }));
         header.insert("typ".into(), json!("JWT"));
+
         let mut payload = self.claims.clone();
         payload.extend(template);
+
         let now = now_ms() / 1000;
         payload.insert("iat".into(), json!(now));
-        payload.insert("exp".into(), json!(now + self.valid_after_seconds));
-        payload.insert("nbf".into(), json!(now - self.valid_before_seconds));
-        if self.has_id {
+        payload.insert("exp".into(), json!(now + self.expires_after_seconds));
+        payload.insert("nbf".into(), json!(now - self.backdate_seconds));
+        if self.includes_jti {
             payload.insert("jti".into(), json!(uuid::Uuid::new_v4().to_string()));
         }
+
         let signed = [header, payload].map(|part| jwt_part(&Value::Object(part))).join(".");
         let signature = self.sign(&read_text(&self.key_file)?, signed.as_bytes());
         let signature = signature.map_err(|why| format!("{}: {why}", self.key_file))?;
@@ -102,26 +113,29 @@ impl Signed {
     }
 
     fn sign(&self, key: &str, message: &[u8]) -> Result<Vec<u8>, String> {
-        // Kafka also reads a key without the lines around it.
+        // Kafka also accepts a key without PEM's BEGIN and END lines.
         let label = if self.passphrase.is_some() {
             "ENCRYPTED PRIVATE KEY"
         } else {
             "PRIVATE KEY"
         };
-        let pem = match key.contains("-----BEGIN ") {
-            true => key.to_owned(),
-            false => format!("-----BEGIN {label}-----{key}-----END {label}-----"),
+        let pem = if key.contains("-----BEGIN ") {
+            key.to_owned()
+        } else {
+            format!("-----BEGIN {label}-----{key}-----END {label}-----")
         };
+
         let lacks_passphrase = self.passphrase.is_none() && pem.contains("-----BEGIN ENCRYPTED PRIVATE KEY-----");
         let key = tls::private_key(&pem, self.passphrase.as_deref()).map_err(|e| {
-            // The error of TLS would name `ssl.key.password`, which does not apply to this key.
+            // The TLS module's error would name `ssl.key.password`, which does not apply to this key.
             if lacks_passphrase {
                 format!("Encrypted private key was provided, but {PREFIX}private.key.passphrase is not set")
             } else {
                 e.with_cause()
             }
         })?;
-        if self.is_elliptic {
+
+        if self.uses_es256 {
             let key = p256::SecretKey::from_der(key.secret_der());
             let key = key.map_err(|_| format!("{PREFIX}algorithm=ES256 needs a key on the curve P-256"))?;
             let signature: p256::ecdsa::Signature = p256::ecdsa::SigningKey::from(key).sign(message);

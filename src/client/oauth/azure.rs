@@ -1,4 +1,8 @@
-//! Entra ID for Azure Event Hubs, with the settings of Spring Cloud Azure's handler and the variables of `DefaultAzureCredential`.
+//! Gets Entra ID tokens for Azure Event Hubs.
+//!
+//! The `azure.*` settings of Spring Cloud Azure's callback handler have priority. Without them, this module tries the
+//! same credentials as `DefaultAzureCredential`, in the same order: environment variables, workload identity, managed
+//! identity, and the Azure CLI.
 
 use std::collections::HashMap;
 use std::process::Command;
@@ -19,7 +23,7 @@ use crate::error::ApiError;
 use crate::props::Properties;
 use crate::security::{Environment, system};
 
-/// Each setting, and the variable that stands in for it.
+/// Each setting, and the environment variable that is used if the setting is missing.
 const VARIABLES: [(&str, &str); 8] = [
     ("credential.client-id", "AZURE_CLIENT_ID"),
     ("credential.client-secret", "AZURE_CLIENT_SECRET"),
@@ -39,7 +43,7 @@ enum Proof<'a> {
     Secret(&'a str),
     Certificate(&'a str),
     Password(&'a str),
-    /// The file of a workload identity.
+    /// The path of a workload identity's token file.
     Federated(&'a str),
 }
 
@@ -75,7 +79,7 @@ impl Credential {
 struct Entra {
     /// `https://NAMESPACE.servicebus.windows.net`
     resource: String,
-    /// Without `azure.`.
+    /// The `azure.*` settings, without that prefix.
     settings: HashMap<String, String>,
     environment: Environment,
 }
@@ -91,29 +95,31 @@ pub(super) fn retriever(
             "Event Hubs needs exactly one bootstrap server: NAMESPACE.servicebus.windows.net:9093",
         ));
     };
+
     let mut environment = environment.clone();
     environment.variables.retain(|_, value| !value.is_empty());
+
     let mut settings = HashMap::new();
     let options = entry.options.iter().map(|(key, value)| (key.as_str(), value.as_str()));
     for (key, value) in props.iter().chain(options).filter(|(_, value)| !value.is_empty()) {
-        // The handler spells some of them with underscores.
-        settings.extend(
-            key.strip_prefix("azure.")
-                .map(|name| (name.replace('_', "-"), value.to_owned())),
-        );
+        if let Some(name) = key.strip_prefix("azure.") {
+            // Spring's handler spells some of the names with underscores.
+            settings.insert(name.replace('_', "-"), value.to_owned());
+        }
     }
+
     let entra = Entra {
         resource: format!("https://{}", server.host),
         settings,
         environment,
     };
-    Ok(Box::new(move || token_in(&entra.ask()?)))
+    Ok(Box::new(move || token_in(&entra.request_token()?)))
 }
 
 fn variable_of(name: &str) -> &'static str {
     VARIABLES
         .iter()
-        .find(|(own, _)| *own == name)
+        .find(|(setting, _)| *setting == name)
         .map_or("", |(_, variable)| variable)
 }
 
@@ -126,33 +132,40 @@ fn proof_in<'a>(get: impl Fn(&str) -> Option<&'a str>) -> Option<Proof<'a>> {
 }
 
 impl Entra {
-    fn own(&self, name: &str) -> Option<&str> {
+    fn setting(&self, name: &str) -> Option<&str> {
         self.settings.get(name).map(String::as_str)
     }
 
-    fn get(&self, name: &str) -> Option<&str> {
-        self.own(name).or_else(|| self.environment.variable(variable_of(name)))
+    fn setting_or_variable(&self, name: &str) -> Option<&str> {
+        self.setting(name)
+            .or_else(|| self.environment.variable(variable_of(name)))
     }
 
     fn required(&self, name: &str) -> Result<&str, String> {
-        self.get(name)
+        self.setting_or_variable(name)
             .ok_or_else(|| format!("set azure.{name} in sasl.jaas.config, or {}", variable_of(name)))
     }
 
-    /// Settings go before variables, and those before what the machine offers.
-    fn ask(&self) -> Result<Value, String> {
-        if let Some(proof) = proof_in(|name| self.own(name)) {
-            return self.ask_issuer(&proof);
+    /// Returns a token response. Credentials in the settings have priority over the default chain.
+    fn request_token(&self) -> Result<Value, String> {
+        if let Some(proof) = proof_in(|name| self.setting(name)) {
+            return self.request_from_issuer(&proof);
         }
         if self
-            .own("credential.managed-identity-enabled")
+            .setting("credential.managed-identity-enabled")
             .is_some_and(|value| value.eq_ignore_ascii_case("true"))
         {
-            return self
-                .federated()
-                .map_or_else(|| self.ask_machine(), |proof| self.ask_issuer(&proof));
+            return match self.workload_identity() {
+                Some(proof) => self.request_from_issuer(&proof),
+                None => self.request_from_managed_identity(),
+            };
         }
 
+        self.request_from_default_chain()
+    }
+
+    /// Tries the credentials of `DefaultAzureCredential` in order, as far as `AZURE_TOKEN_CREDENTIALS` allows them.
+    fn request_from_default_chain(&self) -> Result<Value, String> {
         let selection = self.environment.variable("AZURE_TOKEN_CREDENTIALS").unwrap_or_default();
         let chain = Credential::chain(selection).ok_or_else(|| {
             format!(
@@ -165,14 +178,14 @@ impl Entra {
         for credential in chain {
             // A credential that is configured and fails must not fall back to another identity.
             let proof = match credential {
-                Credential::Environment => proof_in(|name| self.get(name)),
-                Credential::WorkloadIdentity | Credential::ManagedIdentity => self.federated(),
+                Credential::Environment => proof_in(|name| self.setting_or_variable(name)),
+                Credential::WorkloadIdentity | Credential::ManagedIdentity => self.workload_identity(),
                 Credential::AzureCli => None,
             };
             let response = match (proof, credential) {
-                (Some(proof), _) => return self.ask_issuer(&proof),
-                (None, Credential::ManagedIdentity) => self.ask_machine(),
-                (None, Credential::AzureCli) => self.ask_az(),
+                (Some(proof), _) => return self.request_from_issuer(&proof),
+                (None, Credential::ManagedIdentity) => self.request_from_managed_identity(),
+                (None, Credential::AzureCli) => self.request_from_cli(),
                 (None, Credential::Environment | Credential::WorkloadIdentity) => continue,
             };
 
@@ -188,24 +201,26 @@ impl Entra {
             ));
         }
         Err(format!(
-            "there are no credentials for Azure; run 'az login', or set AZURE_CLIENT_SECRET and the related variables ({})",
+            "there are no credentials for Azure; run 'az login', or set AZURE_CLIENT_SECRET and the \
+             related variables ({})",
             reasons.join("; ")
         ))
     }
 
-    /// In a pod with a workload identity, that is also the managed identity. The metadata service has the node's.
-    fn federated(&self) -> Option<Proof<'_>> {
+    /// Returns the pod's workload identity, if it has one. This also takes the place of the managed identity, because
+    /// the metadata service would return the identity of the node.
+    fn workload_identity(&self) -> Option<Proof<'_>> {
         self.environment
             .variable("AZURE_FEDERATED_TOKEN_FILE")
             .map(Proof::Federated)
     }
 
     fn authority(&self) -> Result<&str, String> {
-        if let Some(url) = self.get("profile.environment.active-directory-endpoint") {
+        if let Some(url) = self.setting_or_variable("profile.environment.active-directory-endpoint") {
             return Ok(url.trim_end_matches('/'));
         }
         match self
-            .own("profile.cloud-type")
+            .setting("profile.cloud-type")
             .unwrap_or("AZURE")
             .to_ascii_uppercase()
             .as_str()
@@ -219,36 +234,37 @@ impl Entra {
         }
     }
 
-    fn ask_issuer(&self, proof: &Proof<'_>) -> Result<Value, String> {
-        let (client, tenant) = (
-            self.required("credential.client-id")?,
-            self.required("profile.tenant-id")?,
-        );
+    fn request_from_issuer(&self, proof: &Proof<'_>) -> Result<Value, String> {
+        let client = self.required("credential.client-id")?;
+        let tenant = self.required("profile.tenant-id")?;
         let url = format!("{}/{}/oauth2/v2.0/token", self.authority()?, url_encode(tenant));
+
         let grant = |kind| {
             let form = Form::default().with("grant_type", kind).with("client_id", client);
             form.with("scope", &format!("{}/.default", self.resource))
         };
-        let asserting = |jwt: String| {
+        let assertion_grant = |jwt: String| {
             grant("client_credentials")
                 .with("client_assertion_type", assertion::TYPE)
                 .with("client_assertion", &jwt)
         };
-        Endpoint::public(&url)?.ask(|| {
+
+        Endpoint::public(&url)?.request_token(|| {
             Ok(match proof {
                 Proof::Secret(secret) => grant("client_credentials").with("client_secret", secret),
                 Proof::Password(password) => grant("password")
                     .with("username", self.required("credential.username")?)
                     .with("password", password),
-                Proof::Certificate(path) => asserting(self.signed(path, client, &url)?),
-                Proof::Federated(path) => asserting(read_text(path)?),
+                Proof::Certificate(path) => assertion_grant(self.certificate_assertion(path, client, &url)?),
+                Proof::Federated(path) => assertion_grant(read_text(path)?),
             })
         })
     }
 
-    fn signed(&self, path: &str, client: &str, url: &str) -> Result<String, String> {
+    /// Returns a client assertion: a JWT that is signed with the key of the certificate in the file `path`.
+    fn certificate_assertion(&self, path: &str, client: &str, url: &str) -> Result<String, String> {
         let is_pem = read_text(path).is_ok_and(|text| text.contains("-----BEGIN "));
-        let password = self.get("credential.client-certificate-password");
+        let password = self.setting_or_variable("credential.client-certificate-password");
         let material = TlsMaterial::read(&|name| match name {
             "ssl.keystore.location" => Some(path),
             "ssl.keystore.type" => Some(if is_pem { "PEM" } else { "PKCS12" }),
@@ -256,10 +272,17 @@ impl Entra {
             "ssl.key.password" => password,
             _ => None,
         });
-        let unfit = || format!("{path} must have a certificate and its RSA key");
-        let identity = material.map_err(|e| e.with_cause())?.identity.ok_or_else(unfit)?;
-        let thumbprint = digest(&SHA1_FOR_LEGACY_USE_ONLY, identity.chain.first().ok_or_else(unfit)?);
-        let (now, id) = (now_ms() / 1000, uuid::Uuid::new_v4().to_string());
+
+        let invalid_certificate = || format!("{path} must have a certificate and its RSA key");
+        let identity = material
+            .map_err(|e| e.with_cause())?
+            .identity
+            .ok_or_else(invalid_certificate)?;
+        let thumbprint = digest(
+            &SHA1_FOR_LEGACY_USE_ONLY,
+            identity.chain.first().ok_or_else(invalid_certificate)?,
+        );
+
         let mut header = json!({"alg": "RS256", "typ": "JWT", "x5t": URL_SAFE_NO_PAD.encode(thumbprint)});
 
         // An application that is registered by subject name and issuer needs the whole chain.
@@ -272,37 +295,40 @@ impl Entra {
                 .collect();
         }
 
+        let now = now_ms() / 1000;
+        let id = uuid::Uuid::new_v4().to_string();
         let claims = json!({"aud": url, "iss": client, "sub": client, "jti": id, "nbf": now, "exp": now + 600});
-        let signed = format!("{}.{}", jwt_part(&header), jwt_part(&claims));
-        let signature = system::sign_rs256(&identity.key, signed.as_bytes()).ok_or_else(unfit)?;
-        Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
+
+        let signing_input = format!("{}.{}", jwt_part(&header), jwt_part(&claims));
+        let signature = system::sign_rs256(&identity.key, signing_input.as_bytes()).ok_or_else(invalid_certificate)?;
+        Ok(format!("{signing_input}.{}", URL_SAFE_NO_PAD.encode(signature)))
     }
 
-    /// The managed identity of an App Service or container app, or else that of a virtual machine.
-    fn ask_machine(&self) -> Result<Value, String> {
+    /// Requests a token for the managed identity of an App Service or container app, or else of a virtual machine.
+    fn request_from_managed_identity(&self) -> Result<Value, String> {
         let variable = |name| self.environment.variable(name);
         let mut query = format!("resource={}", url_encode(&self.resource));
-        query.extend(
-            self.get("credential.client-id")
-                .map(|id| format!("&client_id={}", url_encode(id))),
-        );
-        let answer = match variable("IDENTITY_ENDPOINT").zip(variable("IDENTITY_HEADER")) {
-            Some((url, secret)) => system::ask_machine(
+        if let Some(id) = self.setting_or_variable("credential.client-id") {
+            query += &format!("&client_id={}", url_encode(id));
+        }
+
+        let response = match variable("IDENTITY_ENDPOINT").zip(variable("IDENTITY_HEADER")) {
+            Some((url, secret)) => system::query_metadata_service(
                 &format!("{url}?api-version=2019-08-01&{query}"),
                 ("X-IDENTITY-HEADER", secret),
             ),
             None => {
                 let host = variable("AZURE_POD_IDENTITY_AUTHORITY_HOST").unwrap_or("http://169.254.169.254");
-                system::ask_machine(
+                system::query_metadata_service(
                     &format!("{host}/metadata/identity/oauth2/token?api-version=2018-02-01&{query}"),
                     ("Metadata", "true"),
                 )
             }
         };
-        serde_json::from_str(&answer?).map_err(|_| "the metadata service does not respond with JSON".to_owned())
+        serde_json::from_str(&response?).map_err(|_| "the metadata service does not respond with JSON".to_owned())
     }
 
-    fn ask_az(&self) -> Result<Value, String> {
+    fn request_from_cli(&self) -> Result<Value, String> {
         let mut az = Command::new(if cfg!(windows) { "az.cmd" } else { "az" });
         az.envs(&self.environment.variables);
         az.args([
@@ -313,7 +339,10 @@ impl Entra {
             "--resource",
             &self.resource,
         ]);
-        az.args(self.get("profile.tenant-id").map(|tenant| format!("--tenant={tenant}")));
+        az.args(
+            self.setting_or_variable("profile.tenant-id")
+                .map(|tenant| format!("--tenant={tenant}")),
+        );
         serde_json::from_str(&system::stdout_of(&mut az)?).map_err(|_| "az does not print JSON".to_owned())
     }
 }

@@ -1,4 +1,5 @@
-//! `kt.token.command`: any program that prints a token.
+//! Gets tokens from the shell command in `kt.token.command`. The command may print a bare token, a JSON string, or a
+//! JSON object like a token endpoint's response.
 
 use serde_json::{Value, json};
 
@@ -12,7 +13,7 @@ pub(super) fn retriever(props: &Properties) -> Retriever {
     let retrieve = move || {
         let printed = stdout_of(&mut tie::shell(&line))?;
         match serde_json::from_str(&printed) {
-            Ok(answer @ Value::Object(_)) => token_in(&answer),
+            Ok(response @ Value::Object(_)) => token_in(&response),
             Ok(token @ Value::String(_)) => token_in(&json!({"token": token})),
             _ => token_in(&json!({"token": printed})),
         }

@@ -1,4 +1,5 @@
-//! Asks a token endpoint (RFC 6749), and asks again if it is busy or down (Kafka: `HttpJwtRetriever`, KIP-768).
+//! Requests a token from an OAuth token endpoint (RFC 6749), and retries if the endpoint is busy or down (Kafka:
+//! `HttpJwtRetriever`, KIP-768).
 
 use std::time::{Duration, Instant};
 
@@ -13,7 +14,7 @@ const MAX_RESPONSE_BYTES: u64 = 1 << 20;
 
 /// When to repeat a request that failed.
 pub(super) enum Retries {
-    /// Waits twice as long each time, until `limit` has passed in all.
+    /// Doubles the pause each time, until a total of `limit` has passed.
     Doubling {
         first: Duration,
         limit: Duration,
@@ -40,9 +41,9 @@ impl Retries {
 /// A request for a token.
 #[derive(Default)]
 pub(super) struct Form {
-    /// Id and secret, if the client logs in with them.
+    /// The client id and secret, if the client authenticates with HTTP Basic.
     pub client: Option<(String, String)>,
-    /// Encoded, as `name=value`.
+    /// The form's fields, each encoded as `name=value`.
     fields: Vec<String>,
 }
 
@@ -52,7 +53,10 @@ impl Form {
     }
 
     pub fn with_optional(self, name: &str, value: Option<&str>) -> Self {
-        value.into_iter().fold(self, |form, value| form.with(name, value))
+        match value {
+            Some(value) => self.with(name, value),
+            None => self,
+        }
     }
 
     pub fn with_encoded(mut self, name: &str, value: &str) -> Self {
@@ -70,12 +74,12 @@ pub(super) struct Endpoint {
     agent: ureq::Agent,
     retries: Retries,
     /// Some issuers refuse `Accept: application/json`.
-    pub asks_for_json: bool,
+    pub sends_accept_header: bool,
 }
 
 struct Failure {
     why: String,
-    may_pass: bool,
+    is_retriable: bool,
 }
 
 impl Endpoint {
@@ -93,14 +97,16 @@ impl Endpoint {
             url: url.to_owned(),
             agent: http::agent_as_configured(config.build(), tls),
             retries,
-            asks_for_json: true,
+            sends_accept_header: true,
         }
     }
 
-    /// That of a cloud, which has no settings.
+    /// Creates the endpoint of a cloud provider, with default TLS settings, timeouts and retries.
     pub fn public(url: &str) -> Result<Self, String> {
         let tls = http::tls_for(url, &|_| None).map_err(|e| e.with_cause())?;
-        let (first, limit) = (Duration::from_millis(100), Duration::from_secs(10));
+        let first = Duration::from_millis(100);
+        let limit = Duration::from_secs(10);
+
         Ok(Self::new(
             url,
             tls,
@@ -109,16 +115,25 @@ impl Endpoint {
         ))
     }
 
-    /// Returns the response. Each attempt has a new form, because an issuer may accept an assertion only once.
-    pub fn ask(&self, form: impl Fn() -> Result<Form, String>) -> Result<Value, String> {
-        let (start, mut failures) = (Instant::now(), 0);
+    /// Posts the form, and returns the JSON response. Each attempt builds a new form, because an issuer may accept an
+    /// assertion only once.
+    pub fn request_token(&self, form: impl Fn() -> Result<Form, String>) -> Result<Value, String> {
+        let start = Instant::now();
+        let mut failures = 0;
+
         loop {
-            let Failure { why, may_pass } = match self.post(form()?) {
+            let Failure { why, is_retriable } = match self.post(form()?) {
                 Ok(response) => return Ok(response),
                 Err(failure) => failure,
             };
             failures += 1;
-            match self.retries.pause(failures, start.elapsed()).filter(|_| may_pass) {
+
+            let pause = if is_retriable {
+                self.retries.pause(failures, start.elapsed())
+            } else {
+                None
+            };
+            match pause {
                 Some(pause) => std::thread::sleep(pause),
                 None if failures == 1 => return Err(format!("{}: {why}", self.shown_url())),
                 None => return Err(format!("{}: {why} ({failures} attempts)", self.shown_url())),
@@ -137,7 +152,7 @@ impl Endpoint {
 
     fn post(&self, form: Form) -> Result<Value, Failure> {
         let mut request = self.agent.post(&self.url).header("Cache-Control", "no-cache");
-        if self.asks_for_json {
+        if self.sends_accept_header {
             request = request.header("Accept", "application/json");
         }
         if let Some((id, secret)) = form.client {
@@ -146,6 +161,7 @@ impl Endpoint {
                 format!("Basic {}", STANDARD.encode(format!("{id}:{secret}"))),
             );
         }
+
         let request = request.content_type("application/x-www-form-urlencoded");
         let mut response = request.send(form.fields.join("&"))?;
         let status = response.status().as_u16();
@@ -154,33 +170,36 @@ impl Endpoint {
             .with_config()
             .limit(MAX_RESPONSE_BYTES)
             .read_to_vec()?;
+
         let json = serde_json::from_slice(&body);
         if !matches!(status, 200 | 201) {
             let error = error_of(&json.unwrap_or_default());
             return Err(Failure {
                 why: format!(
-                    "The response code {status} and error response {error} was encountered reading the token endpoint response"
+                    "The response code {status} and error response {error} was encountered reading the \
+                     token endpoint response"
                 ),
-                may_pass: !matches!(status, 400..=407 | 409..=415 | 501 | 505),
+                is_retriable: !matches!(status, 400..=407 | 409..=415 | 501 | 505),
             });
         }
+
         json.map_err(|e| Failure {
             why: format!("the response is not JSON: {e}"),
-            may_pass: body.is_empty(),
+            is_retriable: body.is_empty(),
         })
     }
 }
 
 impl From<ureq::Error> for Failure {
     fn from(e: ureq::Error) -> Self {
-        let may_pass = match &e {
-            // A certificate that is refused stays so.
+        let is_retriable = match &e {
+            // A TLS error, such as a rejected certificate, would recur on every attempt.
             ureq::Error::Io(e) => !e.get_ref().is_some_and(|cause| cause.is::<rustls::Error>()),
             ureq::Error::BadUri(_) | ureq::Error::Http(_) | ureq::Error::BodyExceedsLimit(_) => false,
             _ => true,
         };
         let why = e.to_string();
-        Self { why, may_pass }
+        Self { why, is_retriable }
     }
 }
 

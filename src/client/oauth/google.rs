@@ -1,4 +1,5 @@
-//! Google's Managed Service for Apache Kafka: an access token of the application default credentials, wrapped to look like a JWT.
+//! Gets tokens for Google's Managed Service for Apache Kafka. The service expects an access token of the application
+//! default credentials, wrapped to look like a JWT.
 
 use std::path::{Path, PathBuf};
 
@@ -17,21 +18,23 @@ use crate::net::thread::RuntimeThread;
 use crate::security::{Environment, system};
 
 const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
-const ISSUER: &str = "https://oauth2.googleapis.com/token";
-const CREDENTIALS: &str = "GOOGLE_APPLICATION_CREDENTIALS";
-const PRINCIPAL: &str = "GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL";
+const DEFAULT_ISSUER: &str = "https://oauth2.googleapis.com/token";
+const CREDENTIALS_VARIABLE: &str = "GOOGLE_APPLICATION_CREDENTIALS";
+const PRINCIPAL_VARIABLE: &str = "GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL";
 
-/// The access token itself, which Google's schema registry takes.
+/// Retrieves the plain access token, which Google's schema registry accepts.
 pub(super) fn access_token_retriever(environment: &Environment) -> Retriever {
     let mut environment = environment.clone();
     environment.variables.retain(|_, value| !value.is_empty());
 
     Box::new(
         move || match credentials_file(&environment).map(|path| path.display().to_string()) {
-            Some(path) => of_file(&path, &read_text(&path)?, &environment).map_err(|why| format!("{path}: {why}")),
-            None => of_machine(&environment).map_err(|why| {
+            Some(path) => {
+                token_from_file(&path, &read_text(&path)?, &environment).map_err(|why| format!("{path}: {why}"))
+            }
+            None => token_from_metadata_service(&environment).map_err(|why| {
                 format!(
-                    "there are no credentials for Google ({why}); set {CREDENTIALS}, or run \
+                    "there are no credentials for Google ({why}); set {CREDENTIALS_VARIABLE}, or run \
                  'gcloud auth application-default login'"
                 )
             }),
@@ -39,10 +42,11 @@ pub(super) fn access_token_retriever(environment: &Environment) -> Retriever {
     )
 }
 
+/// Retrieves the access token wrapped for Kafka. It takes the place of the signature in a JWT.
 pub(super) fn retriever(environment: &Environment) -> Retriever {
     let access_token = access_token_retriever(environment);
     let given_principal = environment
-        .variable(PRINCIPAL)
+        .variable(PRINCIPAL_VARIABLE)
         .filter(|name| !name.is_empty())
         .map(str::to_owned);
 
@@ -50,8 +54,9 @@ pub(super) fn retriever(environment: &Environment) -> Retriever {
         let access = access_token()?;
         let principal = given_principal.clone().unwrap_or(access.principal);
         if principal.is_empty() {
-            return Err(format!("the credentials name no account; set {PRINCIPAL}"));
+            return Err(format!("the credentials name no account; set {PRINCIPAL_VARIABLE}"));
         }
+
         let parts = [
             jwt_part(&json!({"typ": "JWT", "alg": "GOOG_OAUTH2_TOKEN"})),
             jwt_part(
@@ -67,8 +72,9 @@ pub(super) fn retriever(environment: &Environment) -> Retriever {
     })
 }
 
+/// Returns the file that the environment names, or else the one that `gcloud` has written, if it exists.
 fn credentials_file(environment: &Environment) -> Option<PathBuf> {
-    if let Some(path) = environment.variable(CREDENTIALS) {
+    if let Some(path) = environment.variable(CREDENTIALS_VARIABLE) {
         return Some(path.into());
     }
     let gcloud = match environment.variable("CLOUDSDK_CONFIG") {
@@ -79,10 +85,10 @@ fn credentials_file(environment: &Environment) -> Option<PathBuf> {
     Some(gcloud.join("application_default_credentials.json")).filter(|path| path.exists())
 }
 
-fn of_file(path: &str, text: &str, environment: &Environment) -> Result<Token, String> {
-    // The parser's message could quote a key.
+fn token_from_file(path: &str, text: &str, environment: &Environment) -> Result<Token, String> {
+    // The parser's own message is dropped, because it could quote a private key.
     let file: Value = serde_json::from_str(text).map_err(|e| format!("line {} is not valid JSON", e.line()))?;
-    let issuer = file["token_uri"].as_str().unwrap_or(ISSUER);
+    let issuer = file["token_uri"].as_str().unwrap_or(DEFAULT_ISSUER);
     let provider = FileCredentialProvider::new(path).with_scope(SCOPE);
 
     let user_project = file["workforce_pool_user_project"].as_str().map(str::to_owned);
@@ -91,17 +97,18 @@ fn of_file(path: &str, text: &str, environment: &Environment) -> Result<Token, S
         .with_http_send(WorkforceHttp { user_project });
 
     match file["type"].as_str() {
-        Some("external_account_authorized_user") => of_workforce_user(&file),
-        Some("authorized_user") => of_user(&file, issuer),
+        Some("external_account_authorized_user") => token_for_workforce_user(&file),
+        Some("authorized_user") => token_for_user(&file, issuer),
         Some("service_account") => {
             let exchange = ServiceAccountTokenCredentialProvider::from_provider(provider).with_scope(SCOPE);
-            of_provider(&exchange.with_token_uri(issuer).map_err(|e| e.to_string())?, &context)
+            token_from_provider(&exchange.with_token_uri(issuer).map_err(|e| e.to_string())?, &context)
         }
-        _ => of_provider(&provider, &context),
+        _ => token_from_provider(&provider, &context),
     }
 }
 
-/// Names the project that a workforce pool's token exchange is billed to. reqsign ignores that setting.
+/// An HTTP client that adds the project to be billed to a workforce pool's token exchange, because reqsign ignores that
+/// setting.
 #[derive(Debug)]
 struct WorkforceHttp {
     user_project: Option<String>,
@@ -119,8 +126,12 @@ impl HttpSend for WorkforceHttp {
     }
 }
 
-fn of_provider(provider: &impl ProvideCredential<Credential = Credential>, context: &Context) -> Result<Token, String> {
-    // Executable credentials need a timer. The caller may be inside a runtime, and those cannot be nested.
+fn token_from_provider(
+    provider: &impl ProvideCredential<Credential = Credential>,
+    context: &Context,
+) -> Result<Token, String> {
+    // Executable credentials need a runtime for their timer. It is entered on a new thread, because the caller may
+    // already be inside a runtime, and runtimes cannot be nested.
     let timers = RuntimeThread::start("kt-credentials").map_err(|e| e.text().to_owned())?;
     let provide = || timers.handle.block_on(provider.provide_credential(context));
     let found = std::thread::scope(|scope| scope.spawn(provide).join()).expect("reqsign does not panic");
@@ -141,28 +152,29 @@ fn of_provider(provider: &impl ProvideCredential<Credential = Credential>, conte
     })
 }
 
-/// Only the ID token says who the user is, and reqsign drops it.
-fn of_user(file: &Value, issuer: &str) -> Result<Token, String> {
-    let answer = Endpoint::public(issuer)?.ask(|| {
+/// Refreshes a user's token without reqsign. Only the ID token says who the user is, and reqsign drops it.
+fn token_for_user(file: &Value, issuer: &str) -> Result<Token, String> {
+    let response = Endpoint::public(issuer)?.request_token(|| {
         let mut form = Form::default().with("grant_type", "refresh_token");
         for name in ["client_id", "client_secret", "refresh_token"] {
             form = form.with(name, file[name].as_str().ok_or_else(|| format!("{name} is missing"))?);
         }
         Ok(form)
     })?;
-    let claims = answer["id_token"].as_str().and_then(claims_of).unwrap_or_default();
+
+    let claims = response["id_token"].as_str().and_then(claims_of).unwrap_or_default();
     let principal = claims["email"].as_str().unwrap_or_default().to_owned();
     Ok(Token {
         principal,
-        ..token_in(&answer)?
+        ..token_in(&response)?
     })
 }
 
-/// What `gcloud auth application-default login` stores for a user of a workforce pool.
-fn of_workforce_user(file: &Value) -> Result<Token, String> {
+/// Refreshes the credentials that `gcloud auth application-default login` stores for a user of a workforce pool.
+fn token_for_workforce_user(file: &Value) -> Result<Token, String> {
     let field = |name: &str| file[name].as_str().ok_or_else(|| format!("{name} is missing"));
 
-    let response = Endpoint::public(field("token_url")?)?.ask(|| {
+    let response = Endpoint::public(field("token_url")?)?.request_token(|| {
         let mut form = Form::default().with("grant_type", "refresh_token");
         form.client = Some((field("client_id")?.to_owned(), field("client_secret")?.to_owned()));
         Ok(form.with("refresh_token", field("refresh_token")?))
@@ -174,15 +186,16 @@ fn of_workforce_user(file: &Value) -> Result<Token, String> {
     })
 }
 
-fn of_machine(environment: &Environment) -> Result<Token, String> {
+fn token_from_metadata_service(environment: &Environment) -> Result<Token, String> {
     let host = environment
         .variable("GCE_METADATA_HOST")
         .unwrap_or(system::GOOGLE_METADATA);
     let account = format!("http://{host}/computeMetadata/v1/instance/service-accounts/default");
-    let ask = |what: &str| system::ask_machine(&format!("{account}/{what}"), ("Metadata-Flavor", "Google"));
-    let answer = serde_json::from_str(&ask(&format!("token?scopes={SCOPE}"))?).unwrap_or_default();
+    let query =
+        |what: &str| system::query_metadata_service(&format!("{account}/{what}"), ("Metadata-Flavor", "Google"));
+    let response = serde_json::from_str(&query(&format!("token?scopes={SCOPE}"))?).unwrap_or_default();
     Ok(Token {
-        principal: ask("email")?,
-        ..token_in(&answer)?
+        principal: query("email")?,
+        ..token_in(&response)?
     })
 }

@@ -1,5 +1,5 @@
-//! The tokens of Kafka's `OAuthBearerLoginCallbackHandler`: from a file, or from an endpoint in return for a secret or an
-//! assertion (Kafka: the `JwtRetriever`s; KIP-768, KIP-1139).
+//! Gets tokens as Kafka's `OAuthBearerLoginCallbackHandler` does: from a file, or from a token endpoint in exchange for
+//! a client secret or an assertion (Kafka: the `JwtRetriever`s; KIP-768, KIP-1139).
 
 use std::time::Duration;
 
@@ -41,18 +41,22 @@ pub(super) fn retriever(entry: &JaasEntry, props: &Properties) -> Result<Retriev
         &validators,
         "Remove it: brokers check tokens",
     )?;
+
     let url = required(setting(props, ENDPOINT_URL), ENDPOINT_URL)?;
     if let Some(path) = file_url::path(url) {
         return Ok(Box::new(move || {
             parse_jwt(&read_text(&path)?).map_err(|why| format!("{path}: {why}"))
         }));
     }
+
     let form = match class {
         Some(JWT_BEARER) => jwt_bearer(props)?,
         _ => client_credentials(entry, props)?,
     };
     let endpoint = endpoint(url, entry, props)?;
-    Ok(Box::new(move || parse_jwt(access_token(&endpoint.ask(&form)?)?)))
+    Ok(Box::new(move || {
+        parse_jwt(access_token(&endpoint.request_token(&form)?)?)
+    }))
 }
 
 pub(super) fn setting<'a>(props: &'a Properties, key: &str) -> Option<&'a str> {
@@ -63,7 +67,7 @@ pub(super) fn required<T>(value: Option<T>, name: &str) -> Result<T, ApiError> {
     value.ok_or_else(|| ApiError::config(format!("The OAuth configuration option {name} value must be non-null")))
 }
 
-/// The assertion is the grant (RFC 7523, section 2.1).
+/// Returns the form for the `jwt-bearer` grant, in which the assertion itself is the grant (RFC 7523, section 2.1).
 fn jwt_bearer(props: &Properties) -> Result<FormSource, ApiError> {
     let assertion = Assertion::new(props)?;
     let scope = setting(props, "sasl.oauthbearer.scope").map(str::to_owned);
@@ -75,19 +79,19 @@ fn jwt_bearer(props: &Properties) -> Result<FormSource, ApiError> {
     }))
 }
 
-/// The client proves who it is with an assertion (RFC 7523, section 2.2), or else with its secret.
+/// Returns the form for the `client_credentials` grant. The client authenticates with an assertion (RFC 7523, section
+/// 2.2), or else with its secret.
 fn client_credentials(entry: &JaasEntry, props: &Properties) -> Result<FormSource, ApiError> {
-    let either = |key: &str, option: &str| {
+    let setting_or_option = |key: &str, option: &str| {
         let value = setting(props, &format!("sasl.oauthbearer.{key}")).or_else(|| entry.option(option));
         value
             .map(str::trim)
             .filter(|value| !value.is_empty())
             .map(str::to_owned)
     };
-    let (id, scope) = (
-        either("client.credentials.client.id", "clientId"),
-        either("scope", "scope"),
-    );
+    let id = setting_or_option("client.credentials.client.id", "clientId");
+    let scope = setting_or_option("scope", "scope");
+
     let grant = || Form::default().with("grant_type", "client_credentials");
     if Assertion::is_configured(props) {
         let assertion = Assertion::new(props)?;
@@ -99,21 +103,32 @@ fn client_credentials(entry: &JaasEntry, props: &Properties) -> Result<FormSourc
                 .with_optional("scope", scope.as_deref()))
         }));
     }
+
     let id = required(id, "clientId")?;
     let secret = required(
-        either("client.credentials.client.secret", "clientSecret"),
+        setting_or_option("client.credentials.client.secret", "clientSecret"),
         "clientSecret",
     )?;
-    let encodes = setting(props, "sasl.oauthbearer.header.urlencode").is_some_and(|v| v.eq_ignore_ascii_case("true"));
-    let (client, scope) = match encodes {
-        true => ((url_encode(&id), url_encode(&secret)), scope.as_deref().map(url_encode)),
-        // Kafka then sends the scope as it is, so users have encoded it themselves if need be.
-        false => ((id, secret), scope.map(|scope| scope.replace(' ', "+"))),
+
+    let url_encodes =
+        setting(props, "sasl.oauthbearer.header.urlencode").is_some_and(|value| value.eq_ignore_ascii_case("true"));
+    let client = if url_encodes {
+        (url_encode(&id), url_encode(&secret))
+    } else {
+        (id, secret)
     };
+    let scope = if url_encodes {
+        scope.as_deref().map(url_encode)
+    } else {
+        // Kafka then sends the scope unencoded, so users have already encoded it themselves where that is needed.
+        scope.map(|scope| scope.replace(' ', "+"))
+    };
+
     Ok(Box::new(move || {
-        let mut form = scope
-            .iter()
-            .fold(grant(), |form, scope| form.with_encoded("scope", scope));
+        let mut form = grant();
+        if let Some(scope) = &scope {
+            form = form.with_encoded("scope", scope);
+        }
         form.client = Some(client.clone());
         Ok(form)
     }))
@@ -126,11 +141,13 @@ fn endpoint(url: &str, entry: &JaasEntry, props: &Properties) -> Result<Endpoint
             "{ENDPOINT_URL} must start with https://, http:// or file:"
         )));
     }
+
     let duration = |key: &str, default_ms| {
         let ms = setting(props, &format!("sasl.login.{key}.ms")).and_then(|ms| ms.parse().ok());
         Duration::from_millis(ms.unwrap_or(default_ms))
     };
-    let timeouts = ["connect.timeout", "read.timeout"].map(|key| Some(duration(key, 10_000)).filter(|t| !t.is_zero()));
+    let timeouts =
+        ["connect.timeout", "read.timeout"].map(|key| Some(duration(key, 10_000)).filter(|timeout| !timeout.is_zero()));
     let retries = Retries::Doubling {
         first: duration("retry.backoff", 100),
         limit: duration("retry.backoff.max", 10_000),

@@ -1,5 +1,11 @@
-//! OAUTHBEARER tokens, from where `sasl.login.callback.handler.class` would get them: Kafka's own handlers (`kafka`),
-//! Strimzi's (`strimzi`), or those of AWS (`security::aws`), `google` and `azure`. A `command` takes the place of any.
+//! Gets and caches the tokens for SASL/OAUTHBEARER.
+//!
+//! In Java, the class in `sasl.login.callback.handler.class` fetches the token. kt has a built-in `Retriever` for each
+//! well-known class: Kafka's own (`kafka`), Strimzi's (`strimzi`), and those of `google`, `azure` and AWS
+//! (`security::aws`). The setting `kt.token.command` overrides them all, and runs a program instead (`command`).
+//!
+//! The retrievers share `endpoint`, the HTTP client for token endpoints, and `assertion`, which signs client
+//! assertions.
 
 mod assertion;
 mod azure;
@@ -10,35 +16,6 @@ mod endpoint;
 mod google;
 mod kafka;
 mod strimzi;
-
-fn claims_of(jwt: &str) -> Option<Value> {
-    let claims = URL_SAFE_NO_PAD
-        .decode(jwt.split('.').nth(1)?.trim_end_matches('='))
-        .ok()?;
-    serde_json::from_slice(&claims).ok()
-}
-
-fn jwt_part(json: &Value) -> String {
-    URL_SAFE_NO_PAD.encode(json.to_string())
-}
-
-/// Reads the JSON of an issuer, or of a cloud's command line. The token need not be a JWT.
-fn token_in(answer: &Value) -> Result<Token, String> {
-    /// For a token that does not say how long it is valid.
-    const ASSUMED_SECONDS: i64 = 60;
-    let value = ["access_token", "accessToken", "token"]
-        .iter()
-        .find_map(|name| answer[name].as_str());
-    let value = value.filter(|value| !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic()));
-    let value = value.ok_or("the response is neither a single token, nor JSON with an access_token")?;
-    let number = |name: &str| answer[name].as_i64().or_else(|| answer[name].as_str()?.parse().ok());
-    let from_now = (now_ms() / 1000).saturating_add(number("expires_in").unwrap_or(ASSUMED_SECONDS));
-    Ok(parse_jwt(value).unwrap_or_else(|_| Token {
-        value: value.to_owned(),
-        principal: String::new(),
-        expires_ms: number("expires_on").unwrap_or(from_now).saturating_mul(1000),
-    }))
-}
 
 #[cfg(test)]
 mod tests;
@@ -77,11 +54,11 @@ pub struct TokenSource(Arc<Source>);
 
 struct Source {
     retrieve: Retriever,
-    /// What makes the tokens, if it is AWS's handler.
+    /// The IAM signer behind `retrieve`, if the handler is AWS's.
     iam: Option<Arc<aws::Iam>>,
     /// SASL extensions, sent with the token.
     extensions: Vec<(String, String)>,
-    /// With the time to replace it.
+    /// The cached token, and the time at which to refresh it, in ms since 1970.
     current: Mutex<Option<(Token, i64)>>,
 }
 
@@ -91,7 +68,8 @@ impl std::fmt::Debug for TokenSource {
     }
 }
 
-/// A session ends with its token, and is renewed after 85% of its time. By then there must be a new token.
+/// A token is refreshed after this share of its lifetime. A SASL session ends with its token, and the client
+/// reauthenticates after 85% of the session's time, so a new token must be ready by then.
 const REFRESH_PERCENT: i64 = 80;
 
 impl TokenSource {
@@ -130,34 +108,25 @@ impl TokenSource {
 
 impl Source {
     fn new(entry: &JaasEntry, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
-        let handlers = [
-            KAFKA_HANDLER,
-            UNSECURED_HANDLER,
-            STRIMZI_HANDLER,
-            AWS_HANDLER,
-            GOOGLE_HANDLER,
-            AZURE_HANDLER,
-        ];
-        let advice = classes::advice(OAUTHBEARER);
-        let named = match kafka::setting(props, TOKEN_COMMAND) {
-            Some(_) => Some(TOKEN_COMMAND),
-            None => classes::known_class(props, "sasl.login.callback.handler.class", &handlers, advice)?,
-        };
-        let has_claims = entry.options.iter().any(|(key, _)| key.starts_with("unsecuredLogin"));
-        let has_endpoint = props.contains_key(kafka::ENDPOINT_URL) && !has_claims;
         let mut iam = None;
-        let (retrieve, prefix): (Retriever, _) = match named.or(has_endpoint.then_some(KAFKA_HANDLER)) {
-            Some(KAFKA_HANDLER) => (explained(kafka::retriever(entry, props)?), "extension_"),
+
+        // `prefix` marks the options of the login module that are SASL extensions.
+        let (retrieve, prefix): (Retriever, _) = match choose_handler(entry, props)? {
+            Some(KAFKA_HANDLER) => (with_error_prefix(kafka::retriever(entry, props)?), "extension_"),
             Some(STRIMZI_HANDLER) => (
-                explained(strimzi::retriever(entry, environment)?),
+                with_error_prefix(strimzi::retriever(entry, environment)?),
                 "oauth.sasl.extension.",
             ),
             Some(TOKEN_COMMAND) => (command::retriever(props), "extension_"),
-            Some(GOOGLE_HANDLER) => (explained(google::retriever(environment)), "extension_"),
-            Some(AZURE_HANDLER) => (explained(azure::retriever(entry, props, environment)?), "extension_"),
+            Some(GOOGLE_HANDLER) => (with_error_prefix(google::retriever(environment)), "extension_"),
+            Some(AZURE_HANDLER) => (
+                with_error_prefix(azure::retriever(entry, props, environment)?),
+                "extension_",
+            ),
             Some(AWS_HANDLER) => {
-                let iam = iam.insert(Arc::new(aws::Iam::new(entry, props, environment)?)).clone();
-                (Box::new(move || iam.token()), "extension_")
+                let signer = Arc::new(aws::Iam::new(entry, props, environment)?);
+                iam = Some(signer.clone());
+                (Box::new(move || signer.token()), "extension_")
             }
             _ => {
                 let options = entry.options.clone();
@@ -167,7 +136,8 @@ impl Source {
                 )
             }
         };
-        let extension = |(k, v): &(String, String)| Some((k.strip_prefix(prefix)?.to_string(), v.clone()));
+
+        let extension = |(key, value): &(String, String)| Some((key.strip_prefix(prefix)?.to_string(), value.clone()));
         Ok(Self {
             retrieve,
             iam,
@@ -176,21 +146,49 @@ impl Source {
         })
     }
 
+    /// Returns the cached token, or retrieves a new one if it is time to refresh.
     fn token(&self, now_ms: impl Fn() -> i64) -> Result<Token, String> {
         let mut current = self.current.lock();
         if let Some((token, _)) = current.as_ref().filter(|(_, refresh_ms)| now_ms() < *refresh_ms) {
             return Ok(token.clone());
         }
+
         let token = (self.retrieve)().or_else(|why| {
             // While the issuer is down, the old token serves as long as it is valid.
             let old = current.take().map(|(token, _)| token);
             old.filter(|token| now_ms() < token.expires_ms).ok_or(why)
         })?;
+
         let now_ms = now_ms();
-        let kept_ms = token.expires_ms.saturating_sub(now_ms) / 100 * REFRESH_PERCENT;
-        *current = Some((token.clone(), now_ms.saturating_add(kept_ms)));
+        let refresh_after_ms = token.expires_ms.saturating_sub(now_ms) / 100 * REFRESH_PERCENT;
+        *current = Some((token.clone(), now_ms.saturating_add(refresh_after_ms)));
         Ok(token)
     }
+}
+
+/// Returns the simple name of the handler class, or [`TOKEN_COMMAND`]. If no class is named, a token endpoint implies
+/// Kafka's handler. `None` means an unsecured token.
+fn choose_handler(entry: &JaasEntry, props: &Properties) -> Result<Option<&'static str>, ApiError> {
+    if kafka::setting(props, TOKEN_COMMAND).is_some() {
+        return Ok(Some(TOKEN_COMMAND));
+    }
+
+    let handlers = [
+        KAFKA_HANDLER,
+        UNSECURED_HANDLER,
+        STRIMZI_HANDLER,
+        AWS_HANDLER,
+        GOOGLE_HANDLER,
+        AZURE_HANDLER,
+    ];
+    let advice = classes::advice(OAUTHBEARER);
+    let named = classes::known_class(props, "sasl.login.callback.handler.class", &handlers, advice)?;
+
+    let has_unsecured_claims = entry.options.iter().any(|(key, _)| key.starts_with("unsecuredLogin"));
+    if named.is_none() && props.contains_key(kafka::ENDPOINT_URL) && !has_unsecured_claims {
+        return Ok(Some(KAFKA_HANDLER));
+    }
+    Ok(named)
 }
 
 impl Tokens<ApiError> for TokenSource {
@@ -208,14 +206,52 @@ impl Tokens<ApiError> for TokenSource {
     }
 }
 
-fn explained(retrieve: Retriever) -> Retriever {
+fn with_error_prefix(retrieve: Retriever) -> Retriever {
     Box::new(move || retrieve().map_err(|why| format!("An error occurred while retrieving the OAuth token: {why}")))
 }
 
-/// Reads a file with a token, a key or a template. Other programs replace these, so they are read at each use.
+/// Reads a file with a token, a key or a template. Other programs rotate such files, so callers read them again at each
+/// use.
 fn read_text(path: &str) -> Result<String, String> {
     let text = kt_formats::text::read_settings(path).map_err(|e| format!("cannot read {path}: {e}"))?;
     Ok(text.trim().to_owned())
+}
+
+/// Decodes the claims of a JWT, without verifying it.
+fn claims_of(jwt: &str) -> Option<Value> {
+    let payload = jwt.split('.').nth(1)?.trim_end_matches('=');
+    let claims = URL_SAFE_NO_PAD.decode(payload).ok()?;
+    serde_json::from_slice(&claims).ok()
+}
+
+/// Encodes the header or the payload of a JWT.
+fn jwt_part(json: &Value) -> String {
+    URL_SAFE_NO_PAD.encode(json.to_string())
+}
+
+/// Extracts the token from the JSON response of an issuer, or of a cloud's command line. The token need not be a JWT.
+fn token_in(response: &Value) -> Result<Token, String> {
+    /// The lifetime of a token whose response does not state one.
+    const ASSUMED_SECONDS: i64 = 60;
+
+    let value = ["access_token", "accessToken", "token"]
+        .iter()
+        .find_map(|name| response[name].as_str())
+        .filter(|value| !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic()))
+        .ok_or("the response is neither a single token, nor JSON with an access_token")?;
+
+    // A JWT states its own expiry. For any other token, the response does.
+    let number = |name: &str| {
+        response[name]
+            .as_i64()
+            .or_else(|| response[name].as_str()?.parse().ok())
+    };
+    let from_now = (now_ms() / 1000).saturating_add(number("expires_in").unwrap_or(ASSUMED_SECONDS));
+    Ok(parse_jwt(value).unwrap_or_else(|_| Token {
+        value: value.to_owned(),
+        principal: String::new(),
+        expires_ms: number("expires_on").unwrap_or(from_now).saturating_mul(1000),
+    }))
 }
 
 /// Reads the principal and expiry of a token. Verifying the signature is up to the broker.

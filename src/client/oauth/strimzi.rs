@@ -1,9 +1,10 @@
-//! The tokens of Strimzi's `JaasClientOauthLoginCallbackHandler`, from its `oauth.*` options.
+//! Gets tokens as Strimzi's `JaasClientOauthLoginCallbackHandler` does, from its `oauth.*` options.
 
 use std::time::Duration;
 
 use kt_formats::wire::http;
 use kt_formats::wire::jaas::JaasEntry;
+use kt_formats::wire::tls::TlsMaterial;
 use kt_java::lang::now_ms;
 
 use super::endpoint::{Endpoint, Form, Retries, access_token};
@@ -11,7 +12,7 @@ use super::{Retriever, Token, assertion, parse_jwt, read_text};
 use crate::error::ApiError;
 use crate::security::Environment;
 
-/// How long a token is used if nothing tells when it expires. Then its file is read again.
+/// How long a token is used if its expiry is unknown. After that, it is read or requested again.
 const UNKNOWN_LIFETIME_MS: i64 = 60_000;
 
 struct Options<'a> {
@@ -24,12 +25,11 @@ impl<'a> Options<'a> {
     fn get(&self, name: &str) -> Option<&'a str> {
         let key = format!("oauth.{name}");
         let variable = key.to_ascii_uppercase().replace(['.', '-'], "_");
-        let outside = self
-            .environment
+
+        self.environment
             .system
             .get(&key)
-            .or_else(|| self.environment.variable(&variable));
-        outside
+            .or_else(|| self.environment.variable(&variable))
             .or_else(|| self.environment.variable(&key))
             .or_else(|| self.entry.option(&key))
     }
@@ -45,10 +45,14 @@ impl<'a> Options<'a> {
     }
 
     fn is_off(&self, name: &str) -> bool {
-        self.get(name)
-            .is_some_and(|v| ["false", "no", "n", "0"].iter().any(|off| off.eq_ignore_ascii_case(v)))
+        self.get(name).is_some_and(|value| {
+            ["false", "no", "n", "0"]
+                .iter()
+                .any(|off| off.eq_ignore_ascii_case(value))
+        })
     }
 
+    /// Reads an option that is given either as a file, in `oauth.NAME.location`, or directly.
     fn secret(&self, name: &str) -> Option<Secret> {
         let file = self.text(&format!("{name}.location")).map(Secret::File);
         file.or_else(|| self.text(name).map(Secret::Text))
@@ -69,7 +73,7 @@ impl Secret {
     }
 }
 
-/// What the client gives in return for a token, in the order of precedence.
+/// The OAuth grant with which the client requests a token. The variants are in order of precedence.
 enum Grant {
     Refresh(Secret),
     Password {
@@ -89,33 +93,41 @@ enum Grant {
 pub(super) fn retriever(entry: &JaasEntry, environment: &Environment) -> Result<Retriever, ApiError> {
     let options = Options { entry, environment };
     let is_jwt = !options.is_off("access.token.is.jwt");
-    let longest_ms = options.number("max.token.expiry.seconds", -1)?.saturating_mul(1000);
-    let token = move |value: &str, lifetime_ms: i64| {
-        let opaque = || Token {
-            value: value.to_owned(),
-            principal: String::new(),
-            expires_ms: now_ms().saturating_add(lifetime_ms),
-        };
-        let mut token = parse_jwt(value).ok().filter(|_| is_jwt).unwrap_or_else(opaque);
-        if longest_ms > 0 {
-            token.expires_ms = token.expires_ms.min(now_ms().saturating_add(longest_ms));
-        }
-        token
-    };
+    let max_lifetime_ms = options.number("max.token.expiry.seconds", -1)?.saturating_mul(1000);
+    let token = move |value: &str, lifetime_ms: i64| make_token(value, lifetime_ms, is_jwt, max_lifetime_ms);
+
     if let Some(given) = options.secret("access.token") {
         return Ok(Box::new(move || Ok(token(&given.read()?, UNKNOWN_LIFETIME_MS))));
     }
+
     let endpoint = endpoint(&options)?;
     let request = Request::new(&options)?;
     Ok(Box::new(move || {
-        let response = endpoint.ask(|| request.form())?;
+        let response = endpoint.request_token(|| request.form())?;
         let seconds = &response["expires_in"];
         let seconds = seconds.as_i64().or_else(|| seconds.as_str()?.parse().ok());
         Ok(token(
             access_token(&response)?,
-            seconds.map_or(UNKNOWN_LIFETIME_MS, |s| s.saturating_mul(1000)),
+            seconds.map_or(UNKNOWN_LIFETIME_MS, |seconds| seconds.saturating_mul(1000)),
         ))
     }))
+}
+
+/// `lifetime_ms` applies unless the token is a JWT with its own expiry. `max_lifetime_ms` is a limit if it is positive.
+fn make_token(value: &str, lifetime_ms: i64, is_jwt: bool, max_lifetime_ms: i64) -> Token {
+    let mut token = match parse_jwt(value) {
+        Ok(token) if is_jwt => token,
+        _ => Token {
+            value: value.to_owned(),
+            principal: String::new(),
+            expires_ms: now_ms().saturating_add(lifetime_ms),
+        },
+    };
+
+    if max_lifetime_ms > 0 {
+        token.expires_ms = token.expires_ms.min(now_ms().saturating_add(max_lifetime_ms));
+    }
+    token
 }
 
 struct Request {
@@ -134,6 +146,7 @@ impl Request {
             .get("client.credentials.grant.type")
             .unwrap_or("client_credentials")
             .to_owned();
+
         let grant = if let Some(token) = options.secret("refresh.token") {
             Grant::Refresh(token)
         } else if let Some(username) = options.text("password.grant.username") {
@@ -157,6 +170,7 @@ impl Request {
                 "oauth.client.secret, oauth.client.assertion, oauth.refresh.token or oauth.password.grant.username",
             ));
         };
+
         Ok(Self {
             grant,
             id,
@@ -174,7 +188,7 @@ impl Request {
                 .with("refresh_token", &token.read()?)
                 .with("client_id", &self.id),
             Grant::Password { username, password } => {
-                // A public client has no secret, but its id is in the header all the same.
+                // A public client has no secret, but still sends its id in the Authorization header.
                 secret.get_or_insert_default();
                 grant("password").with("username", username).with("password", password)
             }
@@ -189,6 +203,7 @@ impl Request {
                     .with("client_assertion_type", kind)
             }
         };
+
         form.client = secret.map(|secret| (self.id.clone(), secret));
         Ok(form
             .with_optional("scope", self.scope.as_deref())
@@ -205,6 +220,7 @@ fn missing(options: &str) -> ApiError {
 fn endpoint(options: &Options<'_>) -> Result<Endpoint, ApiError> {
     let url = options.get("token.endpoint.uri");
     let url = url.ok_or_else(|| missing("oauth.token.endpoint.uri or oauth.access.token"))?;
+
     let timeout = |name: &str| {
         let seconds = u64::try_from(options.number(name, 0)?)
             .ok()
@@ -221,7 +237,15 @@ fn endpoint(options: &Options<'_>) -> Result<Endpoint, ApiError> {
                 .unwrap_or_default(),
         ),
     };
-    // Strimzi ignores settings that do not fit the type of the store, where Kafka refuses them.
+
+    let mut endpoint = Endpoint::new(url, tls_for(url, options)?, timeouts, retries);
+    endpoint.sends_accept_header = !options.is_off("include.accept.header");
+    Ok(endpoint)
+}
+
+/// Reads the trust store for the endpoint. Strimzi ignores the settings that do not fit the store's type, while Kafka
+/// rejects them, so those settings are filtered out here.
+fn tls_for(url: &str, options: &Options<'_>) -> Result<TlsMaterial, ApiError> {
     let is_pem = options
         .get("ssl.truststore.type")
         .is_some_and(|kind| kind.eq_ignore_ascii_case("PEM"));
@@ -233,8 +257,6 @@ fn endpoint(options: &Options<'_>) -> Result<Endpoint, ApiError> {
         "ssl.truststore.password" => is_file && !is_pem,
         name => matches!(name, "ssl.truststore.type" | "ssl.endpoint.identification.algorithm"),
     };
-    let tls = http::tls_for(url, &|name| options.get(name).filter(|_| applies(name)))?;
-    let mut endpoint = Endpoint::new(url, tls, timeouts, retries);
-    endpoint.asks_for_json = !options.is_off("include.accept.header");
-    Ok(endpoint)
+
+    Ok(http::tls_for(url, &|name| options.get(name).filter(|_| applies(name)))?)
 }

@@ -1,9 +1,11 @@
-//! Settings that name Java classes. `kt` does the work of those that come with Kafka, Strimzi and the three large clouds.
+//! Checks the security settings that name Java classes. kt has built-in equivalents for the classes that come with
+//! Kafka, Strimzi, AWS, Google and Azure. Any other class is an error that says what to use instead.
 
 use crate::error::ApiError;
 use crate::props::Properties;
 
-/// The packages of those classes. Some programs move them into a package of their own.
+/// The packages of those classes. They may occur anywhere in a name, because some programs shade them into a package of
+/// their own.
 const PACKAGES: [&str; 5] = [
     "org.apache.kafka.",
     "software.amazon.msk.",
@@ -20,7 +22,7 @@ pub(crate) fn simple_name(class: &str) -> &str {
 /// Returns which of the `known` classes the setting `key` names, or `None` if it is not set.
 ///
 /// # Errors
-/// It names another class. The text ends with `advice`.
+/// The setting names another class. The error's text ends with `advice`.
 pub(crate) fn known_class(
     props: &Properties,
     key: &str,
@@ -30,8 +32,11 @@ pub(crate) fn known_class(
     let Some(class) = props.get(key).map(str::trim).filter(|class| !class.is_empty()) else {
         return Ok(None);
     };
-    let is_ours = !class.contains('.') || PACKAGES.iter().any(|package| class.contains(package));
-    match known.iter().find(|name| is_ours && **name == simple_name(class)) {
+    let is_in_known_package = !class.contains('.') || PACKAGES.iter().any(|package| class.contains(package));
+    match known
+        .iter()
+        .find(|name| is_in_known_package && **name == simple_name(class))
+    {
         Some(name) => Ok(Some(name)),
         None => Err(cannot_run(&format!("{key}={class}"), advice)),
     }
@@ -47,7 +52,8 @@ pub(crate) fn cannot_run(what: &str, advice: &str) -> ApiError {
 pub(crate) fn advice(mechanism: &str) -> &'static str {
     match mechanism {
         "OAUTHBEARER" => {
-            "Remove it, and set sasl.oauthbearer.token.endpoint.url to the issuer of tokens, or to file:PATH of a token \
+            "Remove it, and set sasl.oauthbearer.token.endpoint.url to the issuer of tokens, or to \
+             file:PATH of a token \
              that another program writes, or kt.token.command to a command that prints one"
         }
         "GSSAPI" => "Remove it, and use Krb5LoginModule with a ticket from kinit or with a keytab",
@@ -56,7 +62,7 @@ pub(crate) fn advice(mechanism: &str) -> &'static str {
     }
 }
 
-/// Checks the classes that all mechanisms have.
+/// Checks the class settings that apply to all SASL mechanisms.
 pub(super) fn check(props: &Properties, mechanism: &str) -> Result<(), ApiError> {
     let handlers = [
         "SaslClientCallbackHandler",

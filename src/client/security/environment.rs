@@ -1,4 +1,5 @@
-//! What logins take from outside the client's properties.
+//! The input that authentication takes from outside the client's properties: environment variables and Java's system
+//! properties.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,11 @@
-//! Reads `security.protocol`, `sasl.*` and `ssl.*` (Kafka: `ChannelBuilders`, `SaslConfigs`, `SslConfigs`).
+//! Turns the properties `security.protocol`, `sasl.*` and `ssl.*` into the TLS material and the SASL credentials of a
+//! connection (Kafka: `ChannelBuilders`, `SaslConfigs`, `SslConfigs`). The TLS and SASL handshakes themselves are in
+//! `kt_formats::wire`.
+//!
+//! - `modules` finds the JAAS login module, and `classes` checks the settings that name Java classes.
+//! - `kerberos` and `aws` implement GSSAPI and MSK's IAM authentication. OAuth tokens come from [`crate::oauth`].
+//! - `shared` lets clients with the same settings share their credentials.
+//! - `environment` and `system` give these modules access to variables, files, programs and HTTP.
 
 pub(crate) mod aws;
 pub(crate) mod classes;
@@ -36,7 +43,7 @@ pub struct Security {
 }
 
 impl Security {
-    /// Reads the properties, and the stores and the JAAS file that they or `KAFKA_OPTS` name. Asks no server.
+    /// Reads the properties, and the stores and the JAAS file that they or `KAFKA_OPTS` name. It contacts no server.
     ///
     /// # Errors
     /// The error that Kafka reports as the cause of `Failed to create new NetworkClient`.
@@ -49,20 +56,25 @@ impl Security {
     }
 
     fn read(protocol: SecurityProtocol, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
-        let tls = || TlsMaterial::read(&|name| props.get(name))?.or_system_stores(&environment.system);
-        Ok(Self {
+        let mut security = Self {
             protocol,
-            credentials: protocol
-                .is_sasl()
-                .then(|| credentials(props, environment))
-                .transpose()?,
-            tls: protocol.is_tls().then(tls).transpose()?,
-        })
+            credentials: None,
+            tls: None,
+        };
+
+        if protocol.is_sasl() {
+            security.credentials = Some(credentials(props, environment)?);
+        }
+        if protocol.is_tls() {
+            let tls = TlsMaterial::read(&|name| props.get(name))?;
+            security.tls = Some(tls.or_system_stores(&environment.system)?);
+        }
+        Ok(security)
     }
 }
 
-/// Gets the first token or ticket, as Java's clients do when they are created. Then an issuer that fails is not taken
-/// for a broker that is silent.
+/// Gets the first token or ticket, as Java's clients do when they are created. This way, a failure of the issuer is not
+/// mistaken for a broker that does not respond.
 pub(crate) fn prepare(credentials: &Credentials) -> Result<(), ApiError> {
     let prepared = match credentials {
         Credentials::OauthBearer(tokens) => tokens.token().map(drop).map_err(|e| e.text().to_owned()),
@@ -79,8 +91,10 @@ fn credentials(props: &Properties, environment: &Environment) -> Result<Credenti
             "When the security.protocol configuration enables SASL, mechanism must be non-null and non-empty string.",
         ));
     }
+
     let entry = modules::find(props, mechanism, &environment.system)?;
     classes::check(props, mechanism)?;
+
     let option = |key: &str| entry.option(key).unwrap_or_default().to_string();
     Ok(match (mechanism, ScramMechanism::by_name(mechanism)) {
         (OAUTHBEARER, _) => Credentials::OauthBearer(TokenSource::shared(&entry, props, environment)?),

@@ -29,18 +29,13 @@ pub(super) fn find(props: &Properties, mechanism: &str, system: &SystemPropertie
         }
         None => of_file(system)?,
     };
-    let mechanisms = |entry: &JaasEntry| {
-        let known = MODULES
-            .iter()
-            .find(|(name, _)| *name == simple_name(&entry.login_module));
-        known.map(|(_, mechanisms)| *mechanisms)
-    };
-    if let Some(entry) = entries
-        .iter()
-        .find(|e| mechanisms(e).is_some_and(|all| all.contains(&mechanism)))
-    {
+
+    let serves_mechanism = |entry: &&JaasEntry| mechanisms_of(entry).is_some_and(|served| served.contains(&mechanism));
+    if let Some(entry) = entries.iter().find(serves_mechanism) {
         return Ok(entry.clone());
     }
+
+    // No module serves the mechanism. The rest only finds the most helpful error.
     if !MODULES.iter().any(|(_, mechanisms)| mechanisms.contains(&mechanism)) {
         return Err(ApiError::kafka(format!(
             "SASL mechanism {mechanism} is not supported. Set sasl.mechanism to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, \
@@ -48,7 +43,7 @@ pub(super) fn find(props: &Properties, mechanism: &str, system: &SystemPropertie
         )));
     }
     let module = &entries[0].login_module;
-    Err(match mechanisms(&entries[0]) {
+    Err(match mechanisms_of(&entries[0]) {
         Some(served) => {
             let default = if props.contains_key("sasl.mechanism") {
                 ""
@@ -64,7 +59,15 @@ pub(super) fn find(props: &Properties, mechanism: &str, system: &SystemPropertie
     })
 }
 
-/// Returns at least one module.
+/// Returns the mechanisms that a login module serves, or `None` if kt does not know the module.
+fn mechanisms_of(entry: &JaasEntry) -> Option<&'static [&'static str]> {
+    let known = MODULES
+        .iter()
+        .find(|(name, _)| *name == simple_name(&entry.login_module));
+    known.map(|(_, mechanisms)| *mechanisms)
+}
+
+/// Reads the `KafkaClient` section of the JAAS file. Returns at least one module.
 fn of_file(system: &SystemProperties) -> Result<Vec<JaasEntry>, ApiError> {
     let unusable = |e: JaasError| ApiError::with_class("java.lang.SecurityException", format!("JAAS file {e}"));
     let in_home = || Some(Path::new(system.get("user.home")?).join(".java.login.config")).filter(|f| f.exists());
@@ -73,7 +76,8 @@ fn of_file(system: &SystemProperties) -> Result<Vec<JaasEntry>, ApiError> {
         None => Vec::new(),
     };
     if entries.is_empty() {
-        let (property, value) = (file::PROPERTY, system.get(file::PROPERTY).unwrap_or("not set"));
+        let property = file::PROPERTY;
+        let value = system.get(property).unwrap_or("not set");
         return Err(ApiError::with_class(
             "java.lang.IllegalArgumentException",
             format!(

@@ -1,5 +1,6 @@
-//! Clients with the same settings share one login while any of them lives (Kafka: `LoginManager`). A tool may have
-//! several clients, and an issuer may accept an assertion or a refresh token only once.
+//! Lets clients with the same settings share one source of credentials, for as long as any of them lives (Kafka:
+//! `LoginManager`). A tool may have several clients, and an issuer may accept an assertion or a refresh token only
+//! once.
 
 use std::any::Any;
 use std::sync::{Arc, Weak};
@@ -18,7 +19,8 @@ struct Settings {
 
 static LOGINS: Mutex<Vec<(Settings, Weak<dyn Any + Send + Sync>)>> = Mutex::new(Vec::new());
 
-/// Returns the login for these settings. `create` must not wait for a server.
+/// Returns the existing source of credentials for these settings, or calls `create`. `create` runs under a global lock,
+/// so it must not wait for a server.
 pub(crate) fn login<T: Any + Send + Sync>(
     entry: &JaasEntry,
     props: &Properties,
@@ -36,12 +38,15 @@ pub(crate) fn login<T: Any + Send + Sync>(
             .collect(),
     };
     settings.props.sort();
+
     let mut logins = LOGINS.lock();
     logins.retain(|(_, login)| login.strong_count() > 0);
-    let mut same = logins.iter().filter(|(of, _)| *of == settings);
+
+    let mut same = logins.iter().filter(|(existing, _)| *existing == settings);
     if let Some(login) = same.find_map(|(_, login)| login.upgrade()?.downcast().ok()) {
         return Ok(login);
     }
+
     let login = Arc::new(create()?);
     logins.push((settings, Arc::downgrade(&login) as _));
     Ok(login)

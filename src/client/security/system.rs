@@ -1,4 +1,8 @@
-//! Gives reqsign and the other logins to clouds the environment, files, programs, HTTP and hashes. All of it blocks: logins have threads of their own.
+//! Gives the cloud authentication code access to the operating system: variables, files, programs, HTTP and hashes.
+//! Most of this module implements the traits of reqsign, the crate that finds AWS and Google credentials.
+//!
+//! These functions block, even those that are declared `async`. That is safe because authentication runs on threads of
+//! its own.
 
 use std::io;
 use std::net::IpAddr;
@@ -31,35 +35,39 @@ const PROPERTIES: [(&str, &str); 9] = [
     ("aws.disableEc2Metadata", "AWS_EC2_METADATA_DISABLED"),
 ];
 
-/// Those that count only if the variables have no key.
+/// The system properties with AWS's keys. They apply only if `AWS_ACCESS_KEY_ID` is not set.
 const KEY_PROPERTIES: [(&str, &str); 3] = [
     ("aws.accessKeyId", "AWS_ACCESS_KEY_ID"),
     ("aws.secretAccessKey", "AWS_SECRET_ACCESS_KEY"),
     ("aws.sessionToken", "AWS_SESSION_TOKEN"),
 ];
 
-/// Outside of a cloud, nothing answers at the address of the instance's metadata.
+/// The connect timeout for metadata services. It is short, because outside a cloud nothing responds at their addresses.
 const LOCAL_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const GOOGLE_METADATA: &str = "metadata.google.internal";
 const MAX_RESPONSE_BYTES: u64 = 1 << 20;
 
+/// Returns reqsign's view of the environment, with AWS's system properties translated into variables.
 pub(crate) fn context(environment: &Environment) -> Context {
-    let mut envs = environment.variables.clone();
-    envs.retain(|_, value| !value.is_empty());
-    let keys = KEY_PROPERTIES
-        .iter()
-        .filter(|_| environment.variable("AWS_ACCESS_KEY_ID").is_none_or(str::is_empty));
-    for (property, variable) in PROPERTIES.iter().chain(keys) {
-        envs.extend(
-            environment
-                .system
-                .get(property)
-                .map(|value| (variable.to_string(), value.to_owned())),
-        );
+    let mut variables = environment.variables.clone();
+    variables.retain(|_, value| !value.is_empty());
+
+    let has_key_variable = environment
+        .variable("AWS_ACCESS_KEY_ID")
+        .is_some_and(|key| !key.is_empty());
+    let key_properties: &[_] = if has_key_variable { &[] } else { &KEY_PROPERTIES };
+    for (property, variable) in PROPERTIES.iter().chain(key_properties) {
+        if let Some(value) = environment.system.get(property) {
+            variables.insert(variable.to_string(), value.to_owned());
+        }
     }
+
     let home_dir = environment.system.get("user.home").map(Into::into);
-    let context = Context::new().with_env(StaticEnv { home_dir, envs });
+    let context = Context::new().with_env(StaticEnv {
+        home_dir,
+        envs: variables,
+    });
     context
         .with_file_read(System)
         .with_http_send(System)
@@ -68,7 +76,7 @@ pub(crate) fn context(environment: &Environment) -> Context {
 
 /// Like [`Command::output`], but shows the program's prompts while it waits.
 fn output_of(command: &mut Command) -> io::Result<Output> {
-    // Our own input may be records to produce.
+    // The program must not read kt's stdin, which may hold records to produce.
     let command = command
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
@@ -78,7 +86,7 @@ fn output_of(command: &mut Command) -> io::Result<Output> {
     let mut stderr = prompts::Output::follow(child.stderr.take().expect("it is piped"), |_| {});
     let running = std::thread::spawn(move || child.wait_with_output());
 
-    // A browser that the program has started may keep its stderr open.
+    // Wait for the program to exit, not for the end of its stderr, which a browser that it has started may keep open.
     while stderr.wait(|| running.is_finished()) {}
 
     let mut output = running.join().expect("waiting does not panic")?;
@@ -86,7 +94,7 @@ fn output_of(command: &mut Command) -> io::Result<Output> {
     Ok(output)
 }
 
-/// Runs a program to its end. The error has the program's own message.
+/// Runs a program, and returns its trimmed output. An error includes the program's own message.
 pub(crate) fn stdout_of(command: &mut Command) -> std::result::Result<String, String> {
     let name = command.get_program().display().to_string();
     let output = output_of(command).map_err(|e| format!("cannot run {name}: {e}; is it on PATH?"))?;
@@ -96,14 +104,16 @@ pub(crate) fn stdout_of(command: &mut Command) -> std::result::Result<String, St
             .trim()
             .to_owned()
     };
-    match output.status.success() {
-        true => Ok(text(&output.stdout)),
-        false => Err(format!("{name} failed ({}): {}", output.status, text(&output.stderr))),
+
+    if output.status.success() {
+        Ok(text(&output.stdout))
+    } else {
+        Err(format!("{name} failed ({}): {}", output.status, text(&output.stderr)))
     }
 }
 
-/// Asks the metadata service of a machine in a cloud.
-pub(crate) fn ask_machine(url: &str, (header, value): (&str, &str)) -> std::result::Result<String, String> {
+/// Sends a GET request with one header to a cloud's instance metadata service, and returns the body.
+pub(crate) fn query_metadata_service(url: &str, (header, value): (&str, &str)) -> std::result::Result<String, String> {
     let request = Request::get(url)
         .header(header, value)
         .body(Bytes::new())
@@ -115,7 +125,7 @@ pub(crate) fn ask_machine(url: &str, (header, value): (&str, &str)) -> std::resu
     }
 }
 
-/// Returns `None` unless the key is one for RSA with 2048 to 4096 bits.
+/// Signs a message with RS256. Returns `None` unless the key is an RSA key with 2048 to 4096 bits.
 pub(crate) fn sign_rs256(key: &PrivateKeyDer<'_>, message: &[u8]) -> Option<Vec<u8>> {
     let key = match key {
         PrivateKeyDer::Pkcs1(key) => RsaKeyPair::from_der(key.secret_pkcs1_der()).ok()?,
@@ -142,7 +152,8 @@ impl FileRead for System {
     }
 }
 
-/// Runs a `credential_process` with a shell, as AWS's SDK does, in place of any command. reqsign would only split it.
+/// Runs a profile's `credential_process` through a shell, as AWS's SDK does. It ignores the command that reqsign
+/// passes, because reqsign only splits the line into words.
 #[derive(Debug)]
 pub(super) struct Shell(pub String);
 
@@ -152,7 +163,8 @@ impl CommandExecute for Shell {
     }
 }
 
-/// Runs the shell commands of Google's executable credentials. Needs a runtime, in which reqsign limits their time.
+/// Runs the shell commands of Google's executable credentials. This needs a runtime, because reqsign puts a timeout on
+/// the command.
 #[derive(Debug)]
 pub(crate) struct Executables;
 
@@ -194,7 +206,8 @@ impl HttpSend for Http {
             .timeout_global(Some(TIMEOUT))
             .http_status_as_error(false)
             .max_redirects(0);
-        // A proxy would reach the endpoints of its own instance or container.
+        // Metadata services are reached without a proxy. A proxy would reach the service of its own instance or
+        // container.
         if ["localhost", GOOGLE_METADATA].contains(&host) || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok() {
             config = config.proxy(None).timeout_connect(Some(LOCAL_CONNECT_TIMEOUT));
         }
@@ -207,11 +220,14 @@ impl HttpSend for Http {
         let tls: TlsMaterial =
             client::tls_for(&uri.to_string(), &setting).map_err(|e| Error::config_invalid(e.with_cause()))?;
         let agent = client::agent(config.build(), tls);
+
         let (head, body) = request.into_parts();
-        let response = match head.method == "GET" {
-            true => agent.run(Request::from_parts(head, ())),
-            false => agent.run(Request::from_parts(head, &body[..])),
+        let response = if head.method == "GET" {
+            agent.run(Request::from_parts(head, ()))
+        } else {
+            agent.run(Request::from_parts(head, &body[..]))
         };
+
         let failed = |e: ureq::Error| Error::unexpected(format!("{host}: {e}")).set_retryable(true);
         let (head, mut body) = response.map_err(failed)?.into_parts();
         let body = body
@@ -230,7 +246,7 @@ fn array<const N: usize>(hash: impl AsRef<[u8]>) -> Result<[u8; N]> {
 }
 
 impl CryptoProvider for System {
-    /// Only names the files in the cache of `aws sso login`.
+    /// SHA-1 is only used for the names of the files in the cache of `aws sso login`.
     fn sha1(&self, input: &[u8]) -> Result<[u8; 20]> {
         array(digest::digest(&digest::SHA1_FOR_LEGACY_USE_ONLY, input))
     }

@@ -1,4 +1,7 @@
-//! Child processes that last as long as this one: they outlive Ctrl-C, after which a client still commits, but not `kill -9`.
+//! Ties the lifetime of a child process to this process.
+//!
+//! A tied child survives Ctrl-C, because a client may still need it to commit offsets while it shuts down. It ends when
+//! this process does, even after `kill -9`. `unix.rs` and `windows.rs` implement the same functions.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]

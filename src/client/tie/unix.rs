@@ -1,8 +1,13 @@
+//! Ties child processes to this process on Unix.
+
 use std::io;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 
-/// Ends a child if this process ends first. It is a shell that waits for the end of a pipe, because macOS has nothing else.
+/// Kills a child if this process ends first.
+///
+/// The tie is a watchdog shell that reads from a pipe. The pipe closes when this process ends, and the shell then kills
+/// the child. A shell is used because macOS has no other mechanism for this.
 #[derive(Debug)]
 pub struct Tie(Child);
 
@@ -20,14 +25,14 @@ impl Tie {
 }
 
 impl Drop for Tie {
-    /// The child's id may soon be that of another process.
+    /// Stops the watchdog, because the child's process id may soon be reused by another process.
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-/// For a child that may ask for a password, and so has to stay with the terminal.
+/// Makes a child ignore Ctrl-C. It stays attached to the terminal, so that it can prompt for a password.
 pub fn ignore_interrupts(command: &mut Command) {
     // SAFETY: between fork and exec, the closure makes one system call and allocates nothing.
     unsafe {
@@ -38,7 +43,8 @@ pub fn ignore_interrupts(command: &mut Command) {
     }
 }
 
-/// For a child that would catch Ctrl-C all the same.
+/// Puts a child into its own process group, which the terminal's Ctrl-C does not reach. This is for a child that would
+/// install its own signal handler.
 pub fn leave_terminal(command: &mut Command) {
     command.process_group(0);
 }

@@ -1,4 +1,4 @@
-//! The same as `unix.rs`, which explains it.
+//! Ties child processes to this process on Windows. `unix.rs` documents what the functions are for.
 
 use std::io;
 use std::os::windows::io::{AsHandle, AsRawHandle, HandleOrNull, OwnedHandle};
@@ -25,9 +25,12 @@ impl Tie {
         // SAFETY: both arguments may be null. The result is null, or a handle that nobody else owns.
         let job = unsafe { HandleOrNull::from_raw_handle(CreateJobObjectW(null(), null())) };
         let job = OwnedHandle::try_from(job).map_err(|_| io::Error::last_os_error())?;
+
         let mut limits = JOBOBJECT_EXTENDED_LIMIT_INFORMATION::default();
         limits.BasicLimitInformation.LimitFlags = JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE;
-        let (handle, size) = (job.as_raw_handle(), size_of_val(&limits) as u32);
+        let handle = job.as_raw_handle();
+        let size = size_of_val(&limits) as u32;
+
         // SAFETY: both handles are open, and `limits` has this kind and size.
         let is_tied = unsafe {
             SetInformationJobObject(
@@ -54,7 +57,7 @@ pub fn leave_terminal(command: &mut Command) {
     ignore_interrupts(command);
 }
 
-/// cmd.exe does not understand the quoting of other programs.
+/// Passes the line to cmd.exe as a raw argument, because cmd.exe does not understand the usual quoting of arguments.
 pub fn shell(line: &str) -> Command {
     let mut command = Command::new("cmd.exe");
     command.args(["/D", "/S", "/C"]).raw_arg(format!("\"{line}\""));

@@ -1,5 +1,8 @@
-//! Finds AWS's credentials with reqsign's providers, in the order of AWS's library for MSK (Java:
-//! `MSKCredentialProvider`). reqsign's own chain has another order, and drops the reasons why a provider failed.
+//! Finds and caches AWS credentials, in the same order as AWS's library for MSK (Java: `MSKCredentialProvider`).
+//!
+//! The options of the login module come first: `awsProfileName`, then `awsRoleArn`. The default sources follow:
+//! variables, web identity, the profile, the container and the EC2 instance. The individual providers are reqsign's.
+//! Its own chain is not used, because it has another order and drops the reasons why a provider has failed.
 
 use std::time::{Duration, Instant};
 
@@ -22,11 +25,11 @@ const REREAD_AFTER: Duration = Duration::from_secs(60);
 const FIRST_BACKOFF: Duration = Duration::from_millis(500);
 const MAX_BACKOFF_MS: u32 = 5000;
 const MAX_RETRIES: u32 = 3;
-/// Ends a cycle of `source_profile`s.
+/// The most `source_profile` links that are followed. This ends a cycle.
 const MAX_PROFILES: usize = 10;
 const SESSION_NAME: &str = "aws-msk-iam-auth";
 
-/// `Ok(None)`: the source is not set up.
+/// The result of one source. `Ok(None)` means that the source is not configured.
 type Found = reqsign_core::Result<Option<Credential>>;
 
 pub(super) struct Chain {
@@ -40,9 +43,10 @@ pub(super) struct Chain {
     is_from_jaas: bool,
     max_retries: u32,
     max_backoff: Duration,
+    /// The cached credentials, and when they were read.
     current: Mutex<Option<(Credential, Instant)>>,
-    /// Why the current credentials are not those of an earlier source.
-    passed_over: Mutex<String>,
+    /// The errors of the sources that were tried before the one that has provided the current credentials.
+    fallback_reasons: Mutex<String>,
 }
 
 struct Role {
@@ -54,14 +58,15 @@ struct Role {
     uses_fips: bool,
 }
 
-/// Why sources gave nothing.
+/// The errors of the sources that have failed.
 #[derive(Default)]
 struct Failures {
     reasons: Vec<String>,
-    may_pass: bool,
+    is_retriable: bool,
 }
 
 impl Failures {
+    /// Returns a source's credentials, or records its error.
     fn note(&mut self, source: &str, found: Found) -> Option<Credential> {
         found.unwrap_or_else(|e| {
             let causes = std::iter::successors(Some(&e as &dyn std::error::Error), |e| e.source());
@@ -70,7 +75,9 @@ impl Failures {
                 .chain(e.context().iter().cloned())
                 .collect();
             self.reasons.push(format!("{source}: {}", details.join(", ")));
-            self.may_pass |= e.is_retryable() && source != INSTANCE;
+
+            // Outside of EC2, the instance's metadata service is never reachable, so its errors cause no retry.
+            self.is_retriable |= e.is_retryable() && source != INSTANCE;
             None
         })
     }
@@ -89,6 +96,7 @@ impl Chain {
                 "{key} in sasl.jaas.config must be a whole number"
             ))),
         };
+
         let role = |arn| Role {
             arn,
             session_name: entry.option("awsRoleSessionName").unwrap_or(SESSION_NAME).to_owned(),
@@ -116,7 +124,10 @@ impl Chain {
     }
 
     pub fn with_defaults(context: Context, profile: Option<String>) -> Self {
-        let config = profile.iter().fold(SharedConfig::new(), SharedConfig::with_profile);
+        let config = match &profile {
+            Some(name) => SharedConfig::new().with_profile(name),
+            None => SharedConfig::new(),
+        };
         let in_profile = || Some(block_on(config.load(&context)).ok()?.get("ca_bundle")?.to_owned());
         let ca_bundle = context.env_var("AWS_CA_BUNDLE").or_else(in_profile);
 
@@ -130,7 +141,7 @@ impl Chain {
             max_retries: MAX_RETRIES,
             max_backoff: Duration::from_millis(MAX_BACKOFF_MS.into()),
             current: Mutex::default(),
-            passed_over: Mutex::default(),
+            fallback_reasons: Mutex::default(),
         }
     }
 
@@ -151,12 +162,13 @@ impl Chain {
         if let Some((credential, _)) = current.as_ref().filter(is_fresh) {
             return Ok(credential.clone());
         }
+
         let mut failures = Failures::default();
-        let found = self.retrying(&mut failures, Self::of_options);
-        let found = found.or_else(|| {
-            self.uses_defaults
-                .then(|| self.retrying(&mut failures, Self::of_defaults))?
-        });
+        let mut found = self.with_retries(&mut failures, Self::find_in_options);
+        if found.is_none() && self.uses_defaults {
+            found = self.with_retries(&mut failures, Self::find_in_defaults);
+        }
+
         let reasons: String = failures.reasons.iter().map(|reason| format!(" ({reason})")).collect();
         let credential = found.ok_or_else(|| {
             let in_jaas = if self.is_from_jaas {
@@ -169,59 +181,66 @@ impl Chain {
                  AWS_SECRET_ACCESS_KEY{in_jaas}"
             )
         })?;
-        *self.passed_over.lock() = reasons;
+
+        *self.fallback_reasons.lock() = reasons;
         *current = Some((credential.clone(), Instant::now()));
         Ok(credential)
     }
 
-    /// Tells which sources failed before one had credentials, which may be those of another identity than was meant.
+    /// Returns a note if other sources have failed before one had credentials, because those may belong to another
+    /// identity than the user has intended.
     pub fn remark(&self) -> Option<String> {
-        let reasons = self.passed_over.lock();
+        let reasons = self.fallback_reasons.lock();
         (!reasons.is_empty()).then(|| format!("The credentials are a fallback, because others failed{reasons}"))
     }
 
-    /// Adds the failures of the last attempt to `all`.
-    fn retrying(&self, all: &mut Failures, find: fn(&Self, &mut Failures) -> Option<Credential>) -> Option<Credential> {
+    /// Calls `find`, and retries after retriable errors. Adds the failures of the last attempt to `collected`.
+    fn with_retries(
+        &self,
+        collected: &mut Failures,
+        find: fn(&Self, &mut Failures) -> Option<Credential>,
+    ) -> Option<Credential> {
         let mut retries = 0;
         loop {
             let mut failures = Failures::default();
             let found = find(self, &mut failures);
-            if found.is_some() || !failures.may_pass || retries == self.max_retries {
-                failures.reasons.retain(|reason| !all.reasons.contains(reason));
-                all.reasons.extend(failures.reasons);
+            if found.is_some() || !failures.is_retriable || retries == self.max_retries {
+                failures.reasons.retain(|reason| !collected.reasons.contains(reason));
+                collected.reasons.extend(failures.reasons);
                 return found;
             }
+
             let backoff = Backoff::new(FIRST_BACKOFF, self.max_backoff).before(retries);
             std::thread::sleep(backoff.mul_f64(rand::random()));
             retries += 1;
         }
     }
 
-    fn of_options(&self, failures: &mut Failures) -> Option<Credential> {
-        let of_profile = self
-            .profile
-            .as_deref()
-            .and_then(|name| self.of_named_profile(name, failures));
-        of_profile.or_else(|| {
-            let role = self.role.as_ref()?;
-            let keys = self.role_keys.clone().or_else(|| self.of_defaults(failures))?;
-            failures.note(&format!("role {}", role.arn), self.assume(role, &keys))
-        })
+    fn find_in_options(&self, failures: &mut Failures) -> Option<Credential> {
+        if let Some(name) = &self.profile
+            && let Some(credential) = self.find_in_named_profile(name, failures)
+        {
+            return Some(credential);
+        }
+
+        let role = self.role.as_ref()?;
+        let keys = self.role_keys.clone().or_else(|| self.find_in_defaults(failures))?;
+        failures.note(&format!("role {}", role.arn), self.assume(role, &keys))
     }
 
-    fn of_defaults(&self, failures: &mut Failures) -> Option<Credential> {
-        let of_profile = |failures: &mut Failures| match self.context.env_var("AWS_PROFILE") {
-            Some(name) => self.of_named_profile(&name, failures),
-            None => failures.note("profile default", self.of_profile("default", MAX_PROFILES)),
+    fn find_in_defaults(&self, failures: &mut Failures) -> Option<Credential> {
+        let find_in_profile = |failures: &mut Failures| match self.context.env_var("AWS_PROFILE") {
+            Some(name) => self.find_in_named_profile(&name, failures),
+            None => failures.note("profile default", self.load_profile("default", MAX_PROFILES)),
         };
-        (failures.note("variables", self.ask(EnvCredentialProvider::new())))
-            .or_else(|| failures.note("web identity", self.ask(self.web_identity())))
-            .or_else(|| of_profile(failures))
-            .or_else(|| failures.note("container", self.ask(ECSCredentialProvider::new())))
-            .or_else(|| failures.note(INSTANCE, self.ask(IMDSv2CredentialProvider::new())))
+        (failures.note("variables", self.provide(EnvCredentialProvider::new())))
+            .or_else(|| failures.note("web identity", self.provide(self.web_identity())))
+            .or_else(|| find_in_profile(failures))
+            .or_else(|| failures.note("container", self.provide(ECSCredentialProvider::new())))
+            .or_else(|| failures.note(INSTANCE, self.provide(IMDSv2CredentialProvider::new())))
     }
 
-    fn ask(&self, provider: impl ProvideCredential<Credential = Credential>) -> Found {
+    fn provide(&self, provider: impl ProvideCredential<Credential = Credential>) -> Found {
         block_on(provider.provide_credential(&self.context))
     }
 
@@ -238,21 +257,22 @@ impl Chain {
         }
     }
 
-    fn of_named_profile(&self, name: &str, failures: &mut Failures) -> Option<Credential> {
+    /// Loads a profile that the user has named, so it is an error if the profile has no credentials.
+    fn find_in_named_profile(&self, name: &str, failures: &mut Failures) -> Option<Credential> {
         let missing = || Error::config_invalid("it is not in AWS's files, or has no credentials");
         let found = self
-            .of_profile(name, MAX_PROFILES)
+            .load_profile(name, MAX_PROFILES)
             .and_then(|found| found.map(Some).ok_or_else(missing));
         failures.note(&format!("profile {name}"), found)
     }
 
-    fn of_profile(&self, name: &str, profiles_left: usize) -> Found {
+    fn load_profile(&self, name: &str, profiles_left: usize) -> Found {
         let profile = block_on(SharedConfig::new().with_profile(name).load(&self.context))?;
         if let Some(arn) = profile.get("role_arn") {
-            return self.of_role_in(&profile, arn, profiles_left);
+            return self.assume_role_of_profile(&profile, arn, profiles_left);
         }
         if profile.get("sso_account_id").is_some() {
-            return self.ask(SSOCredentialProvider::new().with_profile(name));
+            return self.provide(SSOCredentialProvider::new().with_profile(name));
         }
         if let Some(command) = profile.get("credential_process") {
             let context = self.context.clone().with_command_execute(Shell(command.to_owned()));
@@ -262,29 +282,33 @@ impl Chain {
                     .provide_credential(&context),
             );
         }
-        self.ask(ProfileCredentialProvider::new().with_profile(name))
+        self.provide(ProfileCredentialProvider::new().with_profile(name))
     }
 
-    fn of_role_in(&self, profile: &Profile, arn: &str, profiles_left: usize) -> Found {
+    fn assume_role_of_profile(&self, profile: &Profile, arn: &str, profiles_left: usize) -> Found {
         let session_name = profile.get("role_session_name").unwrap_or(SESSION_NAME).to_owned();
         if let Some(file) = profile.get("web_identity_token_file") {
             let provider = self
                 .web_identity()
                 .with_role_arn(arn)
                 .with_web_identity_token_file(file);
-            return self.ask(provider.with_role_session_name(session_name));
+            return self.provide(provider.with_role_session_name(session_name));
         }
+
         let keys = match (profile.get("source_profile"), profile.get("credential_source")) {
-            (Some(own), _) if own == profile.name() => self.ask(ProfileCredentialProvider::new().with_profile(own)),
+            (Some(source), _) if source == profile.name() => {
+                self.provide(ProfileCredentialProvider::new().with_profile(source))
+            }
             (Some(_), _) if profiles_left == 0 => Err(Error::config_invalid("its source_profile leads back to it")),
-            (Some(other), _) => self.of_profile(other, profiles_left - 1),
-            (_, Some("Environment")) => self.ask(EnvCredentialProvider::new()),
-            (_, Some("EcsContainer")) => self.ask(ECSCredentialProvider::new()),
-            (_, Some("Ec2InstanceMetadata")) => self.ask(IMDSv2CredentialProvider::new()),
+            (Some(other), _) => self.load_profile(other, profiles_left - 1),
+            (_, Some("Environment")) => self.provide(EnvCredentialProvider::new()),
+            (_, Some("EcsContainer")) => self.provide(ECSCredentialProvider::new()),
+            (_, Some("Ec2InstanceMetadata")) => self.provide(IMDSv2CredentialProvider::new()),
             _ => Ok(None),
         };
         let keys =
             keys?.ok_or_else(|| Error::config_invalid("no source_profile or credential_source has credentials"))?;
+
         let role = Role {
             arn: arn.to_owned(),
             session_name,
@@ -297,11 +321,11 @@ impl Chain {
 
     fn assume(&self, role: &Role, keys: &Credential) -> Found {
         let region = role.region.as_deref().unwrap_or("us-east-1");
-        let source = StaticCredentialProvider::new(&keys.access_key_id, &keys.secret_access_key);
-        let source = keys
-            .session_token
-            .iter()
-            .fold(source, |source, token| source.with_session_token(token));
+        let mut source = StaticCredentialProvider::new(&keys.access_key_id, &keys.secret_access_key);
+        if let Some(token) = &keys.session_token {
+            source = source.with_session_token(token);
+        }
+
         let signer = Signer::new(self.context.clone(), source, RequestSigner::new("sts", region));
         let mut provider = AssumeRoleCredentialProvider::new(role.arn.clone(), signer)
             .with_role_session_name(role.session_name.clone())
@@ -312,13 +336,14 @@ impl Chain {
         if let Some(id) = &role.external_id {
             provider = provider.with_external_id(id.clone());
         }
+
         let is_redirected = ["AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"]
             .iter()
-            .any(|v| self.context.env_var(v).is_some());
-        // GovCloud's ordinary endpoints are those for FIPS.
+            .any(|name| self.context.env_var(name).is_some());
+        // GovCloud's ordinary endpoints are already FIPS endpoints.
         if role.uses_fips && !is_redirected && !region.starts_with("us-gov-") {
             provider = provider.with_sts_endpoint(format!("https://sts-fips.{region}.amazonaws.com"));
         }
-        self.ask(provider)
+        self.provide(provider)
     }
 }

@@ -1,4 +1,4 @@
-//! The credential chain of MSK, for other services of AWS.
+//! Offers MSK's credential chain to kt's clients for other AWS services.
 
 use reqsign_aws_v4::Credential;
 
@@ -22,12 +22,14 @@ impl AwsCredentials {
     /// Returns credentials that are valid now. May block.
     ///
     /// # Errors
-    /// There are none, or a source that is set up has failed. A later source could be another identity.
+    /// There are no credentials, or a configured source has failed. A fallback is not accepted here, because a later
+    /// source could belong to another identity.
     pub fn current(&self) -> Result<Credential, ApiError> {
         let credential = self.0.current().map_err(ApiError::config)?;
 
-        self.0
-            .remark()
-            .map_or(Ok(credential), |remark| Err(ApiError::config(remark)))
+        match self.0.remark() {
+            Some(remark) => Err(ApiError::config(remark)),
+            None => Ok(credential),
+        }
     }
 }

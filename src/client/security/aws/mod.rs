@@ -1,5 +1,9 @@
-//! Logins to Amazon MSK with IAM, as the mechanism `AWS_MSK_IAM` or as OAUTHBEARER tokens. Both are a request for
-//! `kafka-cluster:Connect` that is signed but never sent (Java: aws-msk-iam-auth).
+//! IAM authentication for Amazon MSK, as the SASL mechanism `AWS_MSK_IAM` or as OAUTHBEARER tokens (Java:
+//! aws-msk-iam-auth).
+//!
+//! In both cases, the client signs an HTTP request for `kafka-cluster:Connect`, and passes it to the broker instead of
+//! sending it. `credentials` finds the keys, `region` finds the region, and `presign` signs. `default_chain` offers the
+//! same keys to kt's other AWS clients.
 
 mod credentials;
 pub(super) mod default_chain;
@@ -48,12 +52,13 @@ impl Iam {
         })
     }
 
-    /// Returns a token for OAUTHBEARER: the URL of the request.
+    /// Returns a token for OAUTHBEARER: the presigned URL, in Base64.
     pub fn token(&self) -> Result<Token, String> {
         let region = self.region()?;
         let host = format!("kafka.{region}.amazonaws.com");
-        let (credential, now) = (self.chain.current()?, Timestamp::now());
-        let mut request = Presigned::new(&host, &region, &credential, now);
+        let credential = self.chain.current()?;
+
+        let mut request = Presigned::new(&host, &region, &credential, Timestamp::now());
         request.parameters.push(("User-Agent", USER_AGENT.to_owned()));
         Ok(Token {
             value: URL_SAFE_NO_PAD.encode(format!("https://{host}?{}", request.query())),
@@ -62,7 +67,7 @@ impl Iam {
         })
     }
 
-    /// Returns the region where the broker's name does not tell it.
+    /// Returns the region to sign for if the broker's host name does not contain one.
     fn region(&self) -> Result<String, String> {
         let context = self.chain.context();
         let known = region::configured(context, self.chain.profile()).or_else(|| self.bootstrap_region.clone());
@@ -94,22 +99,20 @@ impl Mechanism for Iam {
     }
 
     fn begin(&self, host: &str) -> Result<(Vec<u8>, Box<dyn Conversation>), SaslError> {
-        let region = region::in_host(host)
-            .map_or_else(|| self.region(), Ok)
-            .map_err(SaslError)?;
-        let request = Presigned::new(
-            host,
-            &region,
-            &self.chain.current().map_err(SaslError)?,
-            Timestamp::now(),
-        );
-        let own = [
+        let region = match region::in_host(host) {
+            Some(region) => region,
+            None => self.region().map_err(SaslError)?,
+        };
+        let credential = self.chain.current().map_err(SaslError)?;
+        let request = Presigned::new(host, &region, &credential, Timestamp::now());
+
+        let unsigned = [
             ("version", PROTOCOL_VERSION),
             ("host", host),
             ("user-agent", USER_AGENT),
         ];
         let signed = request.parameters.iter().map(|(name, value)| (*name, value.as_str()));
-        let fields = own
+        let fields = unsigned
             .into_iter()
             .chain(signed)
             .map(|(name, value)| (name.to_ascii_lowercase(), json!(value)));
@@ -118,7 +121,8 @@ impl Mechanism for Iam {
     }
 }
 
-/// The broker confirms a login with the version and an id for AWS's support.
+/// Checks the broker's response to a successful authentication. It has the protocol version and an id for AWS's
+/// support.
 struct Confirmation;
 
 impl Conversation for Confirmation {

@@ -1,5 +1,7 @@
-//! Signs the request for `kafka-cluster:Connect` in its query (Signature Version 4). reqsign does so only as S3 wants
-//! it, with `UNSIGNED-PAYLOAD` where MSK expects the hash of the empty body.
+//! Presigns the request for `kafka-cluster:Connect`, with the signature in its query string (Signature Version 4).
+//!
+//! reqsign cannot do this. It presigns only for S3, with `UNSIGNED-PAYLOAD` where MSK expects the hash of the empty
+//! body.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqsign_aws_v4::{Credential, EMPTY_STRING_SHA256};
@@ -20,8 +22,10 @@ pub(super) struct Presigned {
 
 impl Presigned {
     pub fn new(host: &str, region: &str, credential: &Credential, now: Timestamp) -> Self {
-        let (day, time) = (now.format_date(), now.format_iso8601());
+        let day = now.format_date();
+        let time = now.format_iso8601();
         let scope = [day.as_str(), region, SERVICE, "aws4_request"];
+
         let mut parameters = vec![
             ("Action", format!("{SERVICE}:Connect")),
             ("X-Amz-Algorithm", ALGORITHM.to_owned()),
@@ -33,33 +37,33 @@ impl Presigned {
             ("X-Amz-Expires", LIFETIME_SECONDS.to_string()),
             ("X-Amz-SignedHeaders", "host".to_owned()),
         ];
-        parameters.extend(
-            credential
-                .session_token
-                .clone()
-                .map(|token| ("X-Amz-Security-Token", token)),
-        );
+        if let Some(token) = &credential.session_token {
+            parameters.push(("X-Amz-Security-Token", token.clone()));
+        }
         parameters.sort();
+
         let credential_ends = credential.expires_in.map_or(i64::MAX, Timestamp::as_second);
         let mut request = Self {
             parameters,
             expires_seconds: credential_ends.min(now.as_second() + LIFETIME_SECONDS),
         };
+
         let canonical = format!(
             "GET\n/\n{}\nhost:{host}\n\nhost\n{EMPTY_STRING_SHA256}",
             request.query()
         );
         let hash = hex(digest::digest(&digest::SHA256, canonical.as_bytes()).as_ref());
         let to_sign = format!("{ALGORITHM}\n{time}\n{}\n{hash}", scope.join("/"));
-        let sign = |key: Vec<u8>, text: &str| {
-            hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), text.as_bytes())
-                .as_ref()
-                .to_vec()
-        };
-        let key = scope
-            .into_iter()
-            .fold(format!("AWS4{}", credential.secret_access_key).into_bytes(), sign);
-        request.parameters.push(("X-Amz-Signature", hex(&sign(key, &to_sign))));
+
+        // The signing key is derived from the secret key, by signing each part of the scope in turn.
+        let mut key = format!("AWS4{}", credential.secret_access_key).into_bytes();
+        for part in scope {
+            key = hmac_sha256(&key, part);
+        }
+
+        request
+            .parameters
+            .push(("X-Amz-Signature", hex(&hmac_sha256(&key, &to_sign))));
         request
     }
 
@@ -67,6 +71,11 @@ impl Presigned {
         let pair = |(name, value): &(&str, String)| format!("{name}={}", utf8_percent_encode(value, RESERVED));
         self.parameters.iter().map(pair).collect::<Vec<_>>().join("&")
     }
+}
+
+fn hmac_sha256(key: &[u8], text: &str) -> Vec<u8> {
+    let key = hmac::Key::new(hmac::HMAC_SHA256, key);
+    hmac::sign(&key, text.as_bytes()).as_ref().to_vec()
 }
 
 fn hex(bytes: &[u8]) -> String {

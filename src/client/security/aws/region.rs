@@ -6,7 +6,8 @@ use fancy_regex::Regex;
 use reqsign_aws_v4::{IMDSv2RegionProvider, SharedConfig};
 use reqsign_core::Context;
 
-/// A region before AWS's own domains, or else one of the known form anywhere in a name.
+/// The first pattern finds any region directly before one of AWS's own domains. The second finds a region of a known
+/// form anywhere in a host name.
 static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
     [
         r"\.([a-z]{2,4}(?:-[a-z]+){1,2}-\d+)\.(?:amazonaws\.(?:com|com\.cn|eu)|api\.aws)\.?$",
@@ -23,7 +24,7 @@ pub(super) fn in_host(host: &str) -> Option<String> {
         .find_map(|pattern| Some(pattern.captures(&host).ok()??.get(1)?.as_str().to_owned()))
 }
 
-/// Returns the region of the variables, or of the current profile, or of `profile`.
+/// Returns the region from the environment variables, or else from the current profile, or else from `profile`.
 pub(super) fn configured(context: &Context, profile: Option<&str>) -> Option<String> {
     let configs = [
         Some(SharedConfig::new()),
@@ -33,7 +34,7 @@ pub(super) fn configured(context: &Context, profile: Option<&str>) -> Option<Str
     configs.into_iter().flatten().find_map(region)
 }
 
-/// Asks the EC2 instance, unless `AWS_EC2_METADATA_DISABLED` is `true`.
+/// Queries the EC2 instance's metadata service, unless `AWS_EC2_METADATA_DISABLED` is `true`.
 pub(super) fn of_instance(context: &Context) -> Option<String> {
     pollster::block_on(IMDSv2RegionProvider::new().resolve_region(context)).ok()?
 }

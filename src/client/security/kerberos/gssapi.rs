@@ -1,5 +1,7 @@
-//! MIT Kerberos's GSS-API (RFC 2744). The library is loaded at the first login, so that `kt` builds and runs without it.
-//! The crates that wrap it link it instead.
+//! Bindings to MIT Kerberos's GSS-API (RFC 2744).
+//!
+//! The library is loaded at the first authentication, so that kt builds and runs without it. The existing wrapper
+//! crates cannot do that, because they link to the library.
 
 use std::ffi::{CString, c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
@@ -24,13 +26,15 @@ const LIBRARIES: &[&str] = if cfg!(target_os = "macos") {
 const IS_STATIC: bool = cfg!(all(target_os = "linux", target_feature = "crt-static"));
 
 const INITIATE: c_int = 1;
+const MAJOR_STATUS: c_int = 1;
+const MINOR_STATUS: c_int = 2;
 const CONTINUE_NEEDED: u32 = 1;
 const ERROR_BITS: u32 = 0xffff_0000;
 /// Mutual authentication, messages in sequence, and integrity.
 const FLAGS: u32 = 2 | 8 | 32;
 const KDC_UNREACHABLE: u32 = (-1_765_328_228_i32).cast_unsigned();
 
-/// A name, a credential, a context or an OID, which only the library looks into.
+/// An opaque pointer to a name, a credential, a context or an OID.
 type Handle = *mut c_void;
 
 #[repr(C)]
@@ -40,7 +44,7 @@ struct Buffer {
 }
 
 impl Buffer {
-    /// For the library to read, as long as `bytes` live.
+    /// A buffer for the library to read. It is valid as long as `bytes` is.
     fn of(bytes: &[u8]) -> Self {
         Self {
             length: bytes.len(),
@@ -48,7 +52,7 @@ impl Buffer {
         }
     }
 
-    /// For the library to fill.
+    /// A buffer for the library to fill.
     fn empty() -> Self {
         Self {
             length: 0,
@@ -69,7 +73,8 @@ struct Store {
     entries: *const StoreEntry,
 }
 
-/// Declares the functions. Each returns the major status, and has a place for the minor one as its first parameter.
+/// Declares the library's functions as fields of `Api`. Each function returns the major status, and writes the minor
+/// status to its first parameter, which the list omits.
 macro_rules! api {
     ($($name:ident($($parameter:ty),*);)*) => {
         pub(super) struct Api {
@@ -94,7 +99,8 @@ api! {
     gss_import_name(*const Buffer, Handle, *mut Handle);
     gss_acquire_cred_from(Handle, u32, Handle, c_int, *const Store, *mut Handle, *mut Handle, *mut u32);
     gss_init_sec_context(
-        Handle, *mut Handle, Handle, Handle, u32, u32, Handle, *const Buffer, *mut Handle, *mut Buffer, *mut u32, *mut u32
+        Handle, *mut Handle, Handle, Handle, u32, u32, Handle, *const Buffer,
+        *mut Handle, *mut Buffer, *mut u32, *mut u32
     );
     gss_unwrap(Handle, *const Buffer, *mut Buffer, *mut c_int, *mut u32);
     gss_wrap(Handle, c_int, u32, *const Buffer, *mut c_int, *mut Buffer);
@@ -105,7 +111,7 @@ api! {
     gss_delete_sec_context(*mut Handle, *mut Buffer);
 }
 
-/// What the library reports.
+/// An error of the library.
 #[derive(Debug)]
 pub(super) struct Error {
     pub text: String,
@@ -121,26 +127,32 @@ impl Error {
     }
 }
 
-/// Returns the library, or what to do about its lack.
+/// Loads the library once. The error tells the user how to get it.
 pub(super) fn api() -> Result<&'static Api, String> {
     static API: LazyLock<Result<Api, String>> = LazyLock::new(|| {
-        // SAFETY: the function does not unwind. It is registered after the library's own, so it runs before them.
-        load(IS_STATIC, LIBRARIES).inspect(|_| _ = unsafe { libc::atexit(close) })
+        let api = load(IS_STATIC, LIBRARIES)?;
+
+        // SAFETY: the handler does not unwind. It is registered after the library's own exit handlers, so it runs
+        // before them.
+        unsafe { libc::atexit(block_calls_at_exit) };
+        Ok(api)
     });
     API.as_ref().map_err(String::clone)
 }
 
-/// At exit, the library destroys its locks, and aborts the process if another thread then takes one.
+/// Held for reading during every call into the library. At exit, the library destroys its own locks, and aborts the
+/// process if another thread then takes one of them.
 static IN_USE: RwLock<()> = RwLock::new(());
 
-/// Every call of the library goes through this.
-fn enter(call: impl FnOnce() -> u32) -> u32 {
+/// Makes a call into the library while holding [`IN_USE`]. Every call must go through this function.
+fn guarded(call: impl FnOnce() -> u32) -> u32 {
     let _in_use = IN_USE.read();
     call()
 }
 
-/// Lets running calls end, and no others begin. One that takes longer waits for a KDC, and holds up nothing.
-extern "C" fn close() {
+/// Waits up to a second for the running calls, and then keeps the lock so that no new call begins. A call that takes
+/// longer is waiting for a KDC, and does not delay the exit.
+extern "C" fn block_calls_at_exit() {
     std::mem::forget(IN_USE.try_write_for(Duration::from_secs(1)));
 }
 
@@ -171,17 +183,22 @@ impl Api {
     /// Makes a call, and returns its major status unless that is an error.
     fn check(&self, call: impl FnOnce(*mut u32) -> u32) -> Result<u32, Error> {
         let mut minor = 0;
-        let major = enter(|| call(&raw mut minor));
+        let major = guarded(|| call(&raw mut minor));
         if major & ERROR_BITS == 0 {
             return Ok(major);
         }
-        // The major status mostly says "Unspecified GSS failure".
-        let (status, kind) = if minor == 0 { (major, 1) } else { (minor, 2) };
+
+        // The minor status is preferred, because the major status usually just says "Unspecified GSS failure".
+        let (status, kind) = if minor == 0 {
+            (major, MAJOR_STATUS)
+        } else {
+            (minor, MINOR_STATUS)
+        };
         let mut text = Buffer::empty();
         // SAFETY: all pointers are to local variables.
-        enter(|| unsafe { (self.gss_display_status)(&mut 0, status, kind, null_mut(), &mut 0, &raw mut text) });
+        guarded(|| unsafe { (self.gss_display_status)(&mut 0, status, kind, null_mut(), &mut 0, &raw mut text) });
         Err(Error {
-            text: String::from_utf8_lossy(&self.take(text))
+            text: String::from_utf8_lossy(&self.take_buffer(text))
                 .trim_end_matches('\0')
                 .to_owned(),
             is_kdc_unreachable: minor == KDC_UNREACHABLE,
@@ -189,14 +206,14 @@ impl Api {
     }
 
     /// Copies and frees what the library has put into a buffer.
-    fn take(&self, mut buffer: Buffer) -> Vec<u8> {
+    fn take_buffer(&self, mut buffer: Buffer) -> Vec<u8> {
         if buffer.value.is_null() {
             return Vec::new();
         }
         // SAFETY: the library allocated this many bytes, and they are not used after their release.
         unsafe {
             let bytes = std::slice::from_raw_parts(buffer.value.cast(), buffer.length).to_vec();
-            enter(|| (self.gss_release_buffer)(&mut 0, &raw mut buffer));
+            guarded(|| (self.gss_release_buffer)(&mut 0, &raw mut buffer));
             bytes
         }
     }
@@ -206,16 +223,21 @@ impl Api {
         self.name(name, "GSS_KRB5_NT_PRINCIPAL_NAME")
     }
 
-    /// Leaves it to krb5.conf to find the host's canonical name and its realm.
+    /// Names a service on a host. The rules in krb5.conf find the host's canonical name and its realm.
     pub fn service(&'static self, service: &str, host: &str) -> Result<Name, Error> {
         self.name(&format!("{service}@{host}"), "GSS_C_NT_HOSTBASED_SERVICE")
     }
 
     fn name(&'static self, text: &str, kind: &str) -> Result<Name, Error> {
-        let (text, kind) = (Buffer::of(text.as_bytes()), self.constant(kind)?);
-        let mut name = Name(self, null_mut());
+        let text = Buffer::of(text.as_bytes());
+        let kind = self.constant(kind)?;
+        let mut name = Name {
+            api: self,
+            handle: null_mut(),
+        };
+
         // SAFETY: the library copies the text.
-        self.check(|minor| unsafe { (self.gss_import_name)(minor, &text, kind, &raw mut name.1) })?;
+        self.check(|minor| unsafe { (self.gss_import_name)(minor, &text, kind, &raw mut name.handle) })?;
         Ok(name)
     }
 
@@ -227,6 +249,7 @@ impl Api {
         let c_strings = c_strings
             .collect::<Result<Vec<_>, std::ffi::NulError>>()
             .map_err(Error::new)?;
+
         let entry = |[key, value]: &[CString; 2]| StoreEntry {
             key: key.as_ptr(),
             value: value.as_ptr(),
@@ -237,28 +260,40 @@ impl Api {
             entries: entries.as_ptr(),
         };
         let store = if entries.is_empty() { null() } else { &raw const store };
-        let (name, mechanisms) = (
-            principal.map_or(null_mut(), |name| name.1),
-            self.constant("gss_mech_set_krb5")?,
-        );
-        let (mut credential, mut seconds_left) = (Credential(self, null_mut()), 0);
+
+        let name = principal.map_or(null_mut(), |name| name.handle);
+        let mechanisms = self.constant("gss_mech_set_krb5")?;
+        let mut credential = Credential {
+            api: self,
+            handle: null_mut(),
+        };
+        let mut seconds_left = 0;
+
         // SAFETY: the name and the strings outlive the call.
         self.check(|minor| unsafe {
-            let (out, left) = (&raw mut credential.1, &raw mut seconds_left);
+            let out = &raw mut credential.handle;
+            let left = &raw mut seconds_left;
             (self.gss_acquire_cred_from)(minor, name, 0, mechanisms, INITIATE, store, out, null_mut(), left)
         })?;
-        match seconds_left {
-            0 => Err(Error::new("Ticket expired")),
-            _ => Ok(credential),
+
+        if seconds_left == 0 {
+            return Err(Error::new("Ticket expired"));
         }
+        Ok(credential)
     }
 }
 
-pub(super) struct Name(&'static Api, Handle);
+pub(super) struct Name {
+    api: &'static Api,
+    handle: Handle,
+}
 
-pub(super) struct Credential(&'static Api, Handle);
+pub(super) struct Credential {
+    api: &'static Api,
+    handle: Handle,
+}
 
-/// A login to one service.
+/// The security context for authenticating to one service.
 pub(super) struct Context {
     credential: Credential,
     service: Name,
@@ -279,17 +314,24 @@ impl Context {
         }
     }
 
-    /// Takes the server's token, which is empty at first, and returns the next one. The first step may ask the KDC.
+    /// Takes the server's token, which is empty at first, and returns the next token to send. The first step may
+    /// contact the KDC.
     pub fn step(&mut self, token: &[u8]) -> Result<Vec<u8>, Error> {
-        let (api, credential, service) = (self.credential.0, self.credential.1, self.service.1);
-        let (mechanism, input, mut output) = (api.constant("gss_mech_krb5")?, Buffer::of(token), Buffer::empty());
+        let api = self.credential.api;
+        let credential = self.credential.handle;
+        let service = self.service.handle;
+        let mechanism = api.constant("gss_mech_krb5")?;
+        let input = Buffer::of(token);
+        let mut output = Buffer::empty();
+
         // SAFETY: the handles are ours, and the optional results are null.
         let status = api.check(|minor| unsafe {
-            let (own, out) = (&raw mut self.handle, &raw mut output);
+            let context = &raw mut self.handle;
+            let out = &raw mut output;
             (api.gss_init_sec_context)(
                 minor,
                 credential,
-                own,
+                context,
                 service,
                 mechanism,
                 FLAGS,
@@ -302,49 +344,55 @@ impl Context {
                 null_mut(),
             )
         });
-        let output = api.take(output);
+        let output = api.take_buffer(output);
         self.is_established = status? & CONTINUE_NEEDED == 0;
         Ok(output)
     }
 
     /// Checks the server's signature of a message, and returns the message.
     pub fn unwrap(&mut self, token: &[u8]) -> Result<Vec<u8>, Error> {
-        let (api, input, mut output) = (self.credential.0, Buffer::of(token), Buffer::empty());
+        let api = self.credential.api;
+        let input = Buffer::of(token);
+        let mut output = Buffer::empty();
+
         // SAFETY: the handle is ours, and the optional results are null.
         let status = api.check(|minor| unsafe {
             (api.gss_unwrap)(minor, self.handle, &input, &raw mut output, null_mut(), null_mut())
         });
-        status.and(Ok(api.take(output)))
+        status.and(Ok(api.take_buffer(output)))
     }
 
     /// Signs a message.
     pub fn wrap(&mut self, message: &[u8]) -> Result<Vec<u8>, Error> {
-        let (api, input, mut output) = (self.credential.0, Buffer::of(message), Buffer::empty());
+        let api = self.credential.api;
+        let input = Buffer::of(message);
+        let mut output = Buffer::empty();
+
         // SAFETY: the handle is ours, and the optional result is null.
         let status =
             api.check(|minor| unsafe { (api.gss_wrap)(minor, self.handle, 0, 0, &input, null_mut(), &raw mut output) });
-        status.and(Ok(api.take(output)))
+        status.and(Ok(api.take_buffer(output)))
     }
 }
 
 impl Drop for Name {
     fn drop(&mut self) {
         // SAFETY: the handle is ours, or null, which the library accepts.
-        enter(|| unsafe { (self.0.gss_release_name)(&mut 0, &raw mut self.1) });
+        guarded(|| unsafe { (self.api.gss_release_name)(&mut 0, &raw mut self.handle) });
     }
 }
 
 impl Drop for Credential {
     fn drop(&mut self) {
         // SAFETY: as for a name.
-        enter(|| unsafe { (self.0.gss_release_cred)(&mut 0, &raw mut self.1) });
+        guarded(|| unsafe { (self.api.gss_release_cred)(&mut 0, &raw mut self.handle) });
     }
 }
 
 impl Drop for Context {
     fn drop(&mut self) {
         // SAFETY: as for a name.
-        enter(|| unsafe { (self.credential.0.gss_delete_sec_context)(&mut 0, &raw mut self.handle, null_mut()) });
+        guarded(|| unsafe { (self.credential.api.gss_delete_sec_context)(&mut 0, &raw mut self.handle, null_mut()) });
     }
 }
 

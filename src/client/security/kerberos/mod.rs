@@ -1,4 +1,5 @@
-//! The SASL mechanism GSSAPI (RFC 4752), with the options of Java's `Krb5LoginModule`.
+//! The SASL mechanism GSSAPI (RFC 4752), with the options of Java's `Krb5LoginModule`. This file reads the options and
+//! runs the SASL exchange, and `gssapi` wraps the Kerberos library.
 
 mod gssapi;
 
@@ -22,14 +23,15 @@ pub(super) const GSSAPI: &str = "GSSAPI";
 
 const CONFIG_PROPERTY: &str = "java.security.krb5.conf";
 
-/// The bit of the security layer "none". Kafka protects its data with TLS or not at all.
+/// The bit for the SASL security layer "none". Kafka protects its data with TLS or not at all.
 const NO_SECURITY_LAYER: u8 = 1;
 
-/// Lets one thread at a time ask the KDC, so that the others find its tickets in the cache.
-static ASKING: Mutex<()> = Mutex::new(());
+/// Lets only one thread at a time contact the KDC, so that the other threads find its tickets in the cache.
+static KDC_LOCK: Mutex<()> = Mutex::new(());
 
-/// Returns the variable that stands for `-Djava.security.krb5.conf` in `KAFKA_OPTS`, if that is set. Kerberos's library
-/// reads only the variable, and a program can safely set it only before it starts threads.
+/// Returns the environment variable that replaces `-Djava.security.krb5.conf` in `KAFKA_OPTS`, if that is set. The
+/// Kerberos library reads only the variable. The caller has to set it, because that is only safe before any threads
+/// start.
 pub fn kerberos_variable() -> Option<(&'static str, String)> {
     Some((
         "KRB5_CONFIG",
@@ -40,7 +42,7 @@ pub fn kerberos_variable() -> Option<(&'static str, String)> {
 pub(super) struct Kerberos {
     service: String,
     principal: Option<String>,
-    /// `Some(None)` is the user's own cache.
+    /// The ticket cache: `None` without `useTicketCache`, and `Some(None)` for the user's default cache.
     cache: Option<Option<String>>,
     keytab: Option<String>,
 }
@@ -54,6 +56,7 @@ impl Kerberos {
             &handlers,
             classes::advice(GSSAPI),
         )?;
+
         let is_on = |key: &str| {
             entry
                 .option(key)
@@ -64,6 +67,7 @@ impl Kerberos {
                 .option(key)
                 .map(|name| file_url::path(name).unwrap_or(name.to_owned()))
         };
+
         let principal = environment
             .system
             .get("sun.security.krb5.principal")
@@ -74,10 +78,13 @@ impl Kerberos {
             cache: is_on("useTicketCache").then(|| file("ticketCache")),
             keytab: is_on("useKeyTab").then(|| file("keyTab").unwrap_or_else(|| default_keytab(environment))),
         };
+
         let invalid = |text: String| Err(ApiError::with_class("javax.security.auth.login.LoginException", text));
         if login.cache.is_none() && (login.keytab.is_none() || login.principal.is_none()) {
             return invalid(
-                "Krb5LoginModule needs useTicketCache=true and a ticket from kinit, or useKeyTab=true, keyTab and principal".into(),
+                "Krb5LoginModule needs useTicketCache=true and a ticket from kinit, or useKeyTab=true, \
+                 keyTab and principal"
+                    .into(),
             );
         }
         match environment.system.get(CONFIG_PROPERTY) {
@@ -86,10 +93,12 @@ impl Kerberos {
         }
     }
 
-    /// Takes the ticket in the cache, or else gets one with the keytab. The library renews that one when it is time.
+    /// Uses the ticket in the cache, or else gets a ticket with the keytab. The library renews a keytab's ticket by
+    /// itself.
     fn credential(&self, api: &'static Api) -> Result<Credential, SaslError> {
         let principal = self.principal.as_deref().map(|name| api.principal(name)).transpose()?;
         let mut reasons = Vec::new();
+
         if let Some(cache) = &self.cache {
             let store: Vec<_> = cache.iter().map(|name| ("ccache", name.as_str())).collect();
             match api.credential(principal.as_ref(), &store) {
@@ -97,8 +106,10 @@ impl Kerberos {
                 Err(e) => reasons.push(format!("no valid ticket in the cache: {}. Get one with kinit", e.text)),
             }
         }
+
         if let (Some(keytab), Some(principal)) = (&self.keytab, &principal) {
-            // Like Java, leaves the user's cache alone.
+            // As in Java, the user's cache stays untouched. The ticket goes into an in-memory cache for this keytab and
+            // principal.
             let mut hash = DefaultHasher::new();
             (keytab, &self.principal).hash(&mut hash);
             let cache = format!("MEMORY:kt-{:x}", hash.finish());
@@ -109,6 +120,7 @@ impl Kerberos {
                 Err(why) => reasons.push(format!("no ticket with keytab {keytab}: {why}")),
             }
         }
+
         let who = self
             .principal
             .as_ref()
@@ -119,9 +131,10 @@ impl Kerberos {
 }
 
 fn with_advice(e: gssapi::Error) -> String {
-    let advice = match e.is_kdc_unreachable {
-        true => "Check that the KDC is up, and its address in krb5.conf",
-        false => "Check principal in sasl.jaas.config against `klist -k`",
+    let advice = if e.is_kdc_unreachable {
+        "Check that the KDC is up, and its address in krb5.conf"
+    } else {
+        "Check principal in sasl.jaas.config against `klist -k`"
     };
     format!("{}. {advice}", e.text)
 }
@@ -133,7 +146,8 @@ fn service_name(entry: &JaasEntry, props: &Properties) -> Result<String, ApiErro
         props.get("sasl.kerberos.service.name").map(str::trim),
     ) {
         (Some(option), Some(setting)) if option != setting => invalid(format!(
-            "Conflicting serviceName values found in JAAS and Kafka configs value in JAAS file {option}, value in Kafka config {setting}"
+            "Conflicting serviceName values found in JAAS and Kafka configs value in JAAS file {option}, \
+             value in Kafka config {setting}"
         )),
         (Some(name), _) | (_, Some(name)) => Ok(name.to_owned()),
         (None, None) => invalid(
@@ -147,8 +161,9 @@ fn default_keytab(environment: &Environment) -> String {
     let named = environment
         .variable("KRB5_KTNAME")
         .map(|name| name.trim_start_matches("FILE:").to_owned());
-    let in_home =
-        || Some(format!("{}/krb5.keytab", environment.system.get("user.home")?)).filter(|f| Path::new(f).exists());
+    let in_home = || {
+        Some(format!("{}/krb5.keytab", environment.system.get("user.home")?)).filter(|path| Path::new(path).exists())
+    };
     named.or_else(in_home).unwrap_or("/etc/krb5.keytab".into())
 }
 
@@ -164,27 +179,25 @@ impl Mechanism for Kerberos {
     }
 
     fn prepare(&self) -> Result<(), SaslError> {
-        let _asking = ASKING.lock();
+        let _kdc_lock = KDC_LOCK.lock();
         self.credential(gssapi::api().map_err(SaslError)?).map(drop)
     }
 
-    /// Java takes the host's name as it is, or that of its IP address. MIT's library would follow aliases in the DNS to
-    /// a name that may be another principal's, so its rules come second: they know the realms of other domains.
+    /// Gets a service ticket for the broker, trying several names for its principal.
+    ///
+    /// The first name is Java's: the host name as it is, or the name that an IP address resolves to. The rules of MIT's
+    /// library come second. They know the realms of other domains, but they follow DNS aliases, which may lead to
+    /// another principal's name.
     fn begin(&self, host: &str) -> Result<(Vec<u8>, Box<dyn Conversation>), SaslError> {
         let api = gssapi::api().map_err(SaslError)?;
-        let name = host
-            .parse::<IpAddr>()
-            .ok()
-            .and_then(|ip| dns_lookup::lookup_addr(&ip).ok());
-        let name = name
-            .as_deref()
-            .unwrap_or(host)
-            .trim_end_matches('.')
-            .to_ascii_lowercase();
+        let name = host_name(host);
         let principal = format!("{}/{name}", self.service);
         let mut candidates = vec![api.principal(&principal), api.service(&self.service, &name)];
-        candidates.extend((name != host).then(|| api.service(&self.service, host)));
-        let _asking = ASKING.lock();
+        if name != host {
+            candidates.push(api.service(&self.service, host));
+        }
+
+        let _kdc_lock = KDC_LOCK.lock();
         let mut first_error = None;
         for service in candidates {
             let credential = self.credential(api)?;
@@ -192,15 +205,14 @@ impl Mechanism for Kerberos {
                 let mut context = Context::new(credential, service);
                 Ok((context.step(&[])?, context))
             });
+
             match started {
                 Ok((token, context)) => {
-                    return Ok((
-                        token,
-                        Box::new(Exchange {
-                            context,
-                            is_done: false,
-                        }),
-                    ));
+                    let exchange = Exchange {
+                        context,
+                        is_done: false,
+                    };
+                    return Ok((token, Box::new(exchange)));
                 }
                 Err(e) if e.is_kdc_unreachable => {
                     return Err(SaslError(format!(
@@ -212,13 +224,28 @@ impl Mechanism for Kerberos {
             }
         }
         Err(SaslError(format!(
-            "No Kerberos ticket for {principal}: {}. Check sasl.kerberos.service.name, and that the broker is called by \
+            "No Kerberos ticket for {principal}: {}. Check sasl.kerberos.service.name, and that the \
+             broker is called by \
              the name in its principal",
             first_error.unwrap_or_default()
         )))
     }
 }
 
+/// Returns a host's name in lower case and without a final dot. An IP address is resolved to its name, if it has one.
+fn host_name(host: &str) -> String {
+    let resolved = host
+        .parse::<IpAddr>()
+        .ok()
+        .and_then(|ip| dns_lookup::lookup_addr(&ip).ok());
+    resolved
+        .as_deref()
+        .unwrap_or(host)
+        .trim_end_matches('.')
+        .to_ascii_lowercase()
+}
+
+/// The SASL exchange with one broker. It establishes the security context, and then agrees on the security layer.
 struct Exchange {
     context: Context,
     is_done: bool,
@@ -232,7 +259,9 @@ impl Conversation for Exchange {
         if !self.context.is_established {
             return Ok(Some(self.context.step(message)?));
         }
-        // The broker offers security layers in one byte, and a size of messages in three.
+
+        // The broker's last message has a bit mask of the security layers that it offers, and three bytes with a
+        // maximum message size.
         if !matches!(self.context.unwrap(message)?[..], [layers, _, _, _] if layers & NO_SECURITY_LAYER != 0) {
             return Err(SaslError("No common protection layer between client and server".into()));
         }
