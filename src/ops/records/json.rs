@@ -1,4 +1,8 @@
-//! Writes a record as a JSON object.
+//! Writes a record as a JSON object on one line.
+//!
+//! A key or value that a decoder has turned into JSON is embedded as JSON. Other UTF-8 becomes a string, and binary
+//! data goes into a field with the suffix `_base64`. Because the suffix depends on the data, the helpers take a field's
+//! name as `open`: the JSON text up to, but not including, the quote that closes the name.
 
 use std::io::Write;
 
@@ -9,25 +13,28 @@ use serde::de::IgnoredAny;
 
 use super::{Decoded, Received, Record, Timestamp};
 
-/// Appends `r`, which is `raw` after decoding, on one line.
-pub fn write(raw: &Record<'_>, r: &Received<'_>, out: &mut Vec<u8>) {
-    put_bytes(out, "{\"topic", Some(r.topic.as_bytes()));
-    put_number(out, r#","partition":"#, r.partition);
-    put_number(out, r#","offset":"#, r.offset);
-    if let Some(ms) = r.timestamp.ms() {
+/// Appends a record to `out`. `record` is `raw` after decoding.
+pub fn write(raw: &Record<'_>, record: &Received<'_>, out: &mut Vec<u8>) {
+    put_bytes(out, "{\"topic", Some(record.topic.as_bytes()));
+    put_number(out, r#","partition":"#, record.partition);
+    put_number(out, r#","offset":"#, record.offset);
+
+    if let Some(ms) = record.timestamp.ms() {
         put_number(out, r#","timestamp":"#, ms);
-        out.extend_from_slice(match r.timestamp {
+        out.extend_from_slice(match record.timestamp {
             Timestamp::LogAppend(_) => br#","timestamp_type":"log_append""#,
             _ => br#","timestamp_type":"create""#,
         });
     }
-    if let Some(count) = r.delivery_count {
+    if let Some(count) = record.delivery_count {
         put_number(out, r#","delivery_count":"#, count);
     }
-    put_field(out, ",\"key", r.key, r.key_decoded);
-    put_field(out, ",\"value", r.value, r.value_decoded);
+
+    put_field(out, ",\"key", record.key, record.key_decoded);
+    put_field(out, ",\"value", record.value, record.value_decoded);
+
     out.extend_from_slice(br#","headers":["#);
-    for (i, (_, value)) in r.headers.iter().enumerate() {
+    for (i, (_, value)) in record.headers.iter().enumerate() {
         put_bytes(out, if i == 0 { "{\"key" } else { ",{\"key" }, Some(raw.header_name(i)));
         put_bytes(out, ",\"value", *value);
         out.push(b'}');
@@ -59,7 +66,8 @@ fn put_number(out: &mut Vec<u8>, before: &str, number: impl itoa::Integer) {
     out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
 }
 
-/// Whether the bytes are ASCII that JSON leaves as it is. Without a branch for each byte, the compiler vectorizes this.
+/// Whether the bytes are ASCII that needs no escaping in JSON. The inner loop has no branch, so that the compiler
+/// vectorizes it.
 fn is_plain(bytes: &[u8]) -> bool {
     let is_special = |b: &u8| !(b' '..0x80).contains(b) | (*b == b'"') | (*b == b'\\');
     bytes
@@ -69,26 +77,31 @@ fn is_plain(bytes: &[u8]) -> bool {
 
 fn put(out: &mut Vec<u8>, before: &str, value: impl Serialize) {
     out.extend_from_slice(before.as_bytes());
-    // Neither strings and numbers nor a `Vec` can fail.
+    // Serializing a string or a number into a `Vec` cannot fail.
     let _ = serde_json::to_writer(out, &value);
 }
 
-/// Adds a key or value, and the id of its schema. `open` is the field up to the quote that ends its name.
+/// Appends a key or value, and the id of its schema.
 fn put_field(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>, decoded: Decoded<'_>) {
-    let json = bytes
-        .filter(|_| decoded.is_json)
-        .and_then(|b| std::str::from_utf8(b).ok());
-    match json.filter(|text| serde_json::from_str::<IgnoredAny>(text).is_ok()) {
+    let text = if decoded.is_json {
+        bytes.and_then(|bytes| std::str::from_utf8(bytes).ok())
+    } else {
+        None
+    };
+    let valid_json = text.filter(|text| serde_json::from_str::<IgnoredAny>(text).is_ok());
+
+    match valid_json {
         Some(text) => {
             let _ = write!(out, "{open}\":");
             put_compact(out, text);
         }
         None => put_bytes(out, open, bytes),
     }
+
     if let Some(id) = decoded.schema {
         out.extend_from_slice(open.as_bytes());
         out.extend_from_slice(b"_schema_id\":");
-        // A number, or the digits and dashes of a UUID.
+        // The id is a number or a UUID. A UUID needs quotes, but no escaping.
         let start = out.len();
         let _ = write!(out, "{id}");
         if !out[start..].iter().all(u8::is_ascii_digit) {
@@ -98,11 +111,13 @@ fn put_field(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>, decoded: Decod
     }
 }
 
+/// Appends a field with bytes: as null, as a string, or in Base64.
 fn put_bytes(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>) {
     out.extend_from_slice(open.as_bytes());
     let Some(bytes) = bytes else {
         return out.extend_from_slice(b"\":null");
     };
+
     if is_plain(bytes) {
         out.extend_from_slice(b"\":\"");
         out.extend_from_slice(bytes);
@@ -119,12 +134,16 @@ fn put_bytes(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>) {
 /// Copies valid JSON without the blanks between its tokens. Parsing it would round numbers and merge repeated keys.
 #[doc(hidden)]
 pub fn put_compact(out: &mut Vec<u8>, json: &str) {
-    let (mut is_in_string, mut is_escaped) = (false, false);
+    let mut is_in_string = false;
+    let mut is_escaped = false;
+
     for byte in json.bytes() {
         if is_in_string || !byte.is_ascii_whitespace() {
             out.push(byte);
         }
-        is_in_string ^= byte == b'"' && !is_escaped;
+        if byte == b'"' && !is_escaped {
+            is_in_string = !is_in_string;
+        }
         is_escaped = byte == b'\\' && !is_escaped;
     }
 }

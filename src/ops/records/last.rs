@@ -1,4 +1,8 @@
-//! The newest records of all partitions together.
+//! Finds the newest records of all partitions together, for `--last N`.
+//!
+//! Offsets do not tell how many records a range has, because records may be compacted, aborted or filtered out. So
+//! [`find`] reads each partition backwards from its end, in steps that grow fourfold. After each step it drops the
+//! records that can no longer be among the newest, and stops reading the partitions that cannot contribute more.
 
 use std::collections::{BinaryHeap, HashMap, VecDeque};
 use std::ops::ControlFlow;
@@ -20,7 +24,7 @@ const FIRST_STEP_OFFSETS: usize = 10_000;
 /// What [`find`] found.
 #[derive(Debug)]
 pub struct Last {
-    /// The oldest first. They are not decoded, and include those that cannot be.
+    /// The records, the oldest first. They are not decoded, and include the records that cannot be decoded.
     pub records: Vec<OwnedRecord>,
     pub gaps: Vec<Gap>,
     partitions: Partitions,
@@ -30,7 +34,7 @@ pub struct Last {
 impl Last {
     #[doc(hidden)]
     pub fn follow(self) -> Result<Reader, ApiError> {
-        Reader::of_spans(self.partitions.clone(), self.later(), false)
+        Reader::of_spans(self.partitions.clone(), self.spans_from_end(), false)
     }
 
     /// Reads the records that come after these, for ever.
@@ -39,7 +43,7 @@ impl Last {
     /// No thread can be started.
     #[doc(hidden)]
     pub fn consumer(&self) -> Result<Consumer, ApiError> {
-        self.partitions.follow(self.later(), false)
+        self.partitions.follow(self.spans_from_end(), false)
     }
 
     /// See [`Partitions::open_transactions`].
@@ -48,31 +52,29 @@ impl Last {
         self.partitions.open_transactions()
     }
 
-    fn later(&self) -> Vec<Span> {
+    fn spans_from_end(&self) -> Vec<Span> {
         let span = |partition: &TopicPartition| Span {
             partition: partition.clone(),
             start: self.ends[partition],
             end: None,
         };
-        self.partitions.all.iter().map(span).collect()
+        self.partitions.included.iter().map(span).collect()
     }
 }
 
 /// The newest records of a partition, as far as they have been read.
 #[derive(Debug)]
 struct Tail {
-    /// The first offset in the log.
-    first: i64,
+    /// Reading stops at this offset. It is the start of the log, until it turns out that no earlier record is needed.
+    lowest_offset: i64,
     /// Everything from this offset on has been read.
     read_from: i64,
     records: VecDeque<OwnedRecord>,
-    /// What the current step has found. It comes before `records`.
+    /// The records that the current step has found. They come before `records`.
     earlier: VecDeque<OwnedRecord>,
 }
 
-/// Finds the last `count` records that pass the selection. Reads the partitions backwards in steps, until each has enough
-/// or has been read completely. Offsets do not tell how many records there are: some are compacted, aborted or filtered
-/// out.
+/// Finds the last `count` records that pass the selection.
 ///
 /// # Errors
 /// Those of [`Reader::next`], or a filter gives up.
@@ -80,41 +82,41 @@ struct Tail {
 pub async fn find(mut partitions: Partitions, count: usize, selection: &Selection) -> Result<Last, ApiError> {
     let Bounds { starts, ends } = partitions.bounds().await?;
     let mut gaps = partitions.take_gaps();
+
     let tail = |partition: &TopicPartition| Tail {
-        first: starts[partition],
+        lowest_offset: starts[partition],
         read_from: ends[partition],
         records: VecDeque::new(),
         earlier: VecDeque::new(),
     };
-    let mut tails: HashMap<_, _> = partitions.all.iter().map(|p| (p.clone(), tail(p))).collect();
+    let mut tails: HashMap<_, _> = partitions
+        .included
+        .iter()
+        .map(|partition| (partition.clone(), tail(partition)))
+        .collect();
 
     let share = count
         .saturating_mul(2)
         .max(FIRST_STEP_OFFSETS)
         .div_ceil(tails.len().max(1));
     let mut step = i64::try_from(share.min(count)).unwrap_or(i64::MAX);
+
     loop {
-        let mut spans = Vec::new();
-        for (partition, tail) in &mut tails {
-            if tail.read_from > tail.first && tail.records.len() < count {
-                let start = tail.read_from.saturating_sub(step).max(tail.first);
-                let end = Some(std::mem::replace(&mut tail.read_from, start));
-                spans.push(Span {
-                    partition: partition.clone(),
-                    start,
-                    end,
-                });
-            }
-        }
+        let spans = next_spans(&mut tails, count, step);
         if spans.is_empty() {
             break;
         }
+
         let reader = Reader::of_spans(partitions.clone(), spans, true)?;
-        gaps.extend(extend(reader, &mut tails, count, selection).await?);
-        keep_newest(&partitions.all, &mut tails, count);
+        gaps.extend(read_step(reader, &mut tails, count, selection).await?);
+        keep_newest(&partitions.included, &mut tails, count);
         step = step.saturating_mul(4);
     }
-    let in_order = partitions.all.iter().filter_map(|p| tails.remove(p));
+
+    let in_order = partitions
+        .included
+        .iter()
+        .filter_map(|partition| tails.remove(partition));
     let records = newest(in_order.map(|tail| tail.records).collect(), count);
     Ok(Last {
         records,
@@ -124,7 +126,26 @@ pub async fn find(mut partitions: Partitions, count: usize, selection: &Selectio
     })
 }
 
-/// Drops the records that cannot be among the last. A partition that loses one needs no earlier ones.
+/// Returns the next `step` offsets, going backwards, of each partition that needs more records, and marks them as read.
+fn next_spans(tails: &mut HashMap<TopicPartition, Tail>, count: usize, step: i64) -> Vec<Span> {
+    let mut spans = Vec::new();
+    for (partition, tail) in tails {
+        if tail.read_from > tail.lowest_offset && tail.records.len() < count {
+            let end = tail.read_from;
+            let start = end.saturating_sub(step).max(tail.lowest_offset);
+            tail.read_from = start;
+
+            spans.push(Span {
+                partition: partition.clone(),
+                start,
+                end: Some(end),
+            });
+        }
+    }
+    spans
+}
+
+/// Drops the records that cannot be among the last `count`. A partition that loses a record needs no earlier records.
 fn keep_newest(order: &[TopicPartition], tails: &mut HashMap<TopicPartition, Tail>, count: usize) {
     let records: Vec<_> = order.iter().map(|partition| &tails[partition].records).collect();
     let mut outdated: Vec<_> = records.iter().map(|records| records.len()).collect();
@@ -133,15 +154,17 @@ fn keep_newest(order: &[TopicPartition], tails: &mut HashMap<TopicPartition, Tai
     }
 
     for (partition, outdated) in order.iter().zip(outdated) {
-        if let Some(tail) = tails.get_mut(partition).filter(|_| outdated > 0) {
+        if outdated > 0
+            && let Some(tail) = tails.get_mut(partition)
+        {
             tail.records = tail.records.split_off(outdated);
-            tail.first = tail.read_from;
+            tail.lowest_offset = tail.read_from;
         }
     }
 }
 
-/// Adds what one step reads to the tails.
-async fn extend(
+/// Reads one step to its end, and puts its records in front of those that the tails already have.
+async fn read_step(
     mut reader: Reader,
     tails: &mut HashMap<TopicPartition, Tail>,
     count: usize,
@@ -154,35 +177,43 @@ async fn extend(
                 let Some(tail) = tails.get_mut(chunk.partition()) else {
                     continue;
                 };
-                let mut end = Ok(());
+
+                let mut result = Ok(());
                 chunk.visit(&mut |record| {
-                    end = tail.offer(record, count, selection);
-                    end.as_ref()
-                        .map_or(ControlFlow::Break(()), |()| ControlFlow::Continue(()))
+                    result = tail.add_if_selected(record, count, selection);
+                    if result.is_ok() {
+                        ControlFlow::Continue(())
+                    } else {
+                        ControlFlow::Break(())
+                    }
                 })?;
-                end.map_err(ApiError::kafka)?;
+                result.map_err(ApiError::kafka)?;
             }
             Event::Missing(gap) => {
                 if let Gap::Offsets { partition, .. } = &gap
                     && let Some(tail) = tails.get_mut(partition)
                 {
-                    // Earlier offsets are gone as well, or are not the last ones.
-                    tail.first = tail.read_from;
+                    // The partition is not read beyond a gap: its earlier offsets are gone as well, or are not the last
+                    // ones.
+                    tail.lowest_offset = tail.read_from;
                 }
-                // Records that retention has taken are no longer among the last.
-                if !matches!(
+
+                // Records that retention has deleted are no longer among the last, so they are not reported.
+                let is_deleted = matches!(
                     gap,
                     Gap::Offsets {
                         cause: Cause::Deleted,
                         ..
                     }
-                ) {
+                );
+                if !is_deleted {
                     gaps.push(gap);
                 }
             }
             Event::End => break,
         }
     }
+
     for tail in tails.values_mut().filter(|tail| !tail.earlier.is_empty()) {
         tail.earlier.append(&mut tail.records);
         std::mem::swap(&mut tail.earlier, &mut tail.records);
@@ -191,10 +222,10 @@ async fn extend(
 }
 
 impl Tail {
-    fn offer(&mut self, record: &Record<'_>, count: usize, selection: &Selection) -> Result<(), String> {
+    fn add_if_selected(&mut self, record: &Record<'_>, count: usize, selection: &Selection) -> Result<(), String> {
         let is_wanted = match selection.preselects(&record.received) {
             Ok(is_wanted) => is_wanted,
-            // Whoever shows it reports the error.
+            // The record is kept, so that the caller reports the error when it decodes the record for display.
             Err(SelectionError::Undecodable(_)) => true,
             Err(SelectionError::Undecided(why)) => return Err(why),
         };
@@ -211,7 +242,8 @@ impl Tail {
 
 /// Merges the ends of partitions by time, without changing the order within a partition. Returns the oldest first.
 fn newest(mut partitions: Vec<VecDeque<OwnedRecord>>, count: usize) -> Vec<OwnedRecord> {
-    let order = newest_first(&Vec::from_iter(&partitions), count);
+    let borrowed: Vec<_> = partitions.iter().collect();
+    let order = newest_first(&borrowed, count);
 
     let mut found: Vec<_> = order
         .into_iter()
@@ -221,14 +253,16 @@ fn newest(mut partitions: Vec<VecDeque<OwnedRecord>>, count: usize) -> Vec<Owned
     found
 }
 
-/// For each of the last records, the index of its partition.
+/// Merges the partitions backwards from their ends. For each of the newest `count` records, the newest first, returns
+/// the index of its partition.
 fn newest_first(partitions: &[&VecDeque<OwnedRecord>], count: usize) -> Vec<usize> {
-    let before = |index: usize, end: usize| {
+    // The heap has the newest record that each partition has left, as (timestamp, partition index, position).
+    let entry_before = |index: usize, end: usize| {
         let position = end.checked_sub(1)?;
         Some((partitions[index][position].timestamp.ms(), index, position))
     };
     let mut latest: BinaryHeap<_> = (0..partitions.len())
-        .filter_map(|index| before(index, partitions[index].len()))
+        .filter_map(|index| entry_before(index, partitions[index].len()))
         .collect();
 
     let mut order = Vec::new();
@@ -236,7 +270,7 @@ fn newest_first(partitions: &[&VecDeque<OwnedRecord>], count: usize) -> Vec<usiz
         && let Some((_, index, position)) = latest.pop()
     {
         order.push(index);
-        latest.extend(before(index, position));
+        latest.extend(entry_before(index, position));
     }
     order
 }

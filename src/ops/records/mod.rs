@@ -1,5 +1,14 @@
-//! Reads records: a [`Range`] of partitions, offsets and times, or the [`last`] ones. A [`Selection`] decodes and filters
-//! them. To read on for ever, [`Partitions`] start the client's consumer.
+//! Reads, decodes and filters the records of topics.
+//!
+//! [`Partitions`] finds the partitions to read and looks up their offsets. There are then several ways to read them:
+//!
+//! - [`Reader`] reads a [`Range`] of offsets or times, or keeps reading new records.
+//! - [`last`] finds the newest records of all partitions together.
+//! - [`search`] returns matching records in timestamp order, and can be resumed.
+//! - [`scan`] passes on matching records in the order in which they arrive.
+//!
+//! A [`Selection`] decodes each record and applies the user's [`Filter`]s. [`json`] writes a record as JSON, and a
+//! [`Sink`] is where a consumer's records go.
 //!
 //! ```no_run
 //! # async fn demo(props: kt_client::props::Properties) -> Result<(), kt_client::ApiError> {
@@ -20,8 +29,8 @@
 //! # }
 //! ```
 //!
-//! Nothing is skipped in silence: each offset of a range is visited, is known to hold no visible record, or is part of a
-//! [`Gap`] or an error.
+//! No record is skipped silently: each offset of a range is visited, is known to hold no visible record, or is reported
+//! in a [`Gap`] or an error.
 
 #[doc(hidden)]
 pub mod decode;

@@ -1,4 +1,7 @@
-//! The partitions of a range, and their offsets.
+//! Finds the partitions of the topics to read, and looks up their offsets.
+//!
+//! An unavailable leader does not fail the whole read. After a timeout, its partitions are skipped and reported as a
+//! [`Gap`].
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -18,12 +21,12 @@ use super::Gap;
 use super::Span;
 use super::Topics;
 
-/// How long to wait for a partition before it is left out.
+/// How long to wait for a partition's leader before the partition is skipped.
 #[derive(Clone, Copy, Debug)]
 pub struct LeaderTimeouts {
-    /// For a leader that does not answer.
+    /// The timeout for a leader that does not respond.
     pub silent: Duration,
-    /// For a partition that had no leader to begin with.
+    /// The timeout for a partition that had no leader to begin with.
     pub offline: Duration,
 }
 
@@ -38,54 +41,57 @@ impl Default for LeaderTimeouts {
 
 type Offsets = HashMap<TopicPartition, i64>;
 
+/// The start and end offset of each partition.
 pub(super) struct Bounds {
     pub starts: Offsets,
     pub ends: Offsets,
 }
 
 struct Ends {
-    answers: Items<TopicPartition, i64>,
-    /// Where an open transaction hides later records.
-    held_back: BTreeMap<TopicPartition, i64>,
+    responses: Items<TopicPartition, i64>,
+    /// The partitions in which an open transaction hides later records, with the first hidden offset.
+    open_transactions: BTreeMap<TopicPartition, i64>,
 }
 
 /// The partitions to read, and a client to look up their offsets.
 #[derive(Clone, Debug)]
 pub struct Partitions {
     props: Properties,
-    pub(super) all: Vec<TopicPartition>,
+    pub(super) included: Vec<TopicPartition>,
     topics: Vec<KnownTopic>,
-    /// What a consumer reads besides `all`.
+    /// Which new partitions and topics a consumer reads in addition to `included`.
     scope: Scope,
-    /// Those that had no leader at the start, and have not answered since.
+    /// The partitions that had no leader at the start. They get a shorter timeout in the first lookup of offsets.
     offline: HashSet<TopicPartition>,
-    /// Those that were taken out of `all`, by the reason.
-    left_out: BTreeMap<String, Vec<TopicPartition>>,
-    /// Where open transactions held back the ends, when those were last asked for.
-    held_back: BTreeMap<TopicPartition, i64>,
+    /// The partitions that were removed from `included`, grouped by the reason.
+    skipped: BTreeMap<String, Vec<TopicPartition>>,
+    /// The first offset that an open transaction hid in each partition, at the last lookup of the end offsets.
+    open_transactions: BTreeMap<TopicPartition, i64>,
     admin: Admin,
     isolation: IsolationLevel,
-    patience: LeaderTimeouts,
+    timeouts: LeaderTimeouts,
 }
 
 impl Partitions {
-    /// Finds the partitions of topics, or `only` one of each. `props` are a consumer's.
+    /// Finds all partitions of `topics`, or `only` the partition with that number in each. `props` are consumer
+    /// properties.
     ///
     /// # Errors
-    /// An unknown topic, or the cluster does not answer.
+    /// A topic does not exist, or the cluster does not respond.
     #[boxed]
     pub async fn find(
         props: &Properties,
         topics: &Topics,
         only: Option<i32>,
-        patience: LeaderTimeouts,
+        timeouts: LeaderTimeouts,
     ) -> Result<Self, ApiError> {
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await?.read_only();
         let names = match topics {
             Topics::Named(name) => vec![name.clone()],
             Topics::Matching(pattern) => pattern.find(&admin, props).await?,
         };
-        let mut found = Self::describe(admin, props, &names, only, patience).await?;
+
+        let mut found = Self::describe(admin, props, &names, only, timeouts).await?;
         if let (Topics::Matching(pattern), None) = (topics, only) {
             found.scope = Scope::Matching(pattern.clone());
         }
@@ -97,12 +103,12 @@ impl Partitions {
     /// # Errors
     /// See [`Partitions::find`].
     #[boxed]
-    pub async fn of_topics(props: &Properties, names: &[String], patience: LeaderTimeouts) -> Result<Self, ApiError> {
+    pub async fn of_topics(props: &Properties, names: &[String], timeouts: LeaderTimeouts) -> Result<Self, ApiError> {
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await?.read_only();
-        Self::describe(admin, props, names, None, patience).await
+        Self::describe(admin, props, names, None, timeouts).await
     }
 
-    /// Finds all partitions of a topic with a client that is there already.
+    /// Finds all partitions of a topic, using an existing client.
     ///
     /// # Errors
     /// See [`Partitions::find`].
@@ -111,14 +117,14 @@ impl Partitions {
         admin: &Admin,
         props: &Properties,
         topic: &str,
-        patience: LeaderTimeouts,
+        timeouts: LeaderTimeouts,
     ) -> Result<Self, ApiError> {
-        Self::describe(admin.clone().read_only(), props, &[topic.to_owned()], None, patience).await
+        Self::describe(admin.clone().read_only(), props, &[topic.to_owned()], None, timeouts).await
     }
 
     /// Keeps the partitions whose numbers are wanted.
     pub fn retain(&mut self, is_wanted: impl Fn(i32) -> bool) {
-        self.all.retain(|partition| is_wanted(partition.partition));
+        self.included.retain(|partition| is_wanted(partition.partition));
     }
 
     /// Sets a property of the readers.
@@ -131,35 +137,45 @@ impl Partitions {
         props: &Properties,
         names: &[String],
         only: Option<i32>,
-        patience: LeaderTimeouts,
+        timeouts: LeaderTimeouts,
     ) -> Result<Self, ApiError> {
-        let (mut all, mut offline, mut topics) = (Vec::new(), HashSet::new(), Vec::new());
+        let mut included = Vec::new();
+        let mut offline = HashSet::new();
+        let mut topics = Vec::new();
+
         for (name, description) in admin.describe_leaders(names).await {
-            let (name, description): (Arc<str>, _) = (name.into(), description?);
+            let name = Arc::<str>::from(name);
+            let description = description?;
             topics.push(KnownTopic {
                 name: name.clone(),
                 id: description.topic_id,
                 partitions: i32::try_from(description.partitions.len()).unwrap_or(i32::MAX),
             });
-            for p in description.partitions {
-                if only.is_none_or(|n| n == p.partition) {
-                    let partition = TopicPartition::new(name.clone(), p.partition);
-                    offline.extend(p.leader.is_none().then(|| partition.clone()));
-                    all.push(partition);
+
+            for info in description.partitions {
+                if only.is_some_and(|number| number != info.partition) {
+                    continue;
                 }
+
+                let partition = TopicPartition::new(name.clone(), info.partition);
+                if info.leader.is_none() {
+                    offline.insert(partition.clone());
+                }
+                included.push(partition);
             }
         }
+
         Ok(Self {
             props: props.clone(),
-            all,
+            included,
             topics,
             scope: if only.is_some() { Scope::Assigned } else { Scope::Topics },
             offline,
-            left_out: BTreeMap::new(),
-            held_back: BTreeMap::new(),
+            skipped: BTreeMap::new(),
+            open_transactions: BTreeMap::new(),
             admin,
             isolation: FetchSettings::from_props(props).isolation,
-            patience,
+            timeouts,
         })
     }
 
@@ -174,143 +190,181 @@ impl Partitions {
         self.topics.first().map(|topic| topic.id).unwrap_or_default()
     }
 
-    /// Says what a consumer reads besides its spans. By default, whatever the topics or the pattern get.
+    /// Sets what a consumer reads in addition to its spans. By default, it reads the new partitions of the topics, and
+    /// the new topics that match the pattern.
     #[doc(hidden)]
     pub fn set_scope(&mut self, scope: Scope) {
         self.scope = scope;
     }
 
-    /// Reads these offsets. With `has_end`, each span needs one. Without, the consumer also reads what is new.
+    /// Starts a consumer for these spans. With `has_end`, each span must have an end. Otherwise the consumer keeps
+    /// reading new records.
     ///
     /// # Errors
     /// No thread can be started.
     #[doc(hidden)]
     pub fn follow(&self, spans: Vec<Span>, has_end: bool) -> Result<Consumer, ApiError> {
-        // Whatever `auto.offset.reset` says: the records that still exist are wanted.
+        // If a start offset has been deleted, the consumer must read the records that still exist, whatever the user's
+        // `auto.offset.reset` says.
         let mut props = self.props.clone();
         props.set("auto.offset.reset", "earliest");
+
         let assignment = |span: Span| Assignment {
             partition: span.partition,
             start: Start::Offset(span.start),
             end: span.end,
         };
-        let (settings, assignments) = (Settings::new(&props), spans.into_iter().map(assignment).collect());
-        match has_end {
-            true => Consumer::of_range(settings, assignments, &self.topics, self.patience.silent),
-            false => Consumer::assigned(settings, assignments, self.scope.clone(), &self.topics),
+        let settings = Settings::new(&props);
+        let assignments = spans.into_iter().map(assignment).collect();
+
+        if has_end {
+            Consumer::of_range(settings, assignments, &self.topics, self.timeouts.silent)
+        } else {
+            Consumer::assigned(settings, assignments, self.scope.clone(), &self.topics)
         }
     }
 
-    /// Asks the partition leaders for offsets. Partitions whose leader does not answer are left out from now on.
+    /// Looks up an offset in each partition. Partitions whose leader does not respond are skipped from now on.
     ///
     /// # Errors
-    /// A leader refuses.
+    /// A leader refuses the request.
     pub(super) async fn offsets(&mut self, spec: OffsetSpec) -> Result<Offsets, ApiError> {
         if spec == OffsetSpec::Latest {
-            let ends = self.ask_ends().await;
-            self.held_back = ends.held_back;
-            return self.keep_answered(ends.answers);
+            let ends = self.list_end_offsets().await;
+            self.open_transactions = ends.open_transactions;
+            return self.skip_timed_out(ends.responses);
         }
 
-        let answers = self.ask(self.all.iter(), spec, self.isolation).await;
-        self.keep_answered(answers)
+        let responses = self.list_offsets(self.included.iter(), spec, self.isolation).await;
+        self.skip_timed_out(responses)
     }
 
     /// Like [`Self::offsets`], for both ends of each log in one round trip.
     pub(super) async fn bounds(&mut self) -> Result<Bounds, ApiError> {
-        let starts = self.ask(self.all.iter(), OffsetSpec::Earliest, self.isolation);
-        let (ends, mut starts) = tokio::join!(self.ask_ends(), starts);
+        let starts = self.list_offsets(self.included.iter(), OffsetSpec::Earliest, self.isolation);
+        let (ends, mut starts) = tokio::join!(self.list_end_offsets(), starts);
 
-        self.held_back = ends.held_back;
-        let ends = self.keep_answered(ends.answers)?;
+        self.open_transactions = ends.open_transactions;
+        let ends = self.skip_timed_out(ends.responses)?;
 
         starts.retain(|(partition, _)| ends.contains_key(partition));
-        let starts = self.keep_answered(starts)?;
+        let starts = self.skip_timed_out(starts)?;
 
         Ok(Bounds { starts, ends })
     }
 
-    fn keep_answered(&mut self, answers: Items<TopicPartition, i64>) -> Result<Offsets, ApiError> {
+    /// Returns the offsets that were found, and skips the partitions whose requests have timed out.
+    fn skip_timed_out(&mut self, responses: Items<TopicPartition, i64>) -> Result<Offsets, ApiError> {
         let mut offsets = HashMap::new();
-        for (partition, found) in answers {
+        for (partition, found) in responses {
             match found {
-                Ok(offset) => drop(offsets.insert(partition, offset)),
+                Ok(offset) => {
+                    offsets.insert(partition, offset);
+                }
                 Err(e) if e.code == ErrorCode::REQUEST_TIMED_OUT => {
-                    self.left_out.entry(wording::obstacle(&e)).or_default().push(partition);
+                    self.skipped.entry(wording::obstacle(&e)).or_default().push(partition);
                 }
                 Err(e) => return Err(e),
             }
         }
-        self.all.retain(|partition| offsets.contains_key(partition));
+
+        self.included.retain(|partition| offsets.contains_key(partition));
         self.offline.clear();
         Ok(offsets)
     }
 
-    async fn ask_ends(&self) -> Ends {
-        let ask = |isolation| self.ask(self.all.iter(), OffsetSpec::Latest, isolation);
+    /// Lists the end offsets. With `read_committed`, these are the last stable offsets, and comparing them with the
+    /// high watermarks shows where open transactions hide records.
+    async fn list_end_offsets(&self) -> Ends {
+        let list = |isolation| self.list_offsets(self.included.iter(), OffsetSpec::Latest, isolation);
         if self.isolation == IsolationLevel::ReadUncommitted {
             return Ends {
-                answers: ask(self.isolation).await,
-                held_back: BTreeMap::new(),
+                responses: list(self.isolation).await,
+                open_transactions: BTreeMap::new(),
             };
         }
 
-        let (ends, stable) = tokio::join!(ask(IsolationLevel::ReadUncommitted), ask(IsolationLevel::ReadCommitted));
-        let ends: HashMap<TopicPartition, i64> =
-            ends.into_iter().filter_map(|(tp, end)| Some((tp, end.ok()?))).collect();
-        let behind = |answers: &[(TopicPartition, Result<i64, ApiError>)]| {
-            let known = answers
-                .iter()
-                .filter_map(|(tp, offset)| Some((tp.clone(), *offset.as_ref().ok()?)));
-            BTreeMap::from_iter(known.filter(|(tp, offset)| ends.get(tp).is_some_and(|end| offset < end)))
-        };
-        let mut held_back = behind(&stable);
-        // Records may have arrived between the two answers.
-        if !held_back.is_empty() {
-            let again = self.ask(held_back.keys(), OffsetSpec::Latest, self.isolation).await;
-            held_back = behind(&again);
+        let (high_watermarks, stable) = tokio::join!(
+            list(IsolationLevel::ReadUncommitted),
+            list(IsolationLevel::ReadCommitted)
+        );
+        let high_watermarks: Offsets = high_watermarks
+            .into_iter()
+            .filter_map(|(partition, end)| Some((partition, end.ok()?)))
+            .collect();
+        let mut open_transactions = offsets_below(&stable, &high_watermarks);
+
+        // A stable offset is also lower if records have arrived between the two responses. A second lookup rules that
+        // out.
+        if !open_transactions.is_empty() {
+            let again = self
+                .list_offsets(open_transactions.keys(), OffsetSpec::Latest, self.isolation)
+                .await;
+            open_transactions = offsets_below(&again, &high_watermarks);
         }
 
         Ends {
-            answers: stable,
-            held_back,
+            responses: stable,
+            open_transactions,
         }
     }
 
-    /// What to tell the user if open transactions hide records. Known once the ends have been looked up.
+    /// Returns a note for the user if open transactions hide records. The end offsets must have been looked up first.
     #[doc(hidden)]
     pub fn open_transactions(&self) -> Option<String> {
-        let places = self
-            .held_back
+        if self.open_transactions.is_empty() {
+            return None;
+        }
+
+        let places: Vec<_> = self
+            .open_transactions
             .iter()
-            .map(|(partition, offset)| format!("{partition} from offset {offset}"));
-        let places = Vec::from_iter(places);
-        let note = || {
-            format!(
-                "an open transaction hides the records of {} until it ends",
-                wording::brief(&places)
-            )
-        };
-        (!places.is_empty()).then(note)
+            .map(|(partition, offset)| format!("{partition} from offset {offset}"))
+            .collect();
+        Some(format!(
+            "an open transaction hides the records of {} until it ends",
+            wording::brief(&places)
+        ))
     }
 
-    async fn ask(
+    /// Lists offsets of the online and the offline partitions concurrently, each group with its own timeout.
+    async fn list_offsets(
         &self,
         partitions: impl Iterator<Item = &TopicPartition>,
         spec: OffsetSpec,
         isolation: IsolationLevel,
     ) -> Vec<(TopicPartition, Result<i64, ApiError>)> {
-        let specs = partitions.map(|tp| (tp.clone(), spec));
-        let (offline, led): (Vec<_>, Vec<_>) = specs.partition(|(tp, _)| self.offline.contains(tp));
-        let ask = async |specs, limit| self.admin.with_timeout(limit).list_offsets(specs, isolation).await;
-        let (led, offline) = tokio::join!(ask(&led, self.patience.silent), ask(&offline, self.patience.offline));
-        let answers = led.into_iter().chain(offline);
-        answers.map(|(tp, found)| (tp, found.map(|info| info.offset))).collect()
+        let specs = partitions.map(|partition| (partition.clone(), spec));
+        let (offline, online): (Vec<_>, Vec<_>) = specs.partition(|(partition, _)| self.offline.contains(partition));
+
+        let list = async |specs, limit| self.admin.with_timeout(limit).list_offsets(specs, isolation).await;
+        let (online, offline) = tokio::join!(
+            list(&online, self.timeouts.silent),
+            list(&offline, self.timeouts.offline)
+        );
+
+        let responses = online.into_iter().chain(offline);
+        responses
+            .map(|(partition, found)| (partition, found.map(|info| info.offset)))
+            .collect()
     }
 
-    /// Returns the partitions that were left out since the last call.
+    /// Returns the partitions that were skipped since the last call.
     pub(super) fn take_gaps(&mut self) -> Vec<Gap> {
-        let left_out = std::mem::take(&mut self.left_out).into_iter();
-        left_out.map(|(why, all)| Gap::Partitions { all, why }).collect()
+        let skipped = std::mem::take(&mut self.skipped).into_iter();
+        skipped.map(|(why, all)| Gap::Partitions { all, why }).collect()
     }
+}
+
+/// Returns the listed offsets that are lower than their partition's offset in `ends`.
+fn offsets_below(listed: &[(TopicPartition, Result<i64, ApiError>)], ends: &Offsets) -> BTreeMap<TopicPartition, i64> {
+    let mut below = BTreeMap::new();
+    for (partition, offset) in listed {
+        if let Ok(offset) = offset
+            && ends.get(partition).is_some_and(|end| offset < end)
+        {
+            below.insert(partition.clone(), *offset);
+        }
+    }
+    below
 }

@@ -1,4 +1,5 @@
-//! The one way to name a field of a JSON key or value: `value.items[].card`, `key.id`, `value."a.b"[0]`.
+//! The path syntax with which all of kt names a field of a JSON key or value: `value.items[].card`, `key.id`,
+//! `value."a.b"[0]`.
 
 use std::fmt::Write;
 use std::str::FromStr;
@@ -21,16 +22,16 @@ impl Part {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     Field(String),
-    /// `[]`
+    /// `[]`: every item of a list.
     Each,
-    /// A negative one counts from the end.
+    /// A list index. A negative index counts from the end.
     Index(isize),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Path {
     pub part: Part,
-    /// There is at least one.
+    /// A path has at least one step.
     pub steps: Vec<Step>,
 }
 
@@ -54,6 +55,7 @@ impl Path {
             // As in jq, a leading dot stands for the value.
             _ => (Part::Value, text),
         };
+
         let mut steps = Vec::new();
         while steps.is_empty() || !rest.is_empty() {
             let (step, after) = step(rest)?;
@@ -64,12 +66,13 @@ impl Path {
     }
 }
 
-/// The first step, and what follows it.
+/// Parses the first step of a path, and returns it with the remaining text.
 fn step(text: &str) -> Option<(Step, &str)> {
     if let Some(inside) = text.strip_prefix('[').or(text.strip_prefix(".[")) {
         if let Some((name, after)) = quoted(inside) {
             return Some((Step::Field(name), after.strip_prefix(']')?));
         }
+
         let (index, after) = inside.split_once(']')?;
         let step = match index {
             "" | "*" => Step::Each,
@@ -77,6 +80,7 @@ fn step(text: &str) -> Option<(Step, &str)> {
         };
         return Some((step, after));
     }
+
     let text = text.strip_prefix('.')?;
     if let Some((name, after)) = quoted(text) {
         return Some((Step::Field(name), after));
@@ -92,7 +96,7 @@ pub(super) fn quoted(text: &str) -> Option<(String, &str)> {
     Some((string, &text[strings.byte_offset()..]))
 }
 
-/// Steps in jq's language.
+/// Writes the steps as a jq expression.
 pub(super) fn as_jq(steps: &[Step]) -> String {
     let mut code = ".".to_owned();
     for step in steps {

@@ -1,4 +1,4 @@
-//! Reads a range of offsets.
+//! Turns a [`Range`] into the offsets to read in each partition, and reads them with a [`Reader`].
 
 use std::collections::VecDeque;
 
@@ -16,7 +16,7 @@ use super::{Chunk, Gap, Times};
 /// What to read of each partition.
 #[derive(Clone, Copy, Debug)]
 pub struct Range {
-    /// `None` for the first record within `times`.
+    /// The offset to start at. `None` starts at the first record within `times`.
     pub offset: Option<i64>,
     pub times: Times,
     /// Whether to stop at the end offsets that the partitions have when reading begins.
@@ -31,7 +31,7 @@ impl Range {
         stop_at_end: true,
     };
 
-    /// The offsets to read, and the partitions that did not tell theirs.
+    /// Returns the offsets to read, and gaps for the partitions whose leaders did not respond.
     ///
     /// # Errors
     /// A leader refuses, or the offset is beyond the end of a partition.
@@ -41,9 +41,14 @@ impl Range {
         let Bounds { starts, ends } = match (self.offset, self.times.from) {
             (Some(offset), _) => Bounds {
                 ends: partitions.offsets(OffsetSpec::Latest).await?,
-                starts: partitions.all.iter().map(|tp| (tp.clone(), offset)).collect(),
+                starts: partitions
+                    .included
+                    .iter()
+                    .map(|partition| (partition.clone(), offset))
+                    .collect(),
             },
-            // The ends come first, so that a record that arrives in between is not skipped.
+            // The end offsets are looked up first, so that a record that arrives between the two lookups is not
+            // skipped.
             (None, Some(ms)) if ms > 0 => Bounds {
                 ends: partitions.offsets(OffsetSpec::Latest).await?,
                 starts: partitions.offsets(OffsetSpec::Timestamp(ms)).await?,
@@ -52,8 +57,9 @@ impl Range {
         };
 
         let mut spans = Vec::new();
-        for partition in &partitions.all {
-            let (start, end) = (starts[partition], ends[partition]);
+        for partition in &partitions.included {
+            let start = starts[partition];
+            let end = ends[partition];
             if self.offset.is_some() && start > end {
                 let text = match partitions.open_transactions() {
                     Some(note) => format!("offset {start} of partition {partition} cannot be read: {note}"),
@@ -61,9 +67,10 @@ impl Range {
                 };
                 return Err(ApiError::with_text(ErrorCode::OFFSET_OUT_OF_RANGE, text));
             }
+
             spans.push(Span {
                 partition: partition.clone(),
-                // No record is as new as the requested time.
+                // A start of -1 means that no record is as new as the requested time.
                 start: if start < 0 { end } else { start },
                 end: self.stop_at_end.then_some(end),
             });
@@ -76,11 +83,11 @@ impl Range {
 pub enum Event {
     Records(Chunk),
     Missing(Gap),
-    /// Nothing is left to read. Only a range that stops at the end has one.
+    /// Nothing is left to read. This only occurs if the range stops at the end offsets.
     End,
 }
 
-/// Offsets to read.
+/// A range of offsets in one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Span {
     pub partition: TopicPartition,
@@ -89,8 +96,8 @@ pub struct Span {
     pub end: Option<i64>,
 }
 
-/// Reads partitions side by side, each in the order of its offsets. It is a consumer with the few events that a range can
-/// have.
+/// Reads several partitions concurrently, each in offset order. It wraps a consumer, and reduces the consumer's events
+/// to records, gaps and the end.
 #[derive(Debug)]
 pub struct Reader {
     pub(crate) consumer: Consumer,
@@ -128,7 +135,7 @@ impl Reader {
         })
     }
 
-    /// Reads exactly these offsets. With `has_end`, each span needs one.
+    /// Reads exactly these offsets. With `has_end`, each span must have an end.
     ///
     /// # Errors
     /// No thread can be started.
@@ -137,35 +144,40 @@ impl Reader {
         partitions.follow(spans, has_end).map(Self::of)
     }
 
-    /// Waits for what comes next. Cancel safe.
+    /// Waits for the next event. Cancel safe.
     ///
     /// # Errors
     /// Errors that are fatal to Java's consumer, such as a corrupt batch or missing authorization.
     pub async fn next(&mut self) -> Result<Event, ApiError> {
-        use consumer::Event as Followed;
+        use consumer::Event as ConsumerEvent;
         loop {
             if let Some(gap) = self.gaps.pop_front() {
                 return Ok(Event::Missing(gap));
             }
             match self.consumer.next().await? {
-                Followed::Records(mut chunk) => {
+                ConsumerEvent::Records(mut chunk) => {
                     chunk.keep_times(self.times);
                     return Ok(Event::Records(chunk));
                 }
-                Followed::Gap(gap) => return Ok(Event::Missing(gap)),
-                Followed::End => return Ok(Event::End),
-                // The others only happen to a reader without an end.
-                Followed::Recreated(change) => {
-                    let partitions = change.partitions.map(|n| TopicPartition::new(change.topic.clone(), n));
+                ConsumerEvent::Gap(gap) => return Ok(Event::Missing(gap)),
+                ConsumerEvent::End => return Ok(Event::End),
+                // The remaining events only occur if the reader has no end.
+                ConsumerEvent::Recreated(change) => {
+                    let partitions = change
+                        .partitions
+                        .map(|number| TopicPartition::new(change.topic.clone(), number));
                     self.gaps
                         .extend(partitions.map(|partition| Gap::Recreated { partition, offset: 0 }));
                 }
-                Followed::NewPartition(_) | Followed::NewTopic(_) | Followed::Deleted(_) | Followed::Assigned(_) => {}
+                ConsumerEvent::NewPartition(_)
+                | ConsumerEvent::NewTopic(_)
+                | ConsumerEvent::Deleted(_)
+                | ConsumerEvent::Assigned(_) => {}
             }
         }
     }
 
-    /// Ends reading, and returns what has not been reported of a range that has an end.
+    /// Stops reading. Returns the unreported gaps, including the unread offsets of a range that has an end.
     pub fn give_up(&mut self, why: &str) -> Vec<Gap> {
         self.gaps.drain(..).chain(self.consumer.give_up(why)).collect()
     }

@@ -1,4 +1,5 @@
-//! Reads the records that pass a selection, as they arrive: for exports, and to follow a topic.
+//! Reads the records that pass a selection in the order in which they arrive. Exports and live views of a topic use
+//! this.
 
 use std::ops::ControlFlow;
 
@@ -8,11 +9,11 @@ use kt_formats::boxed;
 
 use super::{Chunk, Gap, Partitions, Received, Record, Selection, SelectionError, Span, Times};
 
-/// The offsets of each partition that exist now and may have records within `times`, and the partitions that did not
-/// tell. Each span has an end.
+/// Returns the offsets of each partition that exist now and may have records within `times`. Each span has an end. The
+/// gaps name the partitions whose leaders did not respond.
 ///
 /// # Errors
-/// A leader refuses.
+/// A leader refuses the request.
 #[boxed]
 pub async fn extents(partitions: &mut Partitions, times: Times) -> Result<(Vec<Span>, Vec<Gap>), ApiError> {
     let ends = partitions.offsets(OffsetSpec::Latest).await?;
@@ -21,20 +22,24 @@ pub async fn extents(partitions: &mut Partitions, times: Times) -> Result<(Vec<S
         .filter(|ms| *ms > 0)
         .map_or(OffsetSpec::Earliest, OffsetSpec::Timestamp);
     let starts = partitions.offsets(first).await?;
-    let spans = Vec::from_iter(partitions.all.iter().map(|partition| {
-        let (start, end) = (starts[partition], ends[partition]);
-        // -1 means that no record is that new.
-        let start = if start < 0 { end } else { start.min(end) };
-        Span {
+
+    let mut spans = Vec::new();
+    for partition in &partitions.included {
+        let start = starts[partition];
+        let end = ends[partition];
+
+        spans.push(Span {
             partition: partition.clone(),
-            start,
+            // A start of -1 means that no record is as new as the requested time.
+            start: if start < 0 { end } else { start.min(end) },
             end: Some(end),
-        }
-    }));
+        });
+    }
     Ok((spans, partitions.take_gaps()))
 }
 
-/// Calls `each` with the records within `times` that pass, as they are and decoded, until it breaks.
+/// Calls `each` for the records within `times` that pass the selection, until it breaks. It gets the raw and the
+/// decoded record.
 ///
 /// # Errors
 /// A batch is corrupt, a record cannot be decoded, or a filter gives up.
@@ -45,15 +50,19 @@ pub fn matches(
 ) -> Result<(), ApiError> {
     let mut failure = None;
     chunk.visit(&mut |raw| {
-        let mut flow = ControlFlow::Continue(());
-        if times.contains(raw.received.timestamp.ms().unwrap_or(-1))
-            && let Err(SelectionError::Undecodable(why) | SelectionError::Undecided(why)) =
-                selection.apply(&raw.received, &mut |decoded| flow = each(raw, decoded))
-        {
-            failure = Some(why);
-            return ControlFlow::Break(());
+        if !times.contains(raw.received.timestamp.ms().unwrap_or(-1)) {
+            return ControlFlow::Continue(());
         }
-        flow
+
+        let mut flow = ControlFlow::Continue(());
+        match selection.apply(&raw.received, &mut |decoded| flow = each(raw, decoded)) {
+            Ok(()) => flow,
+            Err(SelectionError::Undecodable(why) | SelectionError::Undecided(why)) => {
+                failure = Some(why);
+                ControlFlow::Break(())
+            }
+        }
     })?;
+
     failure.map_or(Ok(()), |why| Err(ApiError::kafka(why)))
 }

@@ -1,8 +1,10 @@
-//! Finds records in the order of their times, the newest or the oldest first. A search can end at any moment, and a
-//! later one goes on exactly there.
+//! Finds matching records in timestamp order, the newest or the oldest first. A search can stop at any moment, and a
+//! later search resumes exactly there (see [`Search::rest`]).
 //!
-//! Each partition is read in steps that grow. A match is returned once every other partition has one waiting, is
-//! exhausted, or has been read past its time. Within a partition, the order is always that of the offsets.
+//! The search merges the partitions. It reads a range of offsets from each partition, called a step, and buffers the
+//! matches. Each step is four times as large as the one before, up to a limit. A buffered match is returned once no
+//! other partition can have a match that comes first: each of them has a buffered match too, is exhausted, or has been
+//! read past the match's timestamp. Within a partition, matches always come in offset order.
 
 use std::collections::{HashMap, VecDeque};
 use std::ops::{ControlFlow, Range};
@@ -12,9 +14,10 @@ use kt_formats::TopicPartition;
 
 use super::{Chunk, Event, Gap, Partitions, Reader, Received, Record, Selection, Span, Times, scan};
 
-/// The most offsets in a step, and the most matches that wait, over all partitions.
-const MAX_STEP: i64 = 500_000;
-const MAX_WAITING: usize = 2_000;
+/// The most offsets that one step reads, over all partitions.
+const MAX_STEP_OFFSETS: i64 = 500_000;
+/// The most matches that are buffered, over all partitions.
+const MAX_BUFFERED_MATCHES: usize = 2_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
@@ -25,39 +28,42 @@ pub enum Order {
 #[derive(Debug)]
 pub enum Found<T> {
     Match(T),
-    /// More has been read.
+    /// More has been read, but no match can be returned yet.
     Progress,
     Missing(Gap),
     End,
 }
 
+/// A match that has not been returned yet.
 #[derive(Debug)]
 struct Hit<T> {
     offset: i64,
     time_ms: i64,
-    kept: T,
+    value: T,
 }
 
-/// The search in one partition.
+/// The state of the search in one partition.
 #[derive(Debug)]
-struct Track<T> {
+struct Cursor<T> {
     partition: TopicPartition,
     unread: Range<i64>,
-    /// The next one first. They come before everything in `unread`.
-    waiting: VecDeque<Hit<T>>,
-    /// The time of the record next to `unread`.
+    /// The matches to return, the next one first. They all come before the matches in `unread`.
+    buffered: VecDeque<Hit<T>>,
+    /// The timestamp that the search has reached: that of a record near the boundary of `unread`.
     reached_ms: Option<i64>,
 }
 
-/// What the present step has found in a partition.
+/// What the current step has found in one partition.
 #[derive(Debug)]
 struct Step<T> {
-    track: usize,
+    /// The partition's index in `Search::cursors`.
+    cursor: usize,
     offsets: Range<i64>,
-    /// By their offsets.
+    /// The matches in ascending offset order.
     hits: VecDeque<Hit<T>>,
-    /// Whether there were more than there is room for.
+    /// Whether the step has found more matches than `hits` may hold.
     is_full: bool,
+    /// The timestamp of a record near the end of the step that borders on the unread offsets.
     edge_ms: Option<i64>,
 }
 
@@ -66,73 +72,79 @@ pub struct Search<T> {
     partitions: Partitions,
     order: Order,
     times: Times,
-    tracks: Vec<Track<T>>,
-    /// For each partition.
-    room: usize,
+    cursors: Vec<Cursor<T>>,
+    /// The most matches that are buffered for each partition.
+    max_hits: usize,
     step_size: i64,
-    reading: Option<(Reader, HashMap<TopicPartition, Step<T>>)>,
+    /// The reader of the step in progress, and what it has found in each partition.
+    current_step: Option<(Reader, HashMap<TopicPartition, Step<T>>)>,
+    /// How many offsets the current step has read.
     read_in_step: i64,
-    has_aborted: bool,
+    includes_aborted: bool,
 }
 
 impl<T> Search<T> {
     /// `spans` come from [`scan::extents`] or [`Search::rest`]. `wanted` is about how many matches will be taken.
     pub fn new(partitions: Partitions, spans: Vec<Span>, order: Order, times: Times, wanted: usize) -> Self {
-        let room = wanted.min(MAX_WAITING / spans.len().max(1)).max(1);
-        let track = |span: Span| Track {
+        let max_hits = wanted.min(MAX_BUFFERED_MATCHES / spans.len().max(1)).max(1);
+        let cursor = |span: Span| Cursor {
             unread: span.start..span.end.unwrap_or(span.start),
             partition: span.partition,
-            waiting: VecDeque::new(),
+            buffered: VecDeque::new(),
             reached_ms: None,
         };
         Self {
             partitions,
             order,
             times,
-            tracks: spans.into_iter().map(track).collect(),
-            room,
-            step_size: room as i64,
-            reading: None,
+            cursors: spans.into_iter().map(cursor).collect(),
+            max_hits,
+            step_size: max_hits as i64,
+            current_step: None,
             read_in_step: 0,
-            has_aborted: false,
+            includes_aborted: false,
         }
     }
 
     /// Also finds the records of aborted transactions.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_aborted(self, has_aborted: bool) -> Self {
-        Self { has_aborted, ..self }
+    pub fn with_aborted(self, includes_aborted: bool) -> Self {
+        Self {
+            includes_aborted,
+            ..self
+        }
     }
 
-    /// The offsets that may hold matches which have not been returned.
+    /// Returns the offsets that may still hold unreturned matches. A new search over them resumes this search.
     pub fn rest(&self) -> Vec<Span> {
-        let span = |track: &Track<T>| {
-            let offsets = match (track.waiting.front(), self.order) {
-                (None, _) => track.unread.clone(),
-                (Some(next), Order::NewestFirst) => track.unread.start..next.offset + 1,
-                (Some(next), Order::OldestFirst) => next.offset..track.unread.end,
+        let span = |cursor: &Cursor<T>| {
+            let offsets = match (cursor.buffered.front(), self.order) {
+                (None, _) => cursor.unread.clone(),
+                (Some(next), Order::NewestFirst) => cursor.unread.start..next.offset + 1,
+                (Some(next), Order::OldestFirst) => next.offset..cursor.unread.end,
             };
             (!offsets.is_empty()).then(|| Span {
-                partition: track.partition.clone(),
+                partition: cursor.partition.clone(),
                 start: offsets.start,
                 end: Some(offsets.end),
             })
         };
-        self.tracks.iter().filter_map(span).collect()
+        self.cursors.iter().filter_map(span).collect()
     }
 
-    /// How many offsets have not been looked at.
+    /// How many offsets have not been read yet.
     pub fn unread(&self) -> i64 {
-        let all: i64 = self
-            .tracks
+        let total: i64 = self
+            .cursors
             .iter()
-            .map(|track| (track.unread.end - track.unread.start).max(0))
+            .map(|cursor| (cursor.unread.end - cursor.unread.start).max(0))
             .sum();
-        (all - self.read_in_step).max(0)
+        (total - self.read_in_step).max(0)
     }
 
-    /// `keep` makes what is returned for a record, which it gets as it is and decoded. Cancel safe.
+    /// Returns the next match, or reads on and reports progress. `keep` builds the value that is returned for a match
+    /// from the raw and the decoded record. Cancel safe.
     ///
     /// # Errors
     /// Those of [`Reader::next`] and [`scan::matches`].
@@ -141,128 +153,164 @@ impl<T> Search<T> {
         selection: &Selection,
         keep: &dyn Fn(&Record<'_>, &Received<'_>) -> T,
     ) -> Result<Found<T>, ApiError> {
-        let Some((reader, steps)) = &mut self.reading else {
-            return self.choose();
+        let Some((reader, steps)) = &mut self.current_step else {
+            return self.next_match_or_step();
         };
+
         match reader.next().await? {
             Event::Missing(gap) => return Ok(Found::Missing(gap)),
             Event::Records(mut chunk) => {
-                if self.has_aborted {
+                if self.includes_aborted {
                     chunk.reveal_aborted();
                 }
                 self.read_in_step += chunk.offsets().end - chunk.offsets().start;
                 if let Some(step) = steps.get_mut(chunk.partition()) {
-                    step.add(&chunk, (selection, self.times), (self.order, self.room), keep)?;
+                    step.add(&chunk, (selection, self.times), self.order, self.max_hits, keep)?;
                 }
             }
             Event::End => {
                 for step in std::mem::take(steps).into_values() {
-                    self.tracks[step.track].take(step, self.order);
+                    self.cursors[step.cursor].finish_step(step, self.order);
                 }
-                (self.reading, self.read_in_step) = (None, 0);
+                self.current_step = None;
+                self.read_in_step = 0;
             }
         }
         Ok(Found::Progress)
     }
 
-    /// Returns the next match, or starts a step in the partitions that may have one that comes sooner.
-    fn choose(&mut self) -> Result<Found<T>, ApiError> {
-        let order = self.order;
-        let rank = |time_ms: i64| {
-            if order == Order::NewestFirst {
-                -i128::from(time_ms)
-            } else {
-                time_ms.into()
-            }
-        };
-        let heads = self.tracks.iter().enumerate();
-        let best = heads
-            .filter_map(|(n, track)| Some((rank(track.waiting.front()?.time_ms), n)))
-            .min();
-        let may_precede = |track: &Track<T>| {
-            let is_past = best
-                .zip(track.reached_ms)
-                .is_some_and(|((best, _), reached)| rank(reached) >= best);
-            track.waiting.is_empty() && !track.unread.is_empty() && !is_past
-        };
-        let open = Vec::from_iter((0..self.tracks.len()).filter(|n| may_precede(&self.tracks[*n])));
-        if open.is_empty() {
-            let hit = best.and_then(|(_, n)| self.tracks[n].waiting.pop_front());
-            return Ok(hit.map_or(Found::End, |hit| Found::Match(hit.kept)));
+    /// Returns the next match if no partition can have one that comes first. Otherwise starts a step in the partitions
+    /// that can.
+    fn next_match_or_step(&mut self) -> Result<Found<T>, ApiError> {
+        let best = self.best_buffered_match();
+        let best_rank = best.map(|(rank, _)| rank);
+
+        let to_read: Vec<usize> = (0..self.cursors.len())
+            .filter(|index| self.cursors[*index].may_precede(best_rank, self.order))
+            .collect();
+        if !to_read.is_empty() {
+            self.start_step(to_read)?;
+            return Ok(Found::Progress);
         }
-        let size = self.step_size.min(MAX_STEP / open.len() as i64).max(1);
+
+        let hit = best.and_then(|(_, index)| self.cursors[index].buffered.pop_front());
+        Ok(hit.map_or(Found::End, |hit| Found::Match(hit.value)))
+    }
+
+    /// Returns the rank of the buffered match that comes first, and the index of its cursor.
+    fn best_buffered_match(&self) -> Option<(i128, usize)> {
+        self.cursors
+            .iter()
+            .enumerate()
+            .filter_map(|(index, cursor)| Some((self.order.rank(cursor.buffered.front()?.time_ms), index)))
+            .min()
+    }
+
+    /// Starts reading the next offsets of the cursors with these indexes.
+    fn start_step(&mut self, indexes: Vec<usize>) -> Result<(), ApiError> {
+        let size = self.step_size.min(MAX_STEP_OFFSETS / indexes.len() as i64).max(1);
         self.step_size = size * 4;
-        let (mut spans, mut steps) = (Vec::new(), HashMap::new());
-        for track in open {
-            let Track { partition, unread, .. } = &self.tracks[track];
-            let offsets = match order {
+
+        let mut spans = Vec::new();
+        let mut steps = HashMap::new();
+        for index in indexes {
+            let Cursor { partition, unread, .. } = &self.cursors[index];
+            let offsets = match self.order {
                 Order::NewestFirst => unread.start.max(unread.end - size)..unread.end,
                 Order::OldestFirst => unread.start..unread.end.min(unread.start.saturating_add(size)),
             };
+
             spans.push(Span {
                 partition: partition.clone(),
                 start: offsets.start,
                 end: Some(offsets.end),
             });
-            steps.insert(
-                partition.clone(),
-                Step {
-                    track,
-                    offsets,
-                    hits: VecDeque::new(),
-                    is_full: false,
-                    edge_ms: None,
-                },
-            );
+            let step = Step {
+                cursor: index,
+                offsets,
+                hits: VecDeque::new(),
+                is_full: false,
+                edge_ms: None,
+            };
+            steps.insert(partition.clone(), step);
         }
-        self.reading = Some((Reader::of_spans(self.partitions.clone(), spans, true)?, steps));
-        Ok(Found::Progress)
+
+        let reader = Reader::of_spans(self.partitions.clone(), spans, true)?;
+        self.current_step = Some((reader, steps));
+        Ok(())
+    }
+}
+
+impl Order {
+    /// Maps a timestamp to a number that is lower for the matches that come first.
+    fn rank(self, time_ms: i64) -> i128 {
+        match self {
+            Self::NewestFirst => -i128::from(time_ms),
+            Self::OldestFirst => time_ms.into(),
+        }
     }
 }
 
 impl<T> Step<T> {
+    /// Collects the matches of a chunk. If there are more than `max_hits`, it keeps those that come first in `order`.
     fn add(
         &mut self,
         chunk: &Chunk,
         wanted: (&Selection, Times),
-        (order, room): (Order, usize),
+        order: Order,
+        max_hits: usize,
         keep: &dyn Fn(&Record<'_>, &Received<'_>) -> T,
     ) -> Result<(), ApiError> {
-        // The first record of a chunk is near enough to the edge: an earlier time only makes the search read on.
+        // A step is always read forwards. Its edge is therefore in the first chunk if the newest records come first,
+        // and otherwise in the last chunk. The chunk's first record is close enough, because an earlier timestamp only
+        // makes the search read further.
         if order == Order::OldestFirst || self.edge_ms.is_none() {
             chunk.visit(&mut |record| {
                 self.edge_ms = Some(record.received.timestamp.ms().unwrap_or(-1));
                 ControlFlow::Break(())
             })?;
         }
+
         scan::matches(chunk, wanted, &mut |raw, decoded| {
-            if self.hits.len() == room {
+            if self.hits.len() == max_hits {
                 self.is_full = true;
                 match order {
                     Order::NewestFirst => drop(self.hits.pop_front()),
                     Order::OldestFirst => return ControlFlow::Break(()),
                 }
             }
-            let (offset, time_ms) = (decoded.offset, decoded.timestamp.ms().unwrap_or(-1));
+
             self.hits.push_back(Hit {
-                offset,
-                time_ms,
-                kept: keep(raw, decoded),
+                offset: decoded.offset,
+                time_ms: decoded.timestamp.ms().unwrap_or(-1),
+                value: keep(raw, decoded),
             });
             ControlFlow::Continue(())
         })
     }
 }
 
-impl<T> Track<T> {
-    /// The matches for which there was no room stay unread.
-    fn take(&mut self, step: Step<T>, order: Order) {
-        self.waiting = match order {
+impl<T> Cursor<T> {
+    /// Whether this partition has to be read further, because it may have a match that comes before `best_rank`.
+    fn may_precede(&self, best_rank: Option<i128>, order: Order) -> bool {
+        let is_past_best = match (best_rank, self.reached_ms) {
+            (Some(best_rank), Some(reached_ms)) => order.rank(reached_ms) >= best_rank,
+            _ => false,
+        };
+        self.buffered.is_empty() && !self.unread.is_empty() && !is_past_best
+    }
+
+    /// Buffers the matches of a finished step, and marks its offsets as read. If the step had to drop matches, the
+    /// offsets beyond its last kept match stay unread.
+    fn finish_step(&mut self, step: Step<T>, order: Order) {
+        self.buffered = match order {
             Order::NewestFirst => step.hits.into_iter().rev().collect(),
             Order::OldestFirst => step.hits,
         };
-        let last = self.waiting.back().filter(|_| step.is_full);
+
+        let last = if step.is_full { self.buffered.back() } else { None };
         self.reached_ms = last.map(|hit| hit.time_ms).or(step.edge_ms).or(self.reached_ms);
+
         match order {
             Order::NewestFirst => self.unread.end = last.map_or(step.offsets.start, |hit| hit.offset),
             Order::OldestFirst => self.unread.start = last.map_or(step.offsets.end, |hit| hit.offset + 1),

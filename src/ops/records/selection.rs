@@ -1,4 +1,7 @@
-//! Decodes records, and keeps those that pass the filters.
+//! A [`Selection`] runs a record through a chain of [`Decoder`]s, and tests the result with the user's filters.
+//!
+//! Decoders pass their result to a callback instead of returning it, so that the decoded record can borrow from their
+//! local buffers.
 
 use kt_formats::check::Truth;
 
@@ -6,14 +9,14 @@ use super::Received;
 use super::filter::Filter;
 use super::path::Part;
 
-/// What a decoder has to tell the user.
+/// A decoder's warning for the user.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DecodingWarning {
     pub text: String,
-    /// False if the records only look as if they named a schema. Binary data can begin like an id by chance, and is
-    /// then rightly shown as it is.
+    /// False if the records only seem to begin with a schema id. Binary data can do that by chance, and is then
+    /// correctly shown undecoded.
     pub is_failure: bool,
 }
 
@@ -38,7 +41,8 @@ pub trait Decoder: std::fmt::Debug + Send + Sync {
     /// The record is not what the decoder expects. The text says where and why.
     fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String>;
 
-    /// Calls `then` with a record that was just decoded, in Avro's other JSON spelling, if that can differ.
+    /// Decodes a record again in the other of Avro's two JSON [`Spelling`]s, and calls `then` with the result. Does
+    /// nothing if the spellings cannot differ.
     #[doc(hidden)]
     fn respell(&self, _record: &Received<'_>, _then: &mut dyn FnMut(&Received<'_>, Spelling)) {}
 
@@ -46,13 +50,14 @@ pub trait Decoder: std::fmt::Debug + Send + Sync {
     #[doc(hidden)]
     fn write_labels(&self, _raw: &Received<'_>, _decoded: &Received<'_>, _out: &mut Vec<u8>) {}
 
-    /// Whether an error was the registry's fault. Skipping such records would skip sound ones.
+    /// Whether a decoding error was caused by a failure of the schema registry. Skipping such records would skip valid
+    /// records.
     #[doc(hidden)]
     fn has_lost_registry(&self) -> bool {
         false
     }
 
-    /// What to tell the user, once.
+    /// Returns a pending warning for the user. Each warning is returned once.
     fn take_warning(&self) -> Option<String> {
         None
     }
@@ -69,31 +74,34 @@ pub trait Decoder: std::fmt::Debug + Send + Sync {
         Fit::NoSchema
     }
 
-    /// Whether the value has none of the fields of the given Protobuf message. It then decodes to that message's defaults.
+    /// Whether the value has none of the fields of the given Protobuf message. It then decodes to that message's
+    /// defaults.
     #[doc(hidden)]
     fn is_other_message(&self, _record: &Received<'_>) -> bool {
         false
     }
 }
 
+/// One of the two ways to write an Avro record as JSON.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Spelling {
-    /// Decimals and dates as such, and unions without wrappers.
+    /// Readable values: decimals and dates in their usual notation, and unions without wrapper objects.
     Logical,
     /// Avro's own JSON encoding.
     Standard,
 }
 
+/// Whether a key or value conforms to its schema.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fit {
-    /// It is null, or names none.
+    /// The key or value is null, or has no schema id.
     NoSchema,
     Yes,
     No(String),
-    /// The registry does not answer.
+    /// The schema is not available, for example because the registry does not respond.
     Unknown(String),
 }
 
@@ -105,7 +113,7 @@ pub enum SelectionError {
     Undecided(String),
 }
 
-/// Decoders, each of which gets what the one before returned, and filters for the result.
+/// A chain of decoders, each of which gets the result of the previous one, and the filters for the final result.
 #[derive(Debug, Default)]
 pub struct Selection {
     pub decoders: Vec<Box<dyn Decoder>>,
@@ -119,18 +127,19 @@ impl Selection {
     /// See [`SelectionError`].
     pub fn apply(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), SelectionError> {
         decode(&self.decoders, record, &mut |decoded| {
-            if self.shows(record, decoded, true)? {
+            if self.is_shown(record, decoded, true)? {
                 then(decoded);
             }
             Ok(())
         })
     }
 
-    /// Whether to keep a record for a later [`Self::apply`].
+    /// Whether to keep a record for a later [`Self::apply`]. A record that is kept is not counted in the filters' notes
+    /// yet, because `apply` counts it.
     pub(super) fn preselects(&self, record: &Received<'_>) -> Result<bool, SelectionError> {
         let mut is_kept = false;
         decode(&self.decoders, record, &mut |decoded| {
-            is_kept = self.shows(record, decoded, false)?;
+            is_kept = self.is_shown(record, decoded, false)?;
             Ok(())
         })?;
 
@@ -138,26 +147,26 @@ impl Selection {
     }
 
     #[inline]
-    fn shows(&self, raw: &Received<'_>, decoded: &Received<'_>, counts_shown: bool) -> Result<bool, SelectionError> {
+    fn is_shown(&self, raw: &Received<'_>, decoded: &Received<'_>, counts_shown: bool) -> Result<bool, SelectionError> {
         if self.filters.is_empty() {
             return Ok(true);
         }
 
-        let shows =
+        let test =
             |filter: &Filter, record: &Received<'_>| Filter::shows(std::slice::from_ref(filter), record, counts_shown);
-        let is_shown = match self.in_own_spellings(raw, decoded, shows) {
+        let result = match self.test_in_preferred_spellings(raw, decoded, test) {
             Some(results) => results
                 .into_iter()
                 .find(|result| *result != Ok(true))
                 .unwrap_or(Ok(true)),
             None => Filter::shows(&self.filters, decoded, counts_shown),
         };
-        is_shown.map_err(SelectionError::Undecided)
+        result.map_err(SelectionError::Undecided)
     }
 
-    /// Gives each filter the spelling of an Avro record that it is written for, whichever is printed. `None` if the
-    /// record has only one.
-    fn in_own_spellings<T>(
+    /// Tests each filter against the spelling of an Avro record that the filter is written for, whichever spelling is
+    /// printed. Returns `None` if the record has only one spelling.
+    fn test_in_preferred_spellings<T>(
         &self,
         raw: &Received<'_>,
         decoded: &Received<'_>,
@@ -167,8 +176,9 @@ impl Selection {
 
         let mut results = None;
         first.respell(raw, &mut |other, spelling| {
-            // The later decoders have just accepted this record.
+            // Errors are ignored, because the later decoders have just accepted this record in its printed spelling.
             let _ = decode(later, other, &mut |other| {
+                // `spelling` is the spelling of `other`, and `decoded` has the opposite one.
                 let test = |filter: &Filter| match spelling {
                     Spelling::Logical if filter.prefers_standard(other, decoded) => test(filter, decoded),
                     Spelling::Standard if !filter.prefers_standard(decoded, other) => test(filter, decoded),
@@ -181,7 +191,8 @@ impl Selection {
         results
     }
 
-    /// Whether a record passes, for commands that write.
+    /// Whether a record passes, for commands that write. Unlike [`Self::apply`], it does not guess if a filter cannot
+    /// be evaluated.
     #[doc(hidden)]
     pub fn evaluate(&self, record: &Received<'_>) -> Truth {
         if self.filters.is_empty() {
@@ -193,7 +204,7 @@ impl Selection {
         };
         let mut passes = Truth::No;
         let decoded = decode(&self.decoders, record, &mut |decoded| {
-            let results = self.in_own_spellings(record, decoded, |filter, record| {
+            let results = self.test_in_preferred_spellings(record, decoded, |filter, record| {
                 evaluate(std::slice::from_ref(filter), record)
             });
             passes = results.map_or_else(|| evaluate(&self.filters, decoded), Truth::all);
@@ -209,7 +220,7 @@ impl Selection {
         }
     }
 
-    /// What the first decoder that finds a schema says.
+    /// Checks a key or value against its schema, with the first decoder that finds a schema for it.
     #[doc(hidden)]
     pub fn fit(&self, record: &Received<'_>, part: Part, validates: bool) -> Fit {
         let mut fits = self.decoders.iter().map(|decoder| decoder.fit(record, part, validates));
@@ -222,6 +233,7 @@ impl Selection {
     }
 }
 
+/// Runs a record through `decoders` in order, and calls `then` with the result.
 fn decode(
     decoders: &[Box<dyn Decoder>],
     record: &Received<'_>,
@@ -231,10 +243,10 @@ fn decode(
         return then(record);
     };
 
-    let mut end = Ok(());
-    let decoded = decoder.decode(record, &mut |record| end = decode(later, record, then));
+    let mut result = Ok(());
+    let decoded = decoder.decode(record, &mut |record| result = decode(later, record, then));
     decoded.map_err(SelectionError::Undecodable)?;
-    end
+    result
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! Gives records to whatever takes them, and lets a group commit only what has been passed on.
+//! Delivers a consumer's records to a [`Sink`]. A group's position moves past a record only after the sink has taken
+//! and flushed it, so the group never commits a record that was not delivered.
 
 use std::ops::ControlFlow;
 
@@ -12,17 +13,18 @@ use super::{Chunk, Record};
 pub trait Sink {
     fn take(&mut self, record: &Record<'_>) -> Taken;
 
-    /// Passes on what it has taken. Returns false if that failed.
+    /// Writes out the records that the sink has taken. Returns false if that failed.
     fn flush(&mut self) -> bool;
 }
 
 /// What a [`Sink`] did with a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Taken {
+    /// The sink took this record, and wants more.
     Yes,
-    /// It took this one, and wants no more.
+    /// The sink took this record, and wants no more.
     Last,
-    /// It did not take this one, and wants no more.
+    /// The sink did not take this record, and wants no more.
     No,
 }
 
@@ -40,20 +42,20 @@ impl Taken {
 #[derive(Clone, Copy, Debug)]
 pub struct Delivery {
     /// `max.poll.records`: how many records are delivered between two flushes.
-    slice: usize,
+    records_per_flush: usize,
 }
 
 impl Delivery {
-    /// `props` are a consumer's.
+    /// `props` are consumer properties.
     pub fn new(props: &Properties) -> Self {
-        let slice = props.get("max.poll.records").and_then(|count| count.parse().ok());
+        let records_per_flush = props.get("max.poll.records").and_then(|count| count.parse().ok());
         Self {
-            slice: slice.unwrap_or(500).max(1),
+            records_per_flush: records_per_flush.unwrap_or(500).max(1),
         }
     }
 
-    /// Gives the records of a chunk to a sink. A group's position moves past a record only after the sink has flushed it.
-    /// Stops early if the group rebalances: the consumer then returns the rest again, or another member gets it.
+    /// Gives the records of a chunk to a sink. Stops early if the group rebalances: the consumer then returns the
+    /// remaining records again, or another member gets them.
     ///
     /// # Errors
     /// A batch is corrupt. The records before it have been delivered.
@@ -61,36 +63,51 @@ impl Delivery {
         if !consumer.is_member() {
             return chunk.visit(&mut |record| sink.take(record).flow()).map(drop);
         }
+
+        // The group does not rebalance while the turn is held.
         let Some(turn) = consumer.turn() else { return Ok(()) };
-        let settle = |sink: &mut dyn Sink, next: i64| {
+
+        let flush_and_advance = |sink: &mut dyn Sink, next_offset: i64| {
             let is_delivered = !consumer.commits() || sink.flush();
             if is_delivered {
-                turn.advance(chunk, next);
+                turn.advance(chunk, next_offset);
             }
             is_delivered
         };
-        let (mut next, mut count) = (chunk.offsets().start, 0);
-        let (mut is_stopped, mut is_broken) = (false, false);
+
+        let mut next_offset = chunk.offsets().start;
+        let mut count = 0;
+        let mut is_stopped = false;
+        let mut has_flush_failed = false;
+
         let visited = chunk.visit(&mut |record| {
             let taken = sink.take(record);
-            next = record.received.offset + i64::from(taken != Taken::No);
+            next_offset = match taken {
+                Taken::Yes | Taken::Last => record.received.offset + 1,
+                Taken::No => record.received.offset,
+            };
             count += 1;
             is_stopped = taken != Taken::Yes;
-            if !is_stopped && count % self.slice == 0 {
-                is_broken = !settle(sink, next);
-                is_stopped = is_broken || turn.is_over();
+            if !is_stopped && count % self.records_per_flush == 0 {
+                has_flush_failed = !flush_and_advance(sink, next_offset);
+                is_stopped = has_flush_failed || turn.is_over();
             }
+
             if is_stopped {
                 ControlFlow::Break(())
             } else {
                 ControlFlow::Continue(())
             }
         });
-        if let (Ok(end), false) = (&visited, is_stopped) {
-            next = *end;
+
+        // If the sink has taken all records, the position also moves past any invisible offsets at the end of the
+        // chunk.
+        if !is_stopped && let Ok(end) = &visited {
+            next_offset = *end;
         }
-        if !is_broken {
-            settle(sink, next);
+
+        if !has_flush_failed {
+            flush_and_advance(sink, next_offset);
         }
         visited.map(drop)
     }

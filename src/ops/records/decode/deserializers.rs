@@ -18,59 +18,80 @@ pub struct Deserializers {
 }
 
 impl Deserializers {
-    /// Takes the deserializers out of a formatter's properties. Leaves those that could only lose bytes: nothing but
-    /// Kafka's own format applies them.
+    /// Removes the deserializers from a formatter's properties, and returns them. Returns `None` if there are none. The
+    /// deserializers for strings and bytes stay in the properties: they could only lose bytes, so only Kafka's own
+    /// output format applies them.
     ///
     /// # Errors
     /// A class is unknown or lacks a setting.
     pub fn take_from(props: &mut Properties) -> Result<Option<Self>, Unusable> {
-        let mut take = |name: &str| -> Result<Option<Configured>, Unusable> {
-            use Deserializer::{ByteArray, ByteBuffer, String};
-            let found = Configured::of(props, name)?;
-            let found = found.filter(|d| !matches!(d.plain(), Some(String | ByteArray | ByteBuffer)));
-            if found.is_some() {
-                props.remove(name);
-            }
-            Ok(found)
-        };
-        let (key, value, headers) = (
-            take("key.deserializer")?,
-            take("value.deserializer")?,
-            take("headers.deserializer")?,
-        );
-        Ok(key.or(value).or(headers).map(|_| Self { key, value, headers }))
+        let key = take_deserializer(props, "key.deserializer")?;
+        let value = take_deserializer(props, "value.deserializer")?;
+        let headers = take_deserializer(props, "headers.deserializer")?;
+
+        if key.is_none() && value.is_none() && headers.is_none() {
+            return Ok(None);
+        }
+        Ok(Some(Self { key, value, headers }))
     }
+}
+
+fn take_deserializer(props: &mut Properties, name: &str) -> Result<Option<Configured>, Unusable> {
+    use Deserializer::{ByteArray, ByteBuffer, String};
+
+    let found = Configured::of(props, name)?;
+    let found = found.filter(|found| !matches!(found.plain(), Some(String | ByteArray | ByteBuffer)));
+    if found.is_some() {
+        props.remove(name);
+    }
+    Ok(found)
+}
+
+/// Returns `None` for null data, and without a deserializer. `what` and `record` name the data in an error.
+fn deserialize<'a>(
+    deserializer: Option<Configured>,
+    data: Option<&'a [u8]>,
+    what: &str,
+    record: &Received<'_>,
+) -> Result<Option<Cow<'a, str>>, String> {
+    let (Some(deserializer), Some(data)) = (deserializer, data) else {
+        return Ok(None);
+    };
+
+    deserializer.text(data).map(Some).map_err(|why| {
+        format!(
+            "{what} at offset {} of {}-{}: {why}",
+            record.offset, record.topic, record.partition
+        )
+    })
 }
 
 impl Decoder for Deserializers {
     fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
-        fn text<'a>(
-            d: Option<Configured>,
-            data: Option<&'a [u8]>,
-            what: &str,
-            r: &Received<'_>,
-        ) -> Result<Option<Cow<'a, str>>, String> {
-            let text = d.zip(data).map(|(d, data)| d.text(data)).transpose();
-            text.map_err(|why| format!("{what} at offset {} of {}-{}: {why}", r.offset, r.topic, r.partition))
-        }
-        let key = text(self.key, record.key, "the key", record)?;
-        let value = text(self.value, record.value, "the value", record)?;
+        let key = deserialize(self.key, record.key, "the key", record)?;
+        let value = deserialize(self.value, record.value, "the value", record)?;
         let headers = record
             .headers
             .iter()
-            .map(|(_, value)| text(self.headers, *value, "a header", record));
-        let headers = headers.collect::<Result<Vec<_>, _>>()?;
-        let mut r = record.clone();
+            .map(|(_, value)| deserialize(self.headers, *value, "a header", record))
+            .collect::<Result<Vec<_>, _>>()?;
+
+        let mut decoded = record.clone();
         if let Some(text) = &key {
-            (r.key, r.key_decoded.is_json) = (Some(text.as_bytes()), is_json(self.key, text));
+            decoded.key = Some(text.as_bytes());
+            decoded.key_decoded.is_json = is_json(self.key, text);
         }
         if let Some(text) = &value {
-            (r.value, r.value_decoded.is_json) = (Some(text.as_bytes()), is_json(self.value, text));
+            decoded.value = Some(text.as_bytes());
+            decoded.value_decoded.is_json = is_json(self.value, text);
         }
-        for ((_, value), text) in r.headers.iter_mut().zip(&headers) {
-            *value = text.as_deref().map(str::as_bytes).or(*value);
+        for ((_, value), text) in decoded.headers.iter_mut().zip(&headers) {
+            if let Some(text) = text {
+                *value = Some(text.as_bytes());
+            }
         }
-        then(&r);
+
+        then(&decoded);
         Ok(())
     }
 
@@ -87,7 +108,7 @@ impl Decoder for Deserializers {
     }
 }
 
-/// Returns `None` if the data is the text itself.
+/// Returns the format with which an export labels a deserializer's text. `None` if the text equals the data.
 fn format_of(deserializer: Configured) -> Option<&'static str> {
     Some(match deserializer.plain() {
         Some(Deserializer::Uuid) => return None,

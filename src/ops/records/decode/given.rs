@@ -1,7 +1,8 @@
 //! Reads records with a schema that the user gave in a file.
 //!
-//! Such a record may or may not begin with a schema id. Only in Avro can the data itself look like one. A record is read
-//! in the one way that uses all its bytes. If there are two such ways, the user must choose with `--framing`.
+//! Such a record may begin with a registry's schema id (it is *framed*), or may not (it is *bare*). Only in Avro can
+//! bare data look like an id. An Avro record is therefore tried both ways, and read in the way that uses all its bytes.
+//! If both ways do, the user must choose with `--framing`.
 
 use std::collections::HashMap;
 
@@ -15,8 +16,8 @@ use parking_lot::Mutex;
 
 use super::lookup::{Lookup, Missing, Warnings};
 
-/// After so many ids that the registry does not know, it is no longer asked about records that fit without an id.
-const MAX_VAIN_REQUESTS: usize = 100;
+/// After this many failed lookups, the registry is no longer queried for records that can be read without an id.
+const MAX_FAILED_LOOKUPS: usize = 100;
 
 /// Whether records begin with the id of a schema in a registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,15 +34,16 @@ pub struct Given {
     /// The message type of records without an id.
     message: Vec<usize>,
     framing: Option<Framing>,
-    /// By the address of the writer's schema, which the client keeps, and by whether the JSON is readable.
+    /// Avro's schema resolutions, by the address of the writer's schema (which the client keeps alive), and by whether
+    /// the dialect is [`Dialect::Readable`].
     resolutions: Mutex<HashMap<(usize, bool), Arc<Resolution>>>,
 }
 
-/// A key or value, and what helps to read it.
+/// A key or value, with the context that is needed to decode it.
 #[derive(Clone, Copy)]
 pub(super) struct Part<'a> {
     pub data: &'a [u8],
-    /// The header with its schema's id.
+    /// The value of the record header that holds the schema id, if there is one.
     pub header: Option<&'a [u8]>,
     pub subject: Option<&'a str>,
     pub dialect: Dialect,
@@ -64,26 +66,31 @@ impl Given {
         })
     }
 
-    /// Whether the schemas that records name matter. JSON reads the same with any.
+    /// Whether the writer's schema is looked up in the registry. JSON Schema does not need it, because JSON decodes the
+    /// same with any schema.
     pub fn uses_registry(&self) -> bool {
         self.framing != Some(Framing::None) && !matches!(self.schema, Schema::Json(_))
     }
 
     pub(super) fn read(&self, part: Part<'_>) -> Result<Decoded, String> {
-        let framed = Framed::read(part.data, part.header).filter(|_| self.framing != Some(Framing::None));
+        let framed = match self.framing {
+            Some(Framing::None) => None,
+            Some(Framing::Registry) | None => Framed::read(part.data, part.header),
+        };
         let Some(framed) = framed else {
             return match self.framing {
                 Some(Framing::Registry) => Err("it has no schema id; '--framing none' reads such records".to_owned()),
-                _ => self.bare(part).map_err(|why| self.misfit(&why)),
+                _ => self.read_bare(part).map_err(|why| self.misfit_error(&why)),
             };
         };
+
         if !self.uses_registry() {
             return framed.decode(&self.schema, part.dialect).map_err(|e| e.to_string());
         }
         if self.framing.is_none() && !framed.is_in_header() && matches!(self.schema, Schema::Avro(_)) {
             return self.read_either_way(&framed, part);
         }
-        self.with_id(&framed, &part.lookup.schema(&framed.id, part.subject), part)
+        self.read_framed(&framed, &part.lookup.schema(&framed.id, part.subject), part)
     }
 
     pub(super) fn has_only_unknown_fields(&self, part: Part<'_>) -> bool {
@@ -101,34 +108,39 @@ impl Given {
 
     /// The full name of a Protobuf record's message.
     pub(super) fn message_name(&self, part: Part<'_>) -> Option<String> {
-        let Schema::Protobuf(own) = &self.schema else {
+        let Schema::Protobuf(given) = &self.schema else {
             return None;
         };
         let Some(framed) = Framed::read(part.data, part.header).filter(|_| self.uses_registry()) else {
-            return own.message_name(&self.message).map(str::to_owned);
+            return given.message_name(&self.message).map(str::to_owned);
         };
 
         match part.lookup.schema(&framed.id, part.subject).as_deref() {
             Ok(Schema::Protobuf(writer)) => framed.message_name(writer).map(str::to_owned),
-            _ => framed.message_name(own).map(str::to_owned),
+            _ => framed.message_name(given).map(str::to_owned),
         }
     }
 
+    /// Reads Avro data that begins like a schema id, but may also be bare. Fails if both readings are valid.
     fn read_either_way(&self, framed: &Framed<'_>, part: Part<'_>) -> Result<Decoded, String> {
-        let (id, path) = (&framed.id, &self.path);
-        let bare = self.bare(part);
-        let writer = match bare.is_ok() && part.lookup.failures() >= MAX_VAIN_REQUESTS {
-            true => Err(Missing::NoRegistry),
-            false => part.lookup.schema(id, part.subject),
+        let id = &framed.id;
+        let path = &self.path;
+
+        let bare = self.read_bare(part);
+        let writer = if bare.is_ok() && part.lookup.failures() >= MAX_FAILED_LOOKUPS {
+            Err(Missing::NoRegistry)
+        } else {
+            part.lookup.schema(id, part.subject)
         };
-        let fits = |schema: &Schema| whole(framed.decode(schema, Dialect::Exact)).is_ok();
+        let fits = |schema: &Schema| reject_flaws(framed.decode(schema, Dialect::Exact)).is_ok();
+
         match (bare, &writer) {
             (Err(why), Err(Missing::Unknown)) => Err(format!(
                 "{}; it begins like a record of schema {id}, which the registry does not know: name the right one with \
                  --schema-registry, or add '--framing registry' if it was written with {path}",
-                self.misfit(&why)
+                self.misfit_error(&why)
             )),
-            (Err(_), _) => self.with_id(framed, &writer, part),
+            (Err(_), _) => self.read_framed(framed, &writer, part),
             (Ok(bare), Err(Missing::Unknown)) => Ok(bare),
             (Ok(_), _) if fits(writer.as_deref().unwrap_or(&self.schema)) => Err(format!(
                 "it can be read both with and without a schema id in its first 5 bytes: add '--framing registry' if it \
@@ -143,47 +155,53 @@ impl Given {
         }
     }
 
-    fn bare(&self, part: Part<'_>) -> Result<Decoded, String> {
-        whole(record::decode(&self.schema, &self.message, part.data, part.dialect))
+    fn read_bare(&self, part: Part<'_>) -> Result<Decoded, String> {
+        reject_flaws(record::decode(&self.schema, &self.message, part.data, part.dialect))
     }
 
-    fn misfit(&self, why: &str) -> String {
+    fn misfit_error(&self, why: &str) -> String {
         format!("it does not fit {}: {why}", self.path)
     }
 
-    fn with_id(
+    /// Reads a record that begins with a schema id. If the writer's schema is not available, assumes that it equals the
+    /// given schema, and warns.
+    fn read_framed(
         &self,
         framed: &Framed<'_>,
         writer: &Result<Arc<Schema>, Missing>,
         part: Part<'_>,
     ) -> Result<Decoded, String> {
-        let (id, path) = (&framed.id, &self.path);
+        let id = &framed.id;
+        let path = &self.path;
+
         let missing = match writer {
             Ok(writer) => {
                 return self
                     .resolve(framed, writer, part)
-                    .inspect(|_| part.warnings.pass_on(writer));
+                    .inspect(|_| part.warnings.collect_from(writer));
             }
             Err(missing) => missing,
         };
+
         let why = || match missing {
             Missing::NoRegistry => "no registry is named with --schema-registry",
             Missing::Unknown => "the registry does not know it",
             Missing::Failed(why) => why.as_str(),
         };
-        let read = whole(framed.decode(&self.schema, part.dialect)).map_err(|misfit| {
-            let misfit = self.misfit(&misfit);
+        let read = reject_flaws(framed.decode(&self.schema, part.dialect)).map_err(|misfit| {
+            let misfit = self.misfit_error(&misfit);
             format!(
                 "{misfit}; it begins like a record of schema {id}, which is unavailable: {}",
                 why()
             )
         })?;
+
         let text = || format!("assuming that {path} is schema {id}, which records name: {}", why());
         part.warnings.add("assumed", text);
         Ok(read)
     }
 
-    /// Shows a record of the writer's schema as one of the given schema.
+    /// Decodes a record that was written with `writer`, and converts it to the given schema.
     fn resolve(&self, framed: &Framed<'_>, writer: &Arc<Schema>, part: Part<'_>) -> Result<Decoded, String> {
         let read = match (&**writer, &self.schema) {
             (Schema::Avro(written), Schema::Avro(given)) => {
@@ -199,7 +217,8 @@ impl Given {
             }
             _ => return Err(other_type(&framed.id, writer, self.schema.schema_type())),
         };
-        let (id, path) = (&framed.id, &self.path);
+        let id = &framed.id;
+        let path = &self.path;
         read.map_err(|e| format!("schema {id} cannot be read as {path}: {e}"))
     }
 }
@@ -208,8 +227,9 @@ pub(super) fn other_type(id: &SchemaId, schema: &Schema, expected: SchemaType) -
     format!("schema {id} is of type {}, not {expected}", schema.schema_type())
 }
 
-/// Refuses a record that has a flaw. If its schema is not certain, that shows a wrong one.
-pub(super) fn whole(read: Result<Decoded, InvalidData>) -> Result<Decoded, String> {
+/// Turns a flaw in the data into an error. Callers use this where they only guess the schema, because a flaw then shows
+/// that the guess is wrong.
+pub(super) fn reject_flaws(read: Result<Decoded, InvalidData>) -> Result<Decoded, String> {
     let mut read = read.map_err(|e| e.to_string())?;
     read.flaw.take().map_or(Ok(read), Err)
 }

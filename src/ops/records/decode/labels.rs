@@ -28,7 +28,7 @@ pub fn format_name(schema_type: SchemaType, dialect: Dialect) -> &'static str {
 
 #[derive(Debug, Default)]
 pub(super) struct Labels {
-    /// By the address of their schema, which the decoder keeps.
+    /// The fingerprints, by the address of their schema. The decoder keeps each schema alive.
     fingerprints: Mutex<BTreeMap<usize, String>>,
 }
 

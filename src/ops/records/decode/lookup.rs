@@ -1,4 +1,4 @@
-//! The schemas that records name, for readers that can go on without them.
+//! Looks up schemas by id for decoders that can continue without them, and collects those decoders' warnings.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -13,10 +13,10 @@ use crate::records::DecodingWarning;
 
 /// How many failed ids are remembered. Binary data can begin like any id.
 const MAX_FAILURES: usize = 100_000;
-/// So many schemas are found without hashing their subject.
-const MAX_FIRST: usize = 32;
+/// The first schemas that are used go into a list of this size, where they are found without hashing their subject.
+const MAX_FAST_SCHEMAS: usize = 32;
 
-/// Why the schema of an id is not at hand.
+/// Why the schema of an id is not available.
 #[derive(Debug, Clone)]
 pub enum Missing {
     NoRegistry,
@@ -26,18 +26,18 @@ pub enum Missing {
 }
 
 #[derive(Debug)]
-struct Known {
+struct CachedSchema {
     id: SchemaId,
     subject: Option<String>,
     schema: Arc<Schema>,
 }
 
-/// Asks a registry once for each id. If it does not answer, gives up.
+/// Requests each id from the registry only once. After the registry has been unreachable, it sends no more requests.
 #[derive(Debug)]
 pub(super) struct Lookup {
     client: Result<Client, Missing>,
-    first: Mutex<Vec<Known>>,
-    /// By id and subject.
+    fast_cache: Mutex<Vec<CachedSchema>>,
+    /// The failed lookups, by id and subject.
     failures: Mutex<HashMap<(SchemaId, Option<String>), Missing>>,
     unreachable: Mutex<Option<Missing>>,
 }
@@ -46,7 +46,7 @@ impl Lookup {
     pub fn new(client: Result<Client, Missing>) -> Self {
         Self {
             client,
-            first: Mutex::default(),
+            fast_cache: Mutex::default(),
             failures: Mutex::default(),
             unreachable: Mutex::default(),
         }
@@ -56,26 +56,27 @@ impl Lookup {
         self.client.as_ref().ok()
     }
 
-    /// How many ids were asked for in vain.
+    /// How many lookups have failed.
     pub fn failures(&self) -> usize {
         self.failures.lock().len()
     }
 
-    /// Only calls `ask` for a schema that is not among the first ones that were needed.
-    pub fn known_or<E>(
+    /// Returns a schema from the fast cache, or else calls `fetch`.
+    pub fn cached_or<E>(
         &self,
         id: &SchemaId,
         subject: Option<&str>,
-        ask: impl FnOnce() -> Result<Arc<Schema>, E>,
+        fetch: impl FnOnce() -> Result<Arc<Schema>, E>,
     ) -> Result<Arc<Schema>, E> {
-        let is_meant = |known: &&Known| known.id == *id && known.subject.as_deref() == subject;
-        if let Some(known) = self.first.lock().iter().find(is_meant) {
-            return Ok(known.schema.clone());
+        let is_match = |cached: &&CachedSchema| cached.id == *id && cached.subject.as_deref() == subject;
+        if let Some(cached) = self.fast_cache.lock().iter().find(is_match) {
+            return Ok(cached.schema.clone());
         }
-        let schema = ask()?;
-        let mut first = self.first.lock();
-        if first.len() < MAX_FIRST {
-            first.push(Known {
+
+        let schema = fetch()?;
+        let mut fast_cache = self.fast_cache.lock();
+        if fast_cache.len() < MAX_FAST_SCHEMAS {
+            fast_cache.push(CachedSchema {
                 id: id.clone(),
                 subject: subject.map(str::to_owned),
                 schema: schema.clone(),
@@ -85,27 +86,32 @@ impl Lookup {
     }
 
     pub fn schema(&self, id: &SchemaId, subject: Option<&str>) -> Result<Arc<Schema>, Missing> {
-        self.known_or(id, subject, || self.ask(id, subject))
+        self.cached_or(id, subject, || self.fetch(id, subject))
     }
 
-    fn ask(&self, id: &SchemaId, subject: Option<&str>) -> Result<Arc<Schema>, Missing> {
+    fn fetch(&self, id: &SchemaId, subject: Option<&str>) -> Result<Arc<Schema>, Missing> {
         let client = self.client.as_ref().map_err(Missing::clone)?;
         let key = (id.clone(), subject.map(str::to_owned));
         if let Some(missing) = self.failures.lock().get(&key) {
             return Err(missing.clone());
         }
+
         let unreachable = self.unreachable.lock().clone();
         if let Some(missing) = unreachable {
             return client.known_schema(id, subject).ok_or(missing);
         }
+
         client.schema_of(id, subject).map_err(|e| {
-            let missing = match e.is_not_found() {
-                true => Missing::Unknown,
-                false => Missing::Failed(e.to_string()),
+            let missing = if e.is_not_found() {
+                Missing::Unknown
+            } else {
+                Missing::Failed(e.to_string())
             };
+
             if !e.is_not_found() && !matches!(e, ClientError::Schema { .. } | ClientError::Credentials { .. }) {
                 *self.unreachable.lock() = Some(missing.clone());
             }
+
             let mut failures = self.failures.lock();
             if failures.len() < MAX_FAILURES {
                 failures.insert(key, missing.clone());
@@ -115,36 +121,36 @@ impl Lookup {
     }
 }
 
-/// What to tell the user. Each kind of warning is given once.
+/// The warnings for the user. Each kind of warning is reported only once.
 #[derive(Debug, Default)]
 pub(super) struct Warnings {
-    given: Mutex<HashSet<&'static str>>,
-    waiting: Mutex<Vec<DecodingWarning>>,
-    /// Readers ask after each record, which should take no lock.
-    has_any: AtomicBool,
+    seen_kinds: Mutex<HashSet<&'static str>>,
+    pending: Mutex<Vec<DecodingWarning>>,
+    /// Lets [`Self::take`] return without locking in the usual case, because readers call it after each record.
+    has_ever_warned: AtomicBool,
 }
 
 impl Warnings {
     pub fn add(&self, kind: &'static str, text: impl FnOnce() -> String) {
-        if self.given.lock().insert(kind) {
+        if self.seen_kinds.lock().insert(kind) {
             self.push(DecodingWarning::failure(text()));
         }
     }
 
-    /// Notes a record that only looks as if it named a schema.
+    /// Adds the warning about a record that only seems to begin with a schema id.
     pub fn add_look_alike(&self, text: impl FnOnce() -> String) {
-        if self.given.lock().insert("misfit") {
+        if self.seen_kinds.lock().insert("misfit") {
             self.push(DecodingWarning::look_alike(text()));
         }
     }
 
     fn push(&self, warning: DecodingWarning) {
-        self.waiting.lock().push(warning);
-        self.has_any.store(true, Ordering::Relaxed);
+        self.pending.lock().push(warning);
+        self.has_ever_warned.store(true, Ordering::Relaxed);
     }
 
-    /// Adds what a Protobuf schema has to say about the records that were read with it.
-    pub fn pass_on(&self, schema: &Schema) {
+    /// Adds the warnings that a Protobuf schema has collected while it decoded records.
+    pub fn collect_from(&self, schema: &Schema) {
         if let Schema::Protobuf(schema) = schema {
             while let Some(warning) = schema.take_warning() {
                 self.push(DecodingWarning::failure(warning));
@@ -154,11 +160,11 @@ impl Warnings {
 
     /// Joins the waiting warnings into one, which is a failure if any of them is.
     pub fn take(&self) -> Option<DecodingWarning> {
-        if !self.has_any.load(Ordering::Relaxed) {
+        if !self.has_ever_warned.load(Ordering::Relaxed) {
             return None;
         }
-        let waiting = std::mem::take(&mut *self.waiting.lock());
-        waiting.into_iter().reduce(|earlier, later| DecodingWarning {
+        let pending = std::mem::take(&mut *self.pending.lock());
+        pending.into_iter().reduce(|earlier, later| DecodingWarning {
             text: format!("{}\n{}", earlier.text, later.text),
             is_failure: earlier.is_failure || later.is_failure,
         })

@@ -1,4 +1,10 @@
-//! What turns keys, values and headers into text before filters and people see them: schemas, and Kafka's deserializers.
+//! The decoders that turn keys, values and headers into text, before records are filtered and printed.
+//!
+//! - `schemas` decodes Avro, Protobuf and JSON Schema. It gets schemas from a registry through `lookup`, or from the
+//!   user's file through `given`. `labels` records in an export which format and schema were used.
+//! - `primitive` has the formats without a schema: hex, Base64 and integers.
+//! - `deserializers` applies the deserializer classes that Kafka's console consumer accepts, and `windowed` adds those
+//!   of Kafka Streams.
 
 mod deserializers;
 #[cfg(feature = "schemas")]
@@ -22,5 +28,5 @@ pub use {
     schemas::{SchemaDecoder, Settings, Side, Source, Texts},
 };
 
-/// How the warning begins about records that only look as if they named a schema.
+/// The start of the warning about records that only seem to begin with a schema id.
 pub const LOOK_ALIKES: &str = "showing records without decoding them, because they begin with id";

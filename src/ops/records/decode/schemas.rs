@@ -1,4 +1,9 @@
-//! Decodes keys and values to JSON, with their schemas.
+//! Decodes keys and values to JSON, with schemas from a registry or from a file.
+//!
+//! The keys and the values each have a [`Source`]. If the user has named a format, a record that does not have it is an
+//! error. If the format is detected, such a record is left as it is. A record has a *flaw* if it can be decoded, but no
+//! serializer would have written it that way. A flaw tells data that only happens to begin like a schema id from a
+//! record that really has one.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -26,12 +31,13 @@ use crate::records::{Decoded, Decoder, DecodingWarning, Fit, Received, Spelling,
 pub enum Source {
     /// No schema: the data is left as it is.
     AsIs,
-    /// The registry, if it knows the id in the record.
+    /// The registry, if it knows the record's schema id. Other records are left as they are.
     Auto,
-    /// Like `Auto`, but nobody has asked for it. So a registry that cannot be used is only a warning.
+    /// Like `Auto`, but the user has not requested decoding. A registry that cannot be used is therefore only a
+    /// warning.
     Detected,
     Primitive(Primitive),
-    /// The registry, which must know it.
+    /// The registry, which must have a schema of this type for the record's id.
     Registry(SchemaType),
     File(Box<Given>),
 }
@@ -45,10 +51,13 @@ pub struct Side {
 }
 
 impl Side {
-    /// Only data that may name a schema needs one.
-    fn subject(&self, names: &Names, r: &Received<'_>, data: &[u8]) -> Option<String> {
-        let may_have_id = data.first() == Some(&0) || !r.headers.is_empty();
-        (may_have_id && self.has_topic_subject && !r.topic.is_empty()).then(|| [r.topic, "-", names.part].concat())
+    /// Returns the subject `TOPIC-key` or `TOPIC-value`. It is only built for data that may have a schema id.
+    fn subject(&self, names: &SideNames, received: &Received<'_>, data: &[u8]) -> Option<String> {
+        let may_have_id = data.first() == Some(&0) || !received.headers.is_empty();
+        if !may_have_id || !self.has_topic_subject || received.topic.is_empty() {
+            return None;
+        }
+        Some([received.topic, "-", names.part].concat())
     }
 }
 
@@ -59,24 +68,24 @@ pub struct Settings {
     pub dialect: Dialect,
     /// Whether to word errors like Confluent's deserializers, and to keep the quotes around strings.
     pub is_confluent: bool,
-    /// For Confluent's scripts.
+    /// The formatter to imitate, if kt runs as one of Confluent's console scripts.
     pub formatter: Option<Formatter>,
-    /// Whether a record that breaks its JSON Schema is an error. `None` if nobody has said.
+    /// Whether a record that violates its JSON Schema is an error. `None` if the user has not chosen.
     pub validates: Option<bool>,
 }
 
-/// What the keys, or the values, are called.
-struct Names {
+/// The names that differ between keys and values.
+struct SideNames {
     part: &'static str,
     /// The header that may have the schema's id.
     header: &'static str,
 }
 
-const KEY: Names = Names {
+const KEY: SideNames = SideNames {
     part: "key",
     header: framing::KEY_HEADER,
 };
-const VALUE: Names = Names {
+const VALUE: SideNames = SideNames {
     part: "value",
     header: framing::VALUE_HEADER,
 };
@@ -85,7 +94,8 @@ const VALUE: Names = Names {
 pub struct SchemaDecoder {
     settings: Settings,
     lookup: Lookup,
-    /// By the address of their schema, which the client or a [`Given`] keeps. `None` if it cannot be compiled.
+    /// The JSON Schema validators, by the address of their schema. The client or a [`Given`] keeps each schema alive.
+    /// `None` if the schema cannot be compiled.
     validators: Mutex<HashMap<usize, Option<Validator>>>,
     warnings: Warnings,
     labels: Labels,
@@ -111,24 +121,25 @@ pub struct Texts {
 
 impl Texts {
     /// The record with these texts in place of its bytes.
-    pub fn replace_in<'a>(&'a self, r: &'a Received<'a>) -> Cow<'a, Received<'a>> {
+    pub fn replace_in<'a>(&'a self, received: &'a Received<'a>) -> Cow<'a, Received<'a>> {
         if self.key.is_none() && self.value.is_none() {
-            return Cow::Borrowed(r);
+            return Cow::Borrowed(received);
         }
         let decoded = |text: &'a Text| Decoded {
             schema: text.id.as_ref().map(|id| id as &dyn Display),
             is_json: text.is_json,
         };
-        let mut r = r.clone();
+
+        let mut received = received.clone();
         if let Some(key) = &self.key {
-            r.key = Some(key.text.as_bytes());
-            r.key_decoded = decoded(key);
+            received.key = Some(key.text.as_bytes());
+            received.key_decoded = decoded(key);
         }
         if let Some(value) = &self.value {
-            r.value = Some(value.text.as_bytes());
-            r.value_decoded = decoded(value);
+            received.value = Some(value.text.as_bytes());
+            received.value_decoded = decoded(value);
         }
-        Cow::Owned(r)
+        Cow::Owned(received)
     }
 }
 
@@ -174,44 +185,43 @@ impl SchemaDecoder {
     ///
     /// # Errors
     /// The record does not have the requested format.
-    pub fn read(&self, r: &Received<'_>) -> Result<Texts, String> {
+    pub fn read(&self, received: &Received<'_>) -> Result<Texts, String> {
         if self.is_passthrough() {
             return Ok(Texts::default());
         }
 
-        self.read_in(r, self.settings.dialect)
+        self.read_in(received, self.settings.dialect)
     }
 
-    fn read_in(&self, r: &Received<'_>, dialect: Dialect) -> Result<Texts, String> {
+    fn read_in(&self, received: &Received<'_>, dialect: Dialect) -> Result<Texts, String> {
         Ok(Texts {
-            key: self.side(&self.settings.key, &KEY, r, r.key, dialect)?,
-            value: self.side(&self.settings.value, &VALUE, r, r.value, dialect)?,
+            key: self.decode_side(&self.settings.key, &KEY, received, received.key, dialect)?,
+            value: self.decode_side(&self.settings.value, &VALUE, received, received.value, dialect)?,
         })
     }
 
-    fn side(
+    /// Decodes a key or value. Returns `None` if it is left as it is.
+    fn decode_side(
         &self,
         side: &Side,
-        names: &Names,
-        r: &Received<'_>,
+        names: &SideNames,
+        received: &Received<'_>,
         data: Option<&[u8]>,
         dialect: Dialect,
     ) -> Result<Option<Text>, String> {
-        let Some(data) = data.filter(|_| !matches!(side.source, Source::AsIs)) else {
+        let Some(data) = data else { return Ok(None) };
+        if matches!(side.source, Source::AsIs) {
             return Ok(None);
-        };
-        let name = names.part;
-        // dump-log knows no topic, and names the file instead.
-        let place = || match r.topic.is_empty() {
-            true => format!("the {name} at offset {}", r.offset),
-            false => format!("the {name} at offset {} of {}-{}", r.offset, r.topic, r.partition),
-        };
-        let subject = side.subject(names, r, data);
+        }
+
+        let place = || place_of(names, received);
+        let subject = side.subject(names, received, data);
         let part = Part {
             dialect,
-            ..self.part(names, r, data, subject.as_deref())
+            ..self.part(names, received, data, subject.as_deref())
         };
-        let read = match &side.source {
+
+        let result = match &side.source {
             Source::Primitive(primitive) => {
                 let text = primitive.decode(data).map_err(|e| format!("{}: {e}", place()))?;
                 return Ok(Some(Text {
@@ -220,35 +230,46 @@ impl SchemaDecoder {
                     is_json: primitive.is_number(),
                 }));
             }
-            Source::File(given) => given.read(part).and_then(|read| {
-                self.note_use(&given.schema);
-                let checked = self.check(&given.schema, read, self.settings.validates != Some(false))?;
-                Ok(Some((checked, None)))
-            }),
-            Source::Registry(kind) => self.by_registry(part, *kind).map(Some),
-            source => self.if_known(part, matches!(source, Source::Auto)),
+            Source::File(given) => self.decode_with_file(part, given).map(|read| Some((read, None))),
+            Source::Registry(kind) => self.decode_with_registry(part, *kind).map(Some),
+            source => self.decode_if_known(part, matches!(source, Source::Auto)),
         };
-        let read = read.map_err(|why| match self.settings.is_confluent {
-            true => why,
-            false => format!("{}: {why}", place()),
-        })?;
-        Ok(read.map(|(read, id)| {
-            if let Some(flaw) = read.flaw.filter(|_| !self.settings.is_confluent) {
-                let text = || format!("{} is shown, as are others like it, although {flaw}", place());
-                self.warnings.add("flaw", text);
-            }
-            self.text(read.json, id)
-        }))
+        let (read, id) = match result {
+            Ok(Some(found)) => found,
+            Ok(None) => return Ok(None),
+            Err(why) if self.settings.is_confluent => return Err(why),
+            Err(why) => return Err(format!("{}: {why}", place())),
+        };
+
+        if let Some(flaw) = read.flaw
+            && !self.settings.is_confluent
+        {
+            let text = || format!("{} is shown, as are others like it, although {flaw}", place());
+            self.warnings.add("flaw", text);
+        }
+        Ok(Some(self.text(read.json, id)))
     }
 
-    fn part<'a>(&'a self, names: &Names, r: &Received<'a>, data: &'a [u8], subject: Option<&'a str>) -> Part<'a> {
+    fn decode_with_file(&self, part: Part<'_>, given: &Given) -> Result<record::Decoded, String> {
+        let read = given.read(part)?;
+        self.note_use(&given.schema);
+        self.validate_json(&given.schema, read, self.settings.validates != Some(false))
+    }
+
+    fn part<'a>(
+        &'a self,
+        names: &SideNames,
+        received: &Received<'a>,
+        data: &'a [u8],
+        subject: Option<&'a str>,
+    ) -> Part<'a> {
         Part {
             data,
-            header: r
+            header: received
                 .headers
                 .iter()
                 .rfind(|(name, _)| *name == names.header)
-                .and_then(|(_, v)| *v),
+                .and_then(|(_, value)| *value),
             subject,
             dialect: self.settings.dialect,
             lookup: &self.lookup,
@@ -256,16 +277,22 @@ impl SchemaDecoder {
         }
     }
 
-    fn by_registry(&self, part: Part<'_>, kind: SchemaType) -> Result<(record::Decoded, Option<SchemaId>), String> {
-        let framed = Framed::read(part.data, part.header).ok_or(match self.settings.is_confluent {
-            true => "Unknown magic byte!",
-            false => {
-                "it has no Schema Registry schema id; name its schema's file with --avsc, --proto, \
-                 --json-schema or --key-schema, or show it as it is with the format 'auto'"
-            }
-        })?;
+    /// Decodes data that must have the id of a registered schema of type `kind`.
+    fn decode_with_registry(
+        &self,
+        part: Part<'_>,
+        kind: SchemaType,
+    ) -> Result<(record::Decoded, Option<SchemaId>), String> {
+        let no_id = if self.settings.is_confluent {
+            "Unknown magic byte!"
+        } else {
+            "it has no Schema Registry schema id; name its schema's file with --avsc, --proto, \
+             --json-schema or --key-schema, or show it as it is with the format 'auto'"
+        };
+        let framed = Framed::read(part.data, part.header).ok_or(no_id)?;
+
         let registry = self.lookup.client().ok_or("no schema registry is configured")?;
-        let schema = self.lookup.known_or(&framed.id, part.subject, || {
+        let schema = self.lookup.cached_or(&framed.id, part.subject, || {
             registry.schema_of(&framed.id, part.subject)
         });
         if schema
@@ -285,9 +312,10 @@ impl SchemaDecoder {
             None => framed.decode(&schema, part.dialect).map_err(|e| e.to_string()),
         };
 
-        // The defaults that a formatter fills in need not be valid.
+        // The record is validated without the formatter, because the defaults that a formatter fills in need not be
+        // valid.
         if kind == SchemaType::Json && self.settings.validates == Some(true) {
-            self.check(&schema, decode(None)?, true)?;
+            self.validate_json(&schema, decode(None)?, true)?;
         }
 
         let read = decode(self.settings.formatter)?;
@@ -295,8 +323,10 @@ impl SchemaDecoder {
         Ok((read, Some(framed.id)))
     }
 
-    /// Binary data may begin like an id by chance, so it must fit that schema to the last byte.
-    fn if_known(
+    /// Decodes data if the registry knows its id, and otherwise returns `None`. Binary data may begin like an id by
+    /// chance, so the data must fit that schema to the last byte. `is_requested` makes a failure of the registry an
+    /// error.
+    fn decode_if_known(
         &self,
         part: Part<'_>,
         is_requested: bool,
@@ -307,7 +337,7 @@ impl SchemaDecoder {
         let id = &framed.id;
 
         let why = match self.lookup.schema(id, part.subject) {
-            Ok(schema) => match given::whole(framed.decode(&schema, part.dialect)) {
+            Ok(schema) => match given::reject_flaws(framed.decode(&schema, part.dialect)) {
                 Ok(read) => {
                     self.note_use(&schema);
                     return Ok(Some((read, Some(framed.id))));
@@ -332,17 +362,18 @@ impl SchemaDecoder {
         Ok(None)
     }
 
+    /// Collects a schema's warnings, and remembers whether its records have two JSON spellings.
     fn note_use(&self, schema: &Schema) {
-        self.warnings.pass_on(schema);
+        self.warnings.collect_from(schema);
 
         if !self.has_two_spellings.load(Relaxed) && matches!(schema, Schema::Avro(avro) if avro.has_two_spellings()) {
             self.has_two_spellings.store(true, Relaxed);
         }
     }
 
-    fn write_label(&self, side: &Side, names: &Names, r: &Received<'_>, data: &[u8], out: &mut Vec<u8>) {
-        let subject = side.subject(names, r, data);
-        let part = self.part(names, r, data, subject.as_deref());
+    fn write_label(&self, side: &Side, names: &SideNames, received: &Received<'_>, data: &[u8], out: &mut Vec<u8>) {
+        let subject = side.subject(names, received, data);
+        let part = self.part(names, received, data, subject.as_deref());
 
         if let Source::Primitive(primitive) = &side.source {
             json::put_label(out, names.part, "format", primitive.name());
@@ -365,11 +396,21 @@ impl SchemaDecoder {
         }
     }
 
-    /// Compares a record with its JSON Schema, if that `is_wanted`. A broken rule is an error or a flaw.
-    fn check(&self, schema: &Schema, mut read: record::Decoded, is_wanted: bool) -> Result<record::Decoded, String> {
-        let (Schema::Json(schema), true) = (schema, is_wanted) else {
+    /// Validates a record if `should_validate` is set and its schema is a JSON Schema. A violation is an error if the
+    /// user has requested validation, and otherwise a flaw.
+    fn validate_json(
+        &self,
+        schema: &Schema,
+        mut read: record::Decoded,
+        should_validate: bool,
+    ) -> Result<record::Decoded, String> {
+        let Schema::Json(schema) = schema else {
             return Ok(read);
         };
+        if !should_validate {
+            return Ok(read);
+        }
+
         let compile = || {
             let warn = |e: &_| {
                 self.warnings.add("unchecked", || {
@@ -378,11 +419,13 @@ impl SchemaDecoder {
             };
             Validator::new(schema, self.settings.dialect).inspect_err(warn).ok()
         };
+
         let json = value::read(&read.json, Comments::Refused).map_err(|e| e.to_string())?;
         let mut validators = self.validators.lock();
         let validator = validators
             .entry(std::ptr::from_ref(schema).addr())
             .or_insert_with(compile);
+
         if let Some(Err(e)) = validator.as_ref().map(|validator| validator.check(&json)) {
             let why = format!("it violates its schema: {e}");
             if self.settings.validates == Some(true) {
@@ -393,17 +436,34 @@ impl SchemaDecoder {
         Ok(read)
     }
 
-    /// Strings are easier to read, and to filter, without quotes.
+    /// Removes the quotes if the JSON is a single string, which makes it easier to read and to filter.
     fn text(&self, json: String, id: Option<SchemaId>) -> Text {
-        let string = match json.starts_with('"') && !self.settings.is_confluent {
-            true => serde_json::from_str::<String>(&json).ok(),
-            false => None,
+        let string = if json.starts_with('"') && !self.settings.is_confluent {
+            serde_json::from_str::<String>(&json).ok()
+        } else {
+            None
         };
+
         Text {
             is_json: string.is_none(),
             text: string.unwrap_or(json),
             id,
         }
+    }
+}
+
+/// Names a key or value in a message.
+fn place_of(names: &SideNames, received: &Received<'_>) -> String {
+    let name = names.part;
+
+    // `kt dump-log` does not know the topic, and names the file instead.
+    if received.topic.is_empty() {
+        format!("the {name} at offset {}", received.offset)
+    } else {
+        format!(
+            "the {name} at offset {} of {}-{}",
+            received.offset, received.topic, received.partition
+        )
     }
 }
 
@@ -434,7 +494,7 @@ impl Decoder for SchemaDecoder {
 
         for (side, names, data, decoded) in parts {
             let is_decoded = decoded.schema.is_some() || matches!(side.source, Source::File(_) | Source::Primitive(_));
-            if let Some(data) = data.filter(|_| is_decoded) {
+            if is_decoded && let Some(data) = data {
                 self.write_label(side, names, raw, data, out);
             }
         }
@@ -444,19 +504,22 @@ impl Decoder for SchemaDecoder {
         self.has_lost_registry.load(Relaxed)
     }
 
-    fn fit(&self, r: &Received<'_>, which: path::Part, validates: bool) -> Fit {
+    fn fit(&self, received: &Received<'_>, which: path::Part, validates: bool) -> Fit {
         let (side, names, data) = match which {
-            path::Part::Key => (&self.settings.key, &KEY, r.key),
-            path::Part::Value => (&self.settings.value, &VALUE, r.value),
+            path::Part::Key => (&self.settings.key, &KEY, received.key),
+            path::Part::Value => (&self.settings.value, &VALUE, received.value),
         };
+
         let Some(data) = data else { return Fit::NoSchema };
-        let subject = side.subject(names, r, data);
-        let part = self.part(names, r, data, subject.as_deref());
-        let judge = |schema: &Schema, read: Result<record::Decoded, String>| match read
-            .and_then(|read| self.check(schema, read, validates))
-        {
-            Ok(read) => read.flaw.map_or(Fit::Yes, Fit::No),
-            Err(why) => Fit::No(why),
+        let subject = side.subject(names, received, data);
+        let part = self.part(names, received, data, subject.as_deref());
+
+        let judge = |schema: &Schema, read: Result<record::Decoded, String>| {
+            let validated = read.and_then(|read| self.validate_json(schema, read, validates));
+            match validated {
+                Ok(read) => read.flaw.map_or(Fit::Yes, Fit::No),
+                Err(why) => Fit::No(why),
+            }
         };
         let other_message = || Fit::No("none of its fields fits the Protobuf message".to_owned());
 
@@ -467,13 +530,15 @@ impl Decoder for SchemaDecoder {
             (Source::Registry(_), None) => return Fit::No("it names no schema".to_owned()),
             (_, Some(framed)) => framed,
         };
+
+        // The data has a schema id, so it is checked against the registry's schema.
         match (self.lookup.schema(&framed.id, part.subject), &side.source) {
             (Ok(schema), Source::Registry(kind)) if schema.schema_type() != *kind => {
                 Fit::No(given::other_type(&framed.id, &schema, *kind))
             }
             (Ok(schema), _) if validates && framed.has_only_unknown_fields(&schema, &schema) => other_message(),
-            (Ok(schema), _) => judge(&schema, given::whole(framed.decode(&schema, Dialect::Exact))),
-            // A key that is a binary number begins like an id.
+            (Ok(schema), _) => judge(&schema, given::reject_flaws(framed.decode(&schema, Dialect::Exact))),
+            // A key that is a binary number often begins like a schema id.
             (Err(Missing::Unknown), Source::Auto | Source::Detected) if which == path::Part::Key => Fit::NoSchema,
             (Err(Missing::Unknown), _) => Fit::No(format!("the registry has no schema {}", framed.id)),
             (Err(Missing::NoRegistry), _) => Fit::Unknown("no schema registry is known".to_owned()),
@@ -481,14 +546,14 @@ impl Decoder for SchemaDecoder {
         }
     }
 
-    fn is_other_message(&self, r: &Received<'_>) -> bool {
+    fn is_other_message(&self, received: &Received<'_>) -> bool {
         let side = &self.settings.value;
-        let (Source::File(given), Some(data)) = (&side.source, r.value) else {
+        let (Source::File(given), Some(data)) = (&side.source, received.value) else {
             return false;
         };
 
-        let subject = side.subject(&VALUE, r, data);
-        given.has_only_unknown_fields(self.part(&VALUE, r, data, subject.as_deref()))
+        let subject = side.subject(&VALUE, received, data);
+        given.has_only_unknown_fields(self.part(&VALUE, received, data, subject.as_deref()))
     }
 
     fn take_warning(&self) -> Option<String> {

@@ -12,12 +12,12 @@ const INNER_CLASS: &str = "windowed.inner.deserializer.class";
 const INNER_SERDE: &str = "windowed.inner.class.serde";
 const SIZE: &str = "window.size.ms";
 
-/// What follows the inner key.
+/// The kind of window, which determines the timestamps that follow the inner key in the data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Window {
-    /// The start.
+    /// The data has the window's start. The end follows from the size.
     Time { size_ms: i64 },
-    /// The end, and then the start.
+    /// The data has the window's end, and then its start.
     Session,
 }
 
@@ -37,13 +37,15 @@ pub enum Unusable {
 }
 
 impl Configured {
-    /// Creates the deserializer that the property `name` names, if it is set. Its own settings start with `name` and a dot.
+    /// Creates the deserializer that the property `name` names, if it is set. Its own settings start with `name` and a
+    /// dot.
     ///
     /// # Errors
     /// See [`Unusable`].
     pub fn of(props: &Properties, name: &str) -> Result<Option<Self>, Unusable> {
         let Some(class) = props.get(name) else { return Ok(None) };
         let setting = |key: &str| props.get(&format!("{name}.{key}")).map(str::trim);
+
         let window = match class.strip_prefix(PACKAGE) {
             Some("TimeWindowedDeserializer") => {
                 let size_ms = setting(SIZE).and_then(|ms| ms.parse().ok());
@@ -58,6 +60,7 @@ impl Configured {
                 return Ok(Some(Self { inner, window: None }));
             }
         };
+
         let serde = setting(INNER_CLASS).or_else(|| setting(INNER_SERDE)).ok_or_else(|| {
             Unusable::Setting(format!(
                 "set {name}.{INNER_CLASS} to the serde of the key, such as \
@@ -84,6 +87,7 @@ impl Configured {
         let Some(window) = self.window else {
             return self.inner.text(data);
         };
+
         let (rest, start) = split_time(data)?;
         let (key, end) = match window {
             Window::Time { size_ms } => (rest, start.saturating_add(size_ms)),

@@ -1,4 +1,8 @@
 //! Evaluates a condition for one record.
+//!
+//! Besides comparing, this module detects comparisons whose plain result would mislead the user, such as text against
+//! binary data, or a date against a number. Those give an unknown result with a [`Reason`]. `Reason::outcome` does that
+//! with "no" as the best guess, and `Reason::in_place_of` keeps the plain result as the best guess.
 
 use std::cmp::Ordering;
 
@@ -24,7 +28,7 @@ fn is_undecoded(record: &Received<'_>, part: Part, bytes: &[u8]) -> bool {
     names_schema && !decoded.is_json && decoded.schema.is_none()
 }
 
-fn not_json(record: &Received<'_>, part: Part, bytes: &[u8]) -> Reason {
+fn not_json_reason(record: &Received<'_>, part: Part, bytes: &[u8]) -> Reason {
     if is_undecoded(record, part, bytes) {
         Reason::Undecoded(part.name())
     } else {
@@ -32,7 +36,7 @@ fn not_json(record: &Received<'_>, part: Part, bytes: &[u8]) -> Reason {
     }
 }
 
-/// Only the start is examined, where numbers and lengths show.
+/// Whether the bytes look like binary data. Only the start is examined, where binary numbers and lengths show.
 fn is_binary(bytes: &[u8]) -> bool {
     let start = &bytes[..bytes.len().min(16)];
     if start.iter().all(|byte| (b'\t'..0x80).contains(byte)) {
@@ -42,7 +46,7 @@ fn is_binary(bytes: &[u8]) -> bool {
     start.iter().any(|byte| *byte < b'\t') || std::str::from_utf8(start).is_err_and(|e| e.error_len().is_some())
 }
 
-/// By the application, with gzip, zstd or LZ4.
+/// Whether the application has compressed the data itself, with gzip, zstd or LZ4.
 fn is_compressed(bytes: &[u8]) -> bool {
     matches!(
         bytes,
@@ -50,10 +54,11 @@ fn is_compressed(bytes: &[u8]) -> bool {
     )
 }
 
-fn is_container(json: &[u8]) -> bool {
+fn looks_like_object_or_list(json: &[u8]) -> bool {
     matches!(json.trim_ascii(), [b'{', .., b'}'] | [b'[', .., b']'])
 }
 
+/// Whether the text begins like `2024-01-31`.
 fn is_date(text: &[u8]) -> bool {
     matches!(
         text,
@@ -79,8 +84,13 @@ fn is_number(text: &str) -> bool {
 
 impl Condition {
     pub(super) fn evaluate(&self, record: &Received<'_>) -> Outcome {
-        match self.matches(record) {
-            outcome if !self.is_negated => outcome,
+        let outcome = self.matches(record);
+        if !self.is_negated {
+            return outcome;
+        }
+
+        match outcome {
+            // An unknown result stays unknown, but its best guess is inverted.
             Truth::Unknown(mut unevaluated) => {
                 unevaluated.is_shown = !unevaluated.is_shown;
                 Truth::Unknown(unevaluated)
@@ -89,30 +99,33 @@ impl Condition {
         }
     }
 
+    /// Evaluates the condition without its negation.
     fn matches(&self, record: &Received<'_>) -> Outcome {
         let part = match &self.field {
             Field::Whole(part) | Field::Inside(part, _) => *part,
-            Field::Header(name) => return self.test.of_headers(record, name),
+            Field::Header(name) => return self.test.on_headers(record, name),
         };
         let Some(bytes) = bytes_of(record, part) else {
-            return self.test.of_part(None);
+            return self.test.on_nullable(None);
         };
 
         let outcome = match (&self.test, &self.field) {
-            (Test::Holds(condition), _) => Json::parse(bytes).ok().map(|json| holds(condition, json)),
-            (test, Field::Inside(_, fields)) => test.of_fields(fields, bytes),
-            (test, _) => Some(test.of_whole(record, part, bytes)),
+            (Test::Jq(condition), _) => Json::parse(bytes).ok().map(|json| evaluate_jq(condition, json)),
+            (test, Field::Inside(_, fields)) => test.on_json_fields(fields, bytes),
+            (test, _) => Some(test.on_key_or_value(record, part, bytes)),
         };
 
+        // There is no outcome if the test needs JSON, and the bytes are not JSON.
         outcome.unwrap_or_else(|| match bytes {
             [] => Truth::No,
-            _ => not_json(record, part, bytes).outcome(),
+            _ => not_json_reason(record, part, bytes).outcome(),
         })
     }
 }
 
-/// Finds a list or a string where the path expects fields. The field may be inside it, out of the path's reach.
-fn obstacle_in(json: &[u8], steps: &[Step]) -> Option<Reason> {
+/// Finds a list or a string where the path expects an object. The field that the user means may be inside it, where the
+/// path cannot reach it.
+fn why_path_is_blocked(json: &[u8], steps: &[Step]) -> Option<Reason> {
     fn walk(value: &Value, steps: &[Step]) -> Option<Reason> {
         let (step, rest) = steps.split_first()?;
 
@@ -133,7 +146,9 @@ fn obstacle_in(json: &[u8], steps: &[Step]) -> Option<Reason> {
     walk(&serde_json::from_slice(json).ok()?, steps)
 }
 
-fn holds(condition: &Jq, json: Json) -> Outcome {
+/// Runs a jq condition. If it has compared values of different types, the result is unknown, unless that only made an
+/// `==` false and the record has passed anyway.
+fn evaluate_jq(condition: &Jq, json: Json) -> Outcome {
     let (outcome, mismatch) = comparisons::observe(|| {
         Truth::any(condition.run(json).map(|result| match result {
             Ok(result) => Truth::known(result.is_true()),
@@ -150,13 +165,14 @@ fn holds(condition: &Jq, json: Json) -> Outcome {
 }
 
 impl Test {
-    fn of_headers(&self, record: &Received<'_>, wanted: &str) -> Outcome {
+    /// Tests the headers with the name `wanted`. One match is enough.
+    fn on_headers(&self, record: &Received<'_>, wanted: &str) -> Outcome {
         let mut headers = record.headers.iter().filter(|(name, _)| *name == wanted).peekable();
         if headers.peek().is_none() {
-            return self.of_part(None);
+            return self.on_nullable(None);
         }
 
-        Truth::any(headers.map(|(_, value)| match (self.of_part(*value), self, value) {
+        Truth::any(headers.map(|(_, value)| match (self.on_nullable(*value), self, value) {
             (Truth::No, Self::Equals { or_null: false, .. }, Some(bytes)) if is_binary(bytes) => {
                 Reason::mismatch(bytes, "text").outcome()
             }
@@ -164,7 +180,8 @@ impl Test {
         }))
     }
 
-    fn of_whole(&self, record: &Received<'_>, part: Part, bytes: &[u8]) -> Outcome {
+    /// Tests a whole key or value. The result is unknown if the data is in a form that the test cannot see into.
+    fn on_key_or_value(&self, record: &Received<'_>, part: Part, bytes: &[u8]) -> Outcome {
         // The most common filter, `key=TEXT`, needs none of the diagnoses below for ordinary text.
         if let Self::Equals { texts, .. } = self
             && !is_binary(bytes)
@@ -174,17 +191,19 @@ impl Test {
             return Truth::known(texts.iter().any(|text| bytes == text.as_bytes()));
         }
 
-        let outcome = self.of_part(Some(bytes));
+        let outcome = self.on_nullable(Some(bytes));
 
         match self {
+            // A match, or a test for null or for empty data, is reliable for any data.
             Self::Equals { or_null, texts } if *or_null || outcome == Truth::Yes || texts[0].is_empty() => outcome,
-            // Such patterns are meant to tell binary data from JSON.
+            // The user has written these patterns to tell binary data from JSON, so they apply to undecoded bytes.
             Self::Matches(regex)
                 if is_undecoded(record, part, bytes)
                     && (regex.as_str().contains(r"\x") || regex.as_str() == r"^\{") =>
             {
                 outcome
             }
+            // The text that the pattern searches for may be inside the compressed data.
             Self::Matches(regex)
                 if outcome == Truth::No && is_compressed(bytes) && !regex.as_str().starts_with('^') =>
             {
@@ -198,9 +217,9 @@ impl Test {
         }
     }
 
-    /// `None` if the bytes are not JSON with fields.
-    fn of_fields(&self, fields: &Fields, json: &[u8]) -> Option<Outcome> {
-        if !fields.is_code && !is_container(json) && json.trim_ascii() != b"null" {
+    /// Tests the fields at a path. One match is enough. Returns `None` if the bytes are not JSON that can have fields.
+    fn on_json_fields(&self, fields: &Fields, json: &[u8]) -> Option<Outcome> {
+        if !fields.is_jq && !looks_like_object_or_list(json) && json.trim_ascii() != b"null" {
             return None;
         }
         if fields.sieve.as_ref().is_some_and(|sieve| sieve.rules_out(json, self)) {
@@ -208,70 +227,72 @@ impl Test {
         }
 
         Some(Truth::any(fields.results(json)?.map(|field| match field {
-            Ok(field) => self.of_field(&field),
-            Err(message) if fields.is_code => Reason::jq(&message).outcome(),
+            Ok(field) => self.on_json_field(&field),
+            Err(message) if fields.is_jq => Reason::jq(&message).outcome(),
             // If the path leads into a number or a missing list, the record has no such field.
-            Err(_) => obstacle_in(json, &fields.steps).map_or(Truth::No, Reason::outcome),
+            Err(_) => why_path_is_blocked(json, &fields.steps).map_or(Truth::No, Reason::outcome),
         })))
     }
 
-    pub(super) fn of_part(&self, bytes: Option<&[u8]>) -> Outcome {
+    /// Tests bytes that may be null. If a regular expression does not match JSON, it is tried again without JSON's
+    /// escapes.
+    pub(super) fn on_nullable(&self, bytes: Option<&[u8]>) -> Outcome {
         let Some(bytes) = bytes else {
             return Truth::known(matches!(self, Self::Equals { or_null: true, .. }));
         };
 
-        match (self.of_text(bytes), self) {
-            (Truth::No, Self::Matches(_)) => unescaped(bytes).map_or(Truth::No, |plain| self.of_text(plain.as_bytes())),
+        match (self.on_text(bytes), self) {
+            (Truth::No, Self::Matches(_)) => unescaped(bytes).map_or(Truth::No, |plain| self.on_text(plain.as_bytes())),
             (outcome, _) => outcome,
         }
     }
 
-    fn of_field(&self, field: &Json) -> Outcome {
+    fn on_json_field(&self, field: &Json) -> Outcome {
         if field.is_null() {
-            return self.of_part(None);
+            return self.on_nullable(None);
         }
 
         let text = text_of(field);
         if field.is_number() {
-            return self.of_number(&text);
+            return self.on_number(&text);
         }
 
-        let outcome = self.of_text(&text);
+        let outcome = self.on_text(&text);
         match self.operand() {
-            Some(wanted) if field.is_container() && !is_container(wanted.as_bytes()) => {
+            Some(wanted) if field.is_container() && !looks_like_object_or_list(wanted.as_bytes()) => {
                 Reason::mismatch(&text, wanted).in_place_of(&outcome)
             }
             _ => outcome,
         }
     }
 
-    pub(super) fn of_number(&self, digits: &[u8]) -> Outcome {
+    pub(super) fn on_number(&self, digits: &[u8]) -> Outcome {
         match (self, self.operand()) {
             (Self::Equals { .. }, Some(wanted)) if is_date(wanted.as_bytes()) => {
                 Reason::mismatch(digits, wanted).outcome()
             }
-            // A double may be written `10.0`.
+            // Numbers are compared by value, because a double may be written as `10.0`.
             (Self::Equals { texts, .. }, _) => Truth::known(
                 texts
                     .iter()
                     .any(|wanted| compare_numbers(digits, wanted) == Some(Ordering::Equal)),
             ),
             (_, Some(wanted)) if !is_number(wanted) => {
-                Reason::mismatch(digits, wanted).in_place_of(&self.of_text(digits))
+                Reason::mismatch(digits, wanted).in_place_of(&self.on_text(digits))
             }
-            _ => self.of_text(digits),
+            _ => self.on_text(digits),
         }
     }
 
-    pub(super) fn of_text(&self, bytes: &[u8]) -> Outcome {
+    pub(super) fn on_text(&self, bytes: &[u8]) -> Outcome {
         match self {
             Self::Equals { texts, .. } => match self.operand() {
-                // A decoder may have spelled out a timestamp.
+                // The user compares with a number, but a decoder may have turned that timestamp into a date.
                 Some(wanted) if is_date(bytes) && is_number(wanted) => Reason::mismatch(bytes, wanted).outcome(),
                 _ => Truth::known(texts.iter().any(|text| bytes == text.as_bytes())),
             },
             Self::Matches(regex) => {
-                // The lossy conversion reads even valid text byte by byte.
+                // Strict conversion is tried first, because the lossy one is slow even for valid text.
                 let found = match std::str::from_utf8(bytes) {
                     Ok(text) => regex.is_match(text),
                     Err(_) => regex.is_match(String::from_utf8_lossy(bytes).as_ref()),
@@ -289,7 +310,7 @@ impl Test {
                     None => Reason::mismatch(bytes, text).outcome(),
                 }
             }
-            Self::Holds(_) => unreachable!("a jq condition is evaluated on the whole value"),
+            Self::Jq(_) => unreachable!("a jq condition is evaluated on the whole value"),
         }
     }
 
@@ -298,12 +319,12 @@ impl Test {
         match self {
             Self::Equals { texts, or_null: false } => texts.last().map(String::as_str),
             Self::Compares { text, .. } => Some(text),
-            Self::Equals { .. } | Self::Matches(_) | Self::Holds(_) => None,
+            Self::Equals { .. } | Self::Matches(_) | Self::Jq(_) => None,
         }
     }
 }
 
-/// JSON with the texts of its strings in place of their escapes: `Köln` for `K\u00f6ln`. `None` if it has no escapes.
+/// Resolves the escapes in the strings of JSON, such as `K\u00f6ln` to `Köln`. Returns `None` if there are none.
 fn unescaped(json: &[u8]) -> Option<String> {
     let may_be_json = matches!(json.trim_ascii_start().first(), Some(b'{' | b'[' | b'"'));
     if !may_be_json || !json.contains(&b'\\') {
@@ -329,7 +350,7 @@ fn compare_numbers(field: &[u8], text: &str) -> Option<Ordering> {
     }
 }
 
-/// Offsets, fractions and separators upset the order of timestamps as text.
+/// Compares two timestamps as instants. As text, their order would be upset by zone offsets, fractions and separators.
 fn compare_times(field: &[u8], text: &str) -> Option<Ordering> {
     if !is_date(field) || !text.contains(':') {
         return None;

@@ -1,4 +1,12 @@
-//! Conditions on a record's key, value or headers, or on fields of a key or value that is JSON.
+//! The conditions of `--filter`: on a record's key, value or headers, or on fields of a key or value that is JSON.
+//!
+//! A filter has three possible results: yes, no, and unknown. The result is unknown if the filter cannot be evaluated
+//! for a record, for example because the value is not JSON. Commands that write use that result as it is. Commands that
+//! only show records fall back to a best guess, and count such records for a note at the end.
+//!
+//! Read `parse` first, which turns text into a condition, and then `evaluate`, which applies it. `unknown` lists the
+//! reasons for an unknown result, `sieve` is a fast path that avoids parsing JSON, and `spelling` chooses between
+//! Avro's two JSON encodings.
 
 mod evaluate;
 mod parse;
@@ -31,10 +39,12 @@ use crate::words::count;
 pub struct Filter {
     text: String,
     condition: Condition,
+    /// Whether any record has been tested, and whether any had the field. See [`Filter::unseen_fields`].
     was_tried: AtomicBool,
     has_seen_field: AtomicBool,
     /// How many records were shown or skipped although this filter could not be evaluated for them.
     unevaluated: AtomicUsize,
+    /// The place of the first such record, and the reason.
     first_unevaluated: OnceLock<String>,
 }
 
@@ -47,16 +57,19 @@ struct Condition {
     is_negated: bool,
 }
 
+/// The part of a record that a condition tests.
 #[derive(Debug)]
 enum Field {
     Whole(Part),
+    /// The fields at a path inside a JSON key or value.
     Inside(Part, Fields),
     Header(String),
 }
 
 #[derive(Debug)]
 enum Test {
-    /// Any of these: the text as it was typed, and without the blanks and quotes around it.
+    /// The field equals any of `texts`: the operand as it was typed, or without the blanks and quotes around it. With
+    /// `or_null`, a null or missing field matches too.
     Equals {
         texts: Vec<String>,
         or_null: bool,
@@ -68,21 +81,25 @@ enum Test {
         or_equal: bool,
         text: String,
     },
-    /// The value, as JSON, meets a condition in jq's language. The filter's field is only the first that this names.
-    Holds(Jq),
+    /// The value, as JSON, meets a condition in jq's language. [`Condition::field`] is then only the first field that
+    /// the condition names.
+    Jq(Jq),
 }
 
 /// Finds the fields at a path.
 #[derive(Debug)]
 struct Fields {
+    /// The path, applied to the whole key or value.
     whole: Jq,
-    /// The name of the outermost field and the path inside it, if the other fields need not be built.
+    /// The name of the outermost field, and the path inside that field. With these, only that one field has to be
+    /// parsed.
     inside: Option<(String, Jq)>,
+    /// A fast test that rejects most records without parsing them.
     sieve: Option<Box<Sieve>>,
     /// Empty if the user has written `whole` in jq's language.
     steps: Vec<Step>,
     /// Whether the user has written `whole` in jq's language.
-    is_code: bool,
+    is_jq: bool,
 }
 
 impl Fields {
@@ -90,7 +107,7 @@ impl Fields {
         self.results(json).into_iter().flatten().flatten()
     }
 
-    /// A field that is missing is null. `None` if the bytes are not JSON.
+    /// Returns the fields at the path. A missing field is null. Returns `None` if the bytes are not JSON.
     fn results(&self, json: &[u8]) -> Option<impl Iterator<Item = Result<Json, String>>> {
         let narrowed = self.inside.as_ref().and_then(|(name, rest)| {
             let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(std::str::from_utf8(json).ok()?).ok()?;
@@ -102,23 +119,28 @@ impl Fields {
     }
 }
 
-fn bytes_of<'a>(r: &Received<'a>, part: Part) -> Option<&'a [u8]> {
+fn bytes_of<'a>(record: &Received<'a>, part: Part) -> Option<&'a [u8]> {
     match part {
-        Part::Key => r.key,
-        Part::Value => r.value,
+        Part::Key => record.key,
+        Part::Value => record.value,
     }
 }
 
 impl Field {
-    fn is_in(&self, r: &Received<'_>) -> bool {
+    /// Whether a record has this field, and it is not null.
+    fn is_in(&self, record: &Received<'_>) -> bool {
         match self {
-            Self::Whole(part) => bytes_of(r, *part).is_some(),
+            Self::Whole(part) => bytes_of(record, *part).is_some(),
             Self::Inside(part, fields) => {
-                let json =
-                    bytes_of(r, *part).filter(|json| !fields.sieve.as_ref().is_some_and(|sieve| sieve.is_absent(json)));
-                json.is_some_and(|json| fields.of(json).any(|field| !field.is_null()))
+                let Some(json) = bytes_of(record, *part) else {
+                    return false;
+                };
+                if fields.sieve.as_ref().is_some_and(|sieve| sieve.is_absent(json)) {
+                    return false;
+                }
+                fields.of(json).any(|field| !field.is_null())
             }
-            Self::Header(name) => r.headers.iter().any(|(own, _)| own == name),
+            Self::Header(name) => record.headers.iter().any(|(header, _)| header == name),
         }
     }
 }
@@ -145,107 +167,111 @@ impl Filter {
     ///
     /// # Errors
     /// The regular expression gave up.
-    pub fn test(&self, r: &Received<'_>) -> Result<bool, String> {
-        Self::test_all(std::slice::from_ref(self), r)
+    pub fn test(&self, record: &Received<'_>) -> Result<bool, String> {
+        Self::test_all(std::slice::from_ref(self), record)
     }
 
     #[doc(hidden)]
-    pub fn evaluate(&self, r: &Received<'_>) -> Outcome {
-        self.look_for_field(r);
-        self.condition.evaluate(r)
+    pub fn evaluate(&self, record: &Received<'_>) -> Outcome {
+        self.note_field_presence(record);
+        self.condition.evaluate(record)
     }
 
-    /// Whether a record passes all of these. One filter that rules it out is enough, even if others cannot be evaluated.
+    /// Whether a record passes all `filters`. If one filter rejects it, the result is no, even if others cannot be
+    /// evaluated.
     #[doc(hidden)]
-    pub fn evaluate_all<'a>(filters: &'a [Self], r: &Received<'_>) -> Truth<(&'a Self, Reason)> {
-        filters.iter().for_each(|filter| filter.look_for_field(r));
+    pub fn evaluate_all<'a>(filters: &'a [Self], record: &Received<'_>) -> Truth<(&'a Self, Reason)> {
+        filters.iter().for_each(|filter| filter.note_field_presence(record));
 
         let evaluate = |filter: &'a Self| {
             filter
                 .condition
-                .evaluate(r)
+                .evaluate(record)
                 .map_reason(|unevaluated| (filter, unevaluated.reason))
         };
         Truth::all(filters.iter().map(evaluate))
     }
 
-    /// The error of a command that cannot continue without a result.
+    /// Returns the error message for a command that cannot continue after an unknown result.
     #[doc(hidden)]
-    pub fn explain(&self, r: &Received<'_>, reason: &Reason) -> String {
+    pub fn explain(&self, record: &Received<'_>, reason: &Reason) -> String {
         format!(
             "filter '{}' cannot be evaluated for the record at {}: {reason}",
             self.text,
-            place_of(r)
+            place_of(record)
         )
     }
 
-    fn look_for_field(&self, r: &Received<'_>) {
+    fn note_field_presence(&self, record: &Received<'_>) {
         if !self.has_seen_field.load(Relaxed) {
             self.was_tried.store(true, Relaxed);
-            self.has_seen_field.fetch_or(self.condition.field.is_in(r), Relaxed);
+            self.has_seen_field
+                .fetch_or(self.condition.field.is_in(record), Relaxed);
         }
     }
 
-    /// Whether to show a record. If a filter cannot be evaluated, the record counts as lacking the field, so this is not
-    /// suitable for assertions or for deciding what to write.
+    /// Whether to show a record. If a filter cannot be evaluated, the record counts as lacking the field, so this is
+    /// not suitable for assertions or for deciding what to write.
     ///
     /// # Errors
     /// A regular expression gave up.
-    pub fn test_all(filters: &[Self], r: &Received<'_>) -> Result<bool, String> {
-        Self::shows(filters, r, true)
+    pub fn test_all(filters: &[Self], record: &Received<'_>) -> Result<bool, String> {
+        Self::shows(filters, record, true)
     }
 
-    /// `counts_shown` is false if the records that pass will be tested again.
-    pub(super) fn shows(filters: &[Self], r: &Received<'_>, counts_shown: bool) -> Result<bool, String> {
-        filters.iter().for_each(|filter| filter.look_for_field(r));
+    /// Like [`Self::test_all`]. `counts_shown` is false if the records that pass will be tested again, so that they are
+    /// not counted twice as unevaluated.
+    pub(super) fn shows(filters: &[Self], record: &Received<'_>, counts_shown: bool) -> Result<bool, String> {
+        filters.iter().for_each(|filter| filter.note_field_presence(record));
 
         for filter in filters {
-            match filter.condition.evaluate(r) {
+            match filter.condition.evaluate(record) {
                 Truth::Yes => {}
                 Truth::No => return Ok(false),
-                Truth::Unknown(_) => return Self::shows_unevaluated(filters, r, counts_shown),
+                Truth::Unknown(_) => return Self::shows_despite_unknown(filters, record, counts_shown),
             }
         }
         Ok(true)
     }
 
-    /// Apart from [`Self::shows`], because carrying a reason along slows down every record.
+    /// Handles a record for which a filter's result is unknown. This is separate from [`Self::shows`], because carrying
+    /// a reason along would slow down every record.
     #[cold]
-    fn shows_unevaluated(filters: &[Self], r: &Received<'_>, counts_shown: bool) -> Result<bool, String> {
-        let (filter, reason) = match Self::evaluate_all(filters, r) {
+    fn shows_despite_unknown(filters: &[Self], record: &Received<'_>, counts_shown: bool) -> Result<bool, String> {
+        let (filter, reason) = match Self::evaluate_all(filters, record) {
             Truth::Yes => return Ok(true),
             Truth::No => return Ok(false),
-            Truth::Unknown((filter, reason @ Reason::CostlyRegex)) => return Err(filter.explain(r, &reason)),
+            Truth::Unknown((filter, reason @ Reason::CostlyRegex)) => return Err(filter.explain(record, &reason)),
             Truth::Unknown(unknown) => unknown,
         };
 
         let is_hidden_by =
-            |filter: &Self| matches!(filter.evaluate(r), Truth::Unknown(unevaluated) if !unevaluated.is_shown);
+            |filter: &Self| matches!(filter.evaluate(record), Truth::Unknown(unevaluated) if !unevaluated.is_shown);
         let is_shown = !filters.iter().any(is_hidden_by);
 
         if counts_shown || !is_shown {
             filter.unevaluated.fetch_add(1, Relaxed);
             filter
                 .first_unevaluated
-                .get_or_init(|| format!("{}: {reason}", place_of(r)));
+                .get_or_init(|| format!("{}: {reason}", place_of(record)));
         }
         Ok(is_shown)
     }
 
-    /// Whether it runs the user's code in jq's language, which can read the environment and need not end.
+    /// Whether the filter runs the user's jq code, which can read the environment and may never terminate.
     #[doc(hidden)]
     pub fn has_code(&self) -> bool {
-        matches!(self.condition.test, Test::Holds(_))
-            || matches!(&self.condition.field, Field::Inside(_, fields) if fields.is_code)
+        matches!(self.condition.test, Test::Jq(_))
+            || matches!(&self.condition.field, Field::Inside(_, fields) if fields.is_jq)
     }
 
-    /// As it was typed.
+    /// The filter as it was typed.
     #[doc(hidden)]
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// `value.total` and `>=10`.
+    /// Splits the filter's text into its field and the rest, such as `value.total` and `>=10`.
     #[doc(hidden)]
     pub fn field_and_condition(&self) -> (&str, &str) {
         let name = &self.condition.name;
@@ -255,40 +281,40 @@ impl Filter {
         )
     }
 
-    /// The text that it compares its field with.
+    /// The text or pattern that the filter compares its field with.
     #[doc(hidden)]
     pub fn wanted(&self) -> Option<&str> {
         match &self.condition.test {
             Test::Equals { texts, .. } => texts.last().map(String::as_str),
             Test::Compares { text, .. } => Some(text),
             Test::Matches(regex) => Some(regex.as_str()),
-            Test::Holds(_) => None,
+            Test::Jq(_) => None,
         }
     }
 
-    /// What a record has in its field. Nulls are left out.
+    /// The values that a record has in the filter's field, without nulls.
     #[doc(hidden)]
-    pub fn found(&self, r: &Received<'_>) -> Vec<String> {
+    pub fn found(&self, record: &Received<'_>) -> Vec<String> {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         match &self.condition.field {
-            Field::Whole(part) => Vec::from_iter(bytes_of(r, *part).map(text)),
+            Field::Whole(part) => bytes_of(record, *part).map(text).into_iter().collect(),
             Field::Inside(part, fields) => {
-                let fields = bytes_of(r, *part).into_iter().flat_map(|json| fields.of(json));
+                let fields = bytes_of(record, *part).into_iter().flat_map(|json| fields.of(json));
                 fields
                     .filter(|field| !field.is_null())
                     .map(|field| text(&text_of(&field)))
                     .collect()
             }
-            Field::Header(name) => r
+            Field::Header(name) => record
                 .headers
                 .iter()
-                .filter(|(own, _)| own == name)
+                .filter(|(header, _)| header == name)
                 .filter_map(|(_, value)| value.map(text))
                 .collect(),
         }
     }
 
-    /// What to tell the user at the end: how many records could not be evaluated, and which fields no record had.
+    /// The notes to show the user at the end: how many records could not be evaluated, and which fields no record had.
     #[doc(hidden)]
     pub fn notes(filters: &[Self]) -> impl Iterator<Item = String> {
         let unevaluated = filters.iter().filter_map(|filter| {
@@ -320,16 +346,16 @@ impl Filter {
     }
 
     #[deprecated = "use `test`, which distinguishes a regular expression that gives up from one that does not match"]
-    pub fn passes(&self, r: &Received<'_>) -> bool {
-        self.test(r).unwrap_or(self.condition.is_negated)
+    pub fn passes(&self, record: &Received<'_>) -> bool {
+        self.test(record).unwrap_or(self.condition.is_negated)
     }
 }
 
-fn place_of(r: &Received<'_>) -> String {
-    match r.topic {
+fn place_of(record: &Received<'_>) -> String {
+    match record.topic {
         // The record comes from a file.
-        "" => format!("offset {}", r.offset),
-        topic => format!("offset {} of {topic}-{}", r.offset, r.partition),
+        "" => format!("offset {}", record.offset),
+        topic => format!("offset {} of {topic}-{}", record.offset, record.partition),
     }
 }
 

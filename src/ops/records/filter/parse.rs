@@ -1,4 +1,7 @@
-//! Reads a filter as people write conditions elsewhere, and refuses what cannot mean what was typed.
+//! Parses the text of a filter: `FIELD OPERATOR OPERAND`, or a condition in jq's language.
+//!
+//! The parser accepts the spellings that people know from other languages, such as `==`, `<>` and `=~`. It rejects
+//! likely mistakes, such as `=>10` or two conditions joined by `and`, instead of treating them as literal text.
 
 use std::cmp::Ordering;
 use std::sync::LazyLock;
@@ -11,10 +14,10 @@ use super::{Condition, Field, Fields, Test};
 use crate::jq::{Jq, Nesting, comparisons};
 use crate::records::path::{self, Part, Path, Step};
 
-/// What begins an operator, after an optional `!`.
+/// The characters that begin an operator, after an optional `!`.
 const OPERATORS: &[u8] = b"=~<>";
-/// What only jq's language has between the names of a path.
-const OF_JQ: [char; 9] = ['|', '(', '+', '*', '/', '%', ',', '?', ':'];
+/// Characters that show that a field is jq code, not a plain path.
+const JQ_OPERATORS: [char; 9] = ['|', '(', '+', '*', '/', '%', ',', '?', ':'];
 
 static SECOND_CONDITION: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?i)(\s(and|or)\s|&&|\|\|)\s*(key|value|header)\b\S*\s*!?[=~<>]";
@@ -25,45 +28,32 @@ pub(super) fn condition(text: &str) -> Result<Condition, String> {
     if text.trim_start().starts_with(['.', '(']) {
         return jq_condition(text);
     }
+
+    // A path may have operator characters inside its quotes and brackets.
     let is_path = ["key.", "key[", "value.", "value["]
         .iter()
         .any(|start| text.trim_start().starts_with(start));
     let mut nesting = Nesting::default();
     let is_operator = |byte: u8| (!is_path || nesting.take(byte) == 0) && OPERATORS.contains(&byte);
-    let at = text.bytes().position(is_operator).ok_or("expected =, !=, ~ or !~")?;
-    let (head, rest) = text.split_at(at);
-    let (head, has_not) = head.strip_suffix('!').map_or((head, false), |head| (head, true));
+    let operator_start = text.bytes().position(is_operator).ok_or("expected =, !=, ~ or !~")?;
+
+    let (head, rest) = text.split_at(operator_start);
+    let (head, has_not) = match head.strip_suffix('!') {
+        Some(head) => (head, true),
+        None => (head, false),
+    };
     if SECOND_CONDITION.is_match(rest).unwrap_or(false) {
         return Err(
             "a filter has one condition; give several filters, or use jq's language: .a == 1 or .b == 2".to_owned(),
         );
     }
+
     let name = head.trim();
-    let field = match (name, name.strip_prefix("header.")) {
-        ("key", _) => Field::Whole(Part::Key),
-        ("value", _) => Field::Whole(Part::Value),
-        (_, Some(header)) if !header.is_empty() => Field::Header(header.to_owned()),
-        _ if is_path => inside(name)?,
-        _ => return Err(format!("expected key, value or header.NAME, not '{name}'")),
-    };
-    let is_spaced = head.ends_with(' ');
-    let (test, is_negated) = if let Some(operand) = rest.strip_prefix("<>") {
-        (equals(operand), !has_not)
-    } else if let Some(pattern) = rest.strip_prefix("=~").or(rest.strip_prefix('~')) {
-        (matches(pattern, is_spaced, &field)?, has_not)
-    } else if let Some(operand) = rest.strip_prefix('=') {
-        let is_twisted = operand
-            .strip_prefix(['<', '>'])
-            .is_some_and(|bound| bound.trim().parse::<f64>().is_ok());
-        if is_twisted {
-            return Err("write >= or <=, or put a text that begins with < or > in quotes".to_owned());
-        }
-        (equals(operand), has_not)
-    } else if has_not {
-        return Err("write <= or >= instead of !> or !<".to_owned());
-    } else {
-        (compares(rest), false)
-    };
+    let field = field(name, is_path)?;
+    let test = test(rest, &field, has_not, head.ends_with(' '))?;
+
+    // The operator `<>` is a negation by itself.
+    let is_negated = if rest.starts_with("<>") { !has_not } else { has_not };
     Ok(Condition {
         field,
         name: name.to_owned(),
@@ -72,10 +62,48 @@ pub(super) fn condition(text: &str) -> Result<Condition, String> {
     })
 }
 
+/// Parses the text before the operator.
+fn field(name: &str, is_path: bool) -> Result<Field, String> {
+    match (name, name.strip_prefix("header.")) {
+        ("key", _) => Ok(Field::Whole(Part::Key)),
+        ("value", _) => Ok(Field::Whole(Part::Value)),
+        (_, Some(header)) if !header.is_empty() => Ok(Field::Header(header.to_owned())),
+        _ if is_path => json_field(name),
+        _ => Err(format!("expected key, value or header.NAME, not '{name}'")),
+    }
+}
+
+/// Parses the operator and its operand. `has_not` and `is_spaced` say whether a `!` and a blank precede the operator.
+fn test(text: &str, field: &Field, has_not: bool, is_spaced: bool) -> Result<Test, String> {
+    if let Some(operand) = text.strip_prefix("<>") {
+        return Ok(equality_test(operand));
+    }
+    if let Some(pattern) = text.strip_prefix("=~").or(text.strip_prefix('~')) {
+        return regex_test(pattern, is_spaced, field);
+    }
+
+    if let Some(operand) = text.strip_prefix('=') {
+        let is_reversed_operator = operand
+            .strip_prefix(['<', '>'])
+            .is_some_and(|bound| bound.trim().parse::<f64>().is_ok());
+        if is_reversed_operator {
+            return Err("write >= or <=, or put a text that begins with < or > in quotes".to_owned());
+        }
+        return Ok(equality_test(operand));
+    }
+
+    if has_not {
+        return Err("write <= or >= instead of !> or !<".to_owned());
+    }
+    Ok(ordering_test(text))
+}
+
 fn jq_condition(text: &str) -> Result<Condition, String> {
     if has_assignment(text) {
         return Err("in jq's language, = sets a field; compare with ==".to_owned());
     }
+
+    // The first field that the code names serves as the condition's field, for the notes about missing fields.
     let start = text.trim_start_matches([' ', '(']);
     let is_in_name = |c: char| c.is_alphanumeric() || "._".contains(c);
     let name = start.split(|c| !is_in_name(c)).next().unwrap_or_default();
@@ -86,13 +114,14 @@ fn jq_condition(text: &str) -> Result<Condition, String> {
     Ok(Condition {
         field,
         name: name.to_owned(),
-        test: Test::Holds(compile_condition(text)?),
+        test: Test::Jq(compile_condition(text)?),
         is_negated: false,
     })
 }
 
 fn compile_condition(code: &str) -> Result<Jq, String> {
-    // Errors have to quote the user's own text.
+    // The original code is compiled first, so that an error quotes the user's own text. The instrumented code also
+    // reports comparisons between different types.
     let plain = Jq::compile(code)?;
     let instrumented = comparisons::instrumented(code).and_then(|code| Jq::compile(&code).ok());
 
@@ -110,8 +139,9 @@ fn has_assignment(code: &str) -> bool {
     })
 }
 
-/// A path, or one that goes on in jq's language: `value.items|length`.
-fn inside(name: &str) -> Result<Field, String> {
+/// Parses a field inside a JSON key or value: a plain path, or a path that continues in jq's language, such as
+/// `value.items|length`.
+fn json_field(name: &str) -> Result<Field, String> {
     let (part, rest) = match name.strip_prefix("key") {
         Some(rest) => (Part::Key, rest),
         None => (Part::Value, name.trim_start_matches("value")),
@@ -120,7 +150,9 @@ fn inside(name: &str) -> Result<Field, String> {
     let has_operator = rest
         .split('"')
         .step_by(2)
-        .any(|outside| outside.contains(OF_JQ) || outside.contains(" - "));
+        .any(|outside| outside.contains(JQ_OPERATORS) || outside.contains(" - "));
+
+    // Text that is valid both ways counts as a plain path, unless it has a jq operator.
     let fields = match (name.parse::<Path>(), as_jq()) {
         (Ok(path), Err(_)) => fields_at(&path.steps)?,
         (Ok(path), Ok(_)) if !has_operator => fields_at(&path.steps)?,
@@ -129,7 +161,7 @@ fn inside(name: &str) -> Result<Field, String> {
             inside: None,
             sieve: None,
             steps: Vec::new(),
-            is_code: true,
+            is_jq: true,
         },
         (Err(e), Err(_)) => return Err(e.to_string()),
     };
@@ -147,7 +179,7 @@ fn fields_at(steps: &[Step]) -> Result<Fields, String> {
         inside,
         sieve: Sieve::new(steps).map(Box::new),
         steps: steps.to_vec(),
-        is_code: false,
+        is_jq: false,
     })
 }
 
@@ -158,15 +190,15 @@ fn between_quotes(text: &str) -> Option<&str> {
         .find_map(|(open, close)| text.strip_prefix(*open)?.strip_suffix(*close))
 }
 
-/// Without the blanks and the quotes around it.
-fn bare(text: &str) -> String {
+/// Removes the blanks and the quotes around an operand.
+fn unquoted(text: &str) -> String {
     let text = text.trim();
     serde_json::from_str(text).unwrap_or_else(|_| between_quotes(text).unwrap_or(text).to_owned())
 }
 
-fn equals(typed: &str) -> Test {
+fn equality_test(typed: &str) -> Test {
     let operand = typed.strip_prefix("==").or(typed.strip_prefix('=')).unwrap_or(typed);
-    let mut texts = vec![typed.to_owned(), operand.trim().to_owned(), bare(operand)];
+    let mut texts = vec![typed.to_owned(), operand.trim().to_owned(), unquoted(operand)];
     texts.dedup();
     Test::Equals {
         texts,
@@ -174,19 +206,22 @@ fn equals(typed: &str) -> Test {
     }
 }
 
-fn matches(typed: &str, is_spaced: bool, field: &Field) -> Result<Test, String> {
+fn regex_test(typed: &str, is_spaced: bool, field: &Field) -> Result<Test, String> {
     let pattern = if is_spaced { typed.trim() } else { typed };
-    // A whole key or value may be JSON, whose quotes are looked for.
-    let pattern = match matches!(field, Field::Whole(_)) && !is_spaced {
-        true => pattern,
-        false => between_quotes(pattern).unwrap_or(pattern),
+    // A whole key or value may be JSON, so quotes in the pattern may be part of what the user searches for.
+    let keeps_quotes = matches!(field, Field::Whole(_)) && !is_spaced;
+    let pattern = if keeps_quotes {
+        pattern
+    } else {
+        between_quotes(pattern).unwrap_or(pattern)
     };
+
     let regex = RegexBuilder::new(pattern).backtrack_limit(MAX_REGEX_STEPS).build();
     regex.map(Test::Matches).map_err(|e| e.to_string())
 }
 
 /// `text` begins with `<` or `>`.
-fn compares(text: &str) -> Test {
+fn ordering_test(text: &str) -> Test {
     let (operator, operand) = text.split_at(1);
     Test::Compares {
         side: if operator == "<" {
@@ -195,6 +230,6 @@ fn compares(text: &str) -> Test {
             Ordering::Greater
         },
         or_equal: operand.starts_with('='),
-        text: bare(operand.strip_prefix('=').unwrap_or(operand)),
+        text: unquoted(operand.strip_prefix('=').unwrap_or(operand)),
     }
 }

@@ -1,7 +1,10 @@
-//! Rejects most records before they are parsed. It looks at each place where a field's name stands as a key, at whatever
-//! depth. If no value there passes, the one at the filter's path does not either.
+//! A fast path that rejects most records without parsing their JSON. It must only reject records for which the full
+//! evaluation would say no.
 //!
-//! A path that runs into a list or a string makes the result unknown, so the sieve lets such records through.
+//! The sieve searches the bytes for the name of the path's last field, at any depth, and tests the value behind each
+//! occurrence. If none of those values passes, the value at the filter's path does not pass either.
+//!
+//! A path that runs into a list or a string makes the result unknown instead, so the sieve lets such records through.
 
 use memchr::memmem::Finder;
 
@@ -13,30 +16,30 @@ use crate::records::path::Step;
 pub(super) struct Sieve {
     /// The name of the last field, in quotes.
     name: Finder<'static>,
-    /// The steps from the whole value to the first name.
+    /// The list steps (`[]`, `[0]`) before the first field name of the path.
     first_steps: Vec<Step>,
-    /// Each earlier name in quotes, with the steps from it to the next name.
+    /// The name of each parent field in quotes, with the list steps between it and the next name.
     parents: Vec<(Finder<'static>, Vec<Step>)>,
 }
 
-/// Whether a letter of ASCII may be written as an escape sequence, so that a name cannot be found by its bytes.
-fn hides_names(json: &[u8]) -> bool {
+/// Whether the JSON may write an ASCII character as an escape sequence, so that a byte search could miss a name.
+fn may_escape_names(json: &[u8]) -> bool {
     memchr::memchr_iter(b'\\', json)
         .any(|at| matches!(json[at + 1..], [b'u', b'0', b'0', b'2'..=b'7', ..] | [b'x', ..]))
 }
 
-/// `None` for a name that JSON often spells in other ways.
+/// Returns a searcher for the quoted name, or `None` if the name has characters that JSON often escapes.
 fn finder_of(name: &str) -> Option<Finder<'static>> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.$@".contains(&byte);
     (!name.is_empty() && name.bytes().all(is_plain)).then(|| Finder::new(&format!("\"{name}\"")).into_owned())
 }
 
-/// Whether these steps lead from the start of `json` to a list or a string where they expect fields. Of a list, only the
-/// first item is examined.
-fn may_be_obstacle(json: &[u8], steps: &[Step]) -> bool {
+/// Whether `json` may have the wrong type for these list steps followed by a field name: a string, a list where an
+/// object is expected, or the reverse. Of a list, only the first item is examined.
+fn may_block_path(json: &[u8], steps: &[Step]) -> bool {
     match (json.trim_ascii_start(), steps) {
         ([b'"', ..], _) | ([b'[', ..], []) | ([b'{', ..], [_, ..]) => true,
-        ([b'[', items @ ..], [_, rest @ ..]) => may_be_obstacle(items, rest),
+        ([b'[', items @ ..], [_, rest @ ..]) => may_block_path(items, rest),
         _ => false,
     }
 }
@@ -65,57 +68,62 @@ impl Sieve {
         })
     }
 
+    /// Whether the JSON certainly has no field with the path's last name.
     pub fn is_absent(&self, json: &[u8]) -> bool {
-        self.name.find(json).is_none() && !hides_names(json)
+        self.name.find(json).is_none() && !may_escape_names(json)
     }
 
-    fn may_have_obstacle(&self, json: &[u8]) -> bool {
-        let is_behind = |(parent, steps): &(Finder<'_>, Vec<Step>)| {
+    fn may_be_blocked(&self, json: &[u8]) -> bool {
+        let is_blocked_after = |(parent, steps): &(Finder<'_>, Vec<Step>)| {
             parent.find_iter(json).any(|at| {
                 let after_name = json[at + parent.needle().len()..].trim_ascii_start();
                 after_name
                     .strip_prefix(b":")
-                    .is_some_and(|value| may_be_obstacle(value, steps))
+                    .is_some_and(|value| may_block_path(value, steps))
             })
         };
 
-        may_be_obstacle(json, &self.first_steps) || self.parents.iter().any(is_behind)
+        may_block_path(json, &self.first_steps) || self.parents.iter().any(is_blocked_after)
     }
 
+    /// Whether the record certainly fails `test`. If this returns false, the record has to be parsed.
     pub fn rules_out(&self, json: &[u8], test: &Test) -> bool {
         let mut rest = json;
         while let Some(at) = self.name.find(rest) {
             rest = &rest[at + self.name.needle().len()..];
             match rest.trim_ascii_start() {
+                // The name is a string value here, not a key.
                 [b',' | b']' | b'}', ..] => {}
-                [b':', value @ ..] if passes(value.trim_ascii_start(), test) == Some(Outcome::No) => {}
+                [b':', value @ ..] if test_leading_value(value.trim_ascii_start(), test) == Some(Outcome::No) => {}
                 _ => return false,
             }
         }
 
-        // The name is also absent from text that only resembles JSON, such as `{status=FAILED}`.
+        // No occurrence passes. That is only conclusive if a missing field does not pass either, and the byte search
+        // was reliable. The name is also absent from text that only resembles JSON, such as `{status=FAILED}`.
         let has_name = rest.len() < json.len();
         !matches!(test, Test::Equals { or_null: true, .. })
-            && !hides_names(json)
-            && !self.may_have_obstacle(json)
+            && !may_escape_names(json)
+            && !self.may_be_blocked(json)
             && (has_name || serde_json::from_slice::<serde::de::IgnoredAny>(json).is_ok())
     }
 }
 
-/// Tests the value that `json` begins with. `None` if that takes parsing it.
-fn passes(json: &[u8], test: &Test) -> Option<Outcome> {
+/// Tests the value that `json` begins with. Returns `None` if that would need a real parser.
+fn test_leading_value(json: &[u8], test: &Test) -> Option<Outcome> {
     if let Some(inside) = json.strip_prefix(b"\"") {
         let end = memchr::memchr2(b'"', b'\\', inside).filter(|end| inside[*end] == b'"')?;
-        return Some(test.of_text(&inside[..end]));
+        return Some(test.on_text(&inside[..end]));
     }
+
     let word = json
         .split(|byte| matches!(byte, b',' | b'}') || byte.is_ascii_whitespace())
         .next()?;
     let is_number = || word.iter().all(|byte| matches!(byte, b'0'..=b'9' | b'-' | b'.'));
     match (word, test) {
-        (b"null", _) => Some(test.of_part(None)),
-        (b"true" | b"false", _) => Some(test.of_text(word)),
-        (_, Test::Equals { .. } | Test::Compares { .. }) if is_number() => Some(test.of_number(word)),
+        (b"null", _) => Some(test.on_nullable(None)),
+        (b"true" | b"false", _) => Some(test.on_text(word)),
+        (_, Test::Equals { .. } | Test::Compares { .. }) if is_number() => Some(test.on_number(word)),
         _ => None,
     }
 }

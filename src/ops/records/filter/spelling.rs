@@ -1,4 +1,7 @@
-//! Filters see the logical values of an Avro record, unless they are written for Avro's own JSON encoding.
+//! Chooses which JSON form of an Avro record a filter is tested against.
+//!
+//! The *logical* spelling has readable decimals and dates, and unions without wrappers. The *standard* spelling is
+//! Avro's own JSON encoding. A filter sees the logical spelling, unless it is evidently written for the standard one.
 
 use kt_formats::check::Truth;
 use memchr::memmem;
@@ -7,8 +10,8 @@ use super::{Field, Filter, Test, bytes_of};
 use crate::records::Received;
 
 impl Filter {
-    /// True for `value.city.string=Oslo`, which names the branch of a union, and for `value.at>1700000000000`, which
-    /// cannot be compared with a date.
+    /// Whether the filter is written for the standard spelling. Examples are `value.city.string=Oslo`, which names the
+    /// branch of a union, and `value.at>1700000000000`, which cannot be compared with a date.
     pub(in crate::records) fn prefers_standard(&self, logical: &Received<'_>, standard: &Received<'_>) -> bool {
         let condition = &self.condition;
         let (Field::Whole(part) | Field::Inside(part, _)) = condition.field else {
@@ -23,13 +26,14 @@ impl Filter {
         let path = if self.has_code() { &self.text } else { &condition.name };
         let names_branch = field_names(path).any(|name| has_key(standard_json, name) && !has_key(logical_json, name));
 
-        let is_clear = |record: &Received<'_>| !matches!(condition.evaluate(record), Truth::Unknown(_));
+        let has_known_result = |record: &Received<'_>| !matches!(condition.evaluate(record), Truth::Unknown(_));
         let is_found = |record: &Received<'_>| condition.evaluate(record) == Truth::known(!condition.is_negated);
-        if names_branch || !is_clear(logical) {
-            return is_clear(standard);
+        if names_branch || !has_known_result(logical) {
+            return has_known_result(standard);
         }
 
-        // A search finds what either spelling has, except in a decimal's bytes or a union's wrapper.
+        // A search should find what either spelling contains. Within a field, only numbers of the standard spelling
+        // count, so that the filter does not match a decimal's bytes or a union's wrapper.
         match (&condition.field, &condition.test) {
             (Field::Whole(_), Test::Matches(_)) => is_found(standard),
             (Field::Inside(_, fields), Test::Matches(_) | Test::Equals { .. }) => {
@@ -40,7 +44,7 @@ impl Filter {
     }
 }
 
-/// The words after a dot or a bracket.
+/// Returns the field names in a path or in jq code: the words after a dot or a bracket.
 fn field_names(path: &str) -> impl Iterator<Item = &str> {
     let steps = path.split(['.', '[']).skip(1).map(|step| step.trim_start_matches('"'));
     let names = steps.filter_map(|step| step.split(|c: char| !c.is_alphanumeric() && c != '_').next());
@@ -48,7 +52,7 @@ fn field_names(path: &str) -> impl Iterator<Item = &str> {
     names.filter(|name| !name.is_empty())
 }
 
-/// The key of a branch may have a namespace before its name.
+/// Whether the JSON has a key `name`. The key of a union's branch may have a namespace before the name.
 fn has_key(json: &[u8], name: &str) -> bool {
     memmem::find_iter(json, name)
         .any(|at| matches!(json[..at], [.., b'"' | b'.']) && json[at + name.len()..].starts_with(b"\":"))

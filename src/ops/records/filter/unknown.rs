@@ -31,11 +31,13 @@ pub enum Reason {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unevaluated {
     pub reason: Reason,
-    /// Whether the record passes by its plain bytes, or as if it lacked the field. Commands that only show records use that.
+    /// The best guess: whether the record passes by its plain bytes, or as if it lacked the field. Commands that only
+    /// show records use this.
     pub(super) is_shown: bool,
 }
 
-/// Boxed, so that the result for an ordinary record is small.
+/// The result of a filter: yes, no or unknown. The unknown case is boxed, so that the result for an ordinary record is
+/// small.
 pub type Outcome = kt_formats::check::Truth<Box<Unevaluated>>;
 
 impl Reason {
@@ -57,11 +59,12 @@ impl Reason {
         Self::Jq(excerpt(message))
     }
 
+    /// Returns an unknown result whose best guess is "no".
     pub(super) fn outcome(self) -> Outcome {
         self.in_place_of(&Outcome::No)
     }
 
-    /// Replaces a result that cannot be trusted.
+    /// Returns an unknown result in place of one that cannot be trusted, which becomes the best guess.
     pub(super) fn in_place_of(self, doubtful: &Outcome) -> Outcome {
         Outcome::Unknown(Box::new(Unevaluated {
             reason: self,
