@@ -1,4 +1,7 @@
-//! What the files want, whichever format they have.
+//! The [`DesiredState`] is everything that the files declare, independent of their format.
+//!
+//! A resource that is missing from the files is not necessarily meant to be deleted. `Reach` records which files were
+//! not understood, and for which users and topics the files are complete.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,35 +16,36 @@ use crate::plan::topics::Definition;
 
 #[derive(Debug, Default)]
 pub struct DesiredState {
-    /// Their `replicas` count only when they are created.
+    /// The `replicas` of a definition are used only when its topic is created.
     pub topics: BTreeMap<String, (Place, Definition)>,
     pub acls: BTreeMap<AclBinding, Place>,
-    /// Jikkou's: for each topic whose name matches.
+    /// Jikkou's `MATCH` rules. Each gives an ACL to every topic whose name matches.
     pub matching_acls: Vec<(Place, fancy_regex::Regex, AccessControlEntry)>,
-    /// A key without a value is to be removed. Keys that a format does not know stay as they are.
+    /// A quota without a value is removed. Quotas that a format cannot express stay as they are.
     pub quotas: BTreeMap<QuotaEntity, (Place, Quotas)>,
-    /// By user and mechanism.
+    /// SCRAM credentials, by user and mechanism.
     pub credentials: BTreeMap<(String, &'static str), (Place, Credential)>,
     pub subjects: BTreeMap<String, (Place, Subject)>,
     pub connectors: BTreeMap<String, (Place, Spec)>,
-    /// What the files ask to leave alone. Nothing of it is changed or pruned.
+    /// The topics that the files mark as unmanaged. Like unmanaged users and connectors, they are never changed or
+    /// pruned.
     pub unmanaged_topics: BTreeSet<String>,
     pub unmanaged_users: BTreeSet<String>,
     pub unmanaged_connectors: BTreeSet<String>,
     /// The cluster that the files are for.
     pub cluster_id: Option<(Place, String)>,
-    /// What was left out, in a sentence each.
+    /// One sentence for each part of the files that was skipped.
     pub notes: Vec<String>,
     #[doc(hidden)]
     pub reach: Reach,
 }
 
-/// What `--prune` has a scope for.
+/// The kinds of resources for which `--prune` has a scope.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     Topics,
-    /// With their ACLs, quotas and passwords.
+    /// ACLs, quotas and passwords.
     Users,
     Subjects,
     Connectors,
@@ -50,7 +54,7 @@ pub enum Kind {
 impl Kind {
     pub const ALL: [Self; 4] = [Self::Topics, Self::Users, Self::Subjects, Self::Connectors];
 
-    /// Also the name of its option.
+    /// The name of the kind, which is also the name of its command-line option.
     pub fn name(self) -> &'static str {
         match self {
             Self::Topics => "topics",
@@ -60,8 +64,8 @@ impl Kind {
         }
     }
 
-    pub(super) fn of(thing: &Resource) -> Self {
-        match thing {
+    pub(super) fn of(resource: &Resource) -> Self {
+        match resource {
             Resource::Acl { .. } | Resource::Quota { .. } | Resource::Credential { .. } => Self::Users,
             Resource::Connector { .. } => Self::Connectors,
             Resource::Other { .. } => Self::Subjects,
@@ -70,45 +74,46 @@ impl Kind {
     }
 }
 
-/// A file that `kt` did not understand, and that may define something.
+/// A file that `kt` did not understand, and that may define resources. Resources of these kinds must not be removed.
 #[derive(Clone, Debug)]
 pub(super) struct Doubt {
     pub place: Place,
     pub kinds: BTreeSet<Kind>,
-    /// Whether it certainly does.
+    /// Whether the file certainly defines such resources.
     pub is_sure: bool,
-    /// What it is, and what to do.
+    /// What the problem is, and what the user can do.
     pub advice: String,
 }
 
 impl fmt::Display for Doubt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let kinds = Vec::from_iter(self.kinds.iter().map(|kind| kind.name())).join(", ");
+        let kinds = self.kinds.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(", ");
         let defines = if self.is_sure { "defines" } else { "may define" };
         write!(f, "{}: it {defines} {kinds}, but {}", self.place, self.advice)
     }
 }
 
-/// How far the files speak for a cluster: what their silence means, and where it means nothing.
+/// How complete the files are. This decides whether something that they omit is to be removed or left alone.
 #[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct Reach {
     pub(super) doubts: Vec<Doubt>,
-    /// The kinds that any resource of Strimzi or Jikkou is about, if only to leave something alone.
+    /// The kinds for which there is any Strimzi or Jikkou document, even one that only marks a resource as unmanaged.
     pub(super) kinds: BTreeSet<Kind>,
-    /// The users of whom the files have all ACLs.
+    /// The users whose ACLs the files list completely.
     pub(super) whole_users: BTreeSet<String>,
-    /// Strimzi's users, of whom they also have all quotas and passwords.
+    /// The users from Strimzi documents. The files list their quotas and passwords completely, too.
     pub(super) strimzi_users: BTreeSet<String>,
-    /// The topics whose other configs stay as they are.
+    /// The topics that keep the configs which their files omit.
     pub(super) partial_topics: BTreeSet<String>,
     pub(super) unmanaged_quotas: BTreeSet<QuotaEntity>,
     pub(super) unmanaged_subjects: BTreeSet<String>,
-    /// By subject and the number that references in the files use for it. The last is also in [`DesiredState::subjects`].
+    /// The numbered versions of schemas, by subject and by the number that references in the files use. The newest of
+    /// each subject is also in [`DesiredState::subjects`].
     pub(super) versions: BTreeMap<(String, i64), (Place, Subject)>,
 }
 
-/// The fields of quotas, and Kafka's keys for them. Jikkou lacks the last.
+/// The name of each quota in the files, and its key in Kafka. Jikkou lacks the last one.
 pub(super) const QUOTAS: [(&str, &str); 4] = [
     ("producerByteRate", "producer_byte_rate"),
     ("consumerByteRate", "consumer_byte_rate"),
@@ -116,7 +121,7 @@ pub(super) const QUOTAS: [(&str, &str); 4] = [
     ("controllerMutationRate", "controller_mutation_rate"),
 ];
 
-/// The number by which references in the files mean a schema. In a registry it may have another.
+/// The annotation with the version by which other files refer to a schema. Its version in a registry may differ.
 pub(super) const VERSION_ANNOTATION: &str = "kt/version";
 
 pub type Quotas = BTreeMap<String, Option<f64>>;
@@ -125,11 +130,11 @@ pub type Quotas = BTreeMap<String, Option<f64>>;
 pub struct Credential {
     pub mechanism: ScramMechanism,
     pub iterations: i32,
-    /// The password, or how to give one. Only a user that lacks it needs it.
+    /// The password, or else advice on how to supply it. A missing password matters only if it has to be set.
     pub password: Result<String, String>,
 }
 
-/// Without the secret.
+/// Omits the password.
 impl fmt::Debug for Credential {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Credential").finish_non_exhaustive()
@@ -147,15 +152,15 @@ pub struct Subject {
     pub normalize: bool,
 }
 
-/// Adds what no other place has defined.
+/// Adds a definition, and fails if another place has defined the same key. `what` names it in the fault.
 pub(super) fn define<K: Ord, V>(
-    all: &mut BTreeMap<K, (Place, V)>,
+    definitions: &mut BTreeMap<K, (Place, V)>,
     what: &str,
     key: K,
     place: Place,
     value: V,
 ) -> Result<(), Fault> {
-    match all.entry(key) {
+    match definitions.entry(key) {
         Entry::Occupied(other) => Err(place.fault(format!("{what} is also in {}; keep one of them", other.get().0))),
         Entry::Vacant(entry) => {
             entry.insert((place, value));
@@ -171,16 +176,16 @@ impl DesiredState {
 
     /// Whether nothing in it needs the brokers or a registry.
     pub fn has_only_connectors(&self) -> bool {
-        let counts = [
-            self.topics.len(),
-            self.acls.len(),
-            self.matching_acls.len(),
-            self.quotas.len(),
-        ];
-        counts == [0; 4] && self.reach.whole_users.is_empty() && self.credentials.is_empty() && self.subjects.is_empty()
+        self.topics.is_empty()
+            && self.acls.is_empty()
+            && self.matching_acls.is_empty()
+            && self.quotas.is_empty()
+            && self.reach.whole_users.is_empty()
+            && self.credentials.is_empty()
+            && self.subjects.is_empty()
     }
 
-    /// Whether any file is about this kind.
+    /// Whether any file has a document of this kind.
     pub(super) fn speaks_of(&self, kind: Kind) -> bool {
         let defined = match kind {
             Kind::Topics => self.topics.len(),
@@ -199,9 +204,9 @@ impl DesiredState {
             .collect()
     }
 
-    /// Where a thing is defined.
-    pub fn place_of(&self, thing: &Resource) -> Option<&Place> {
-        match thing {
+    /// Returns where a resource is defined.
+    pub fn place_of(&self, resource: &Resource) -> Option<&Place> {
+        match resource {
             Resource::Acl { acl } => self.acls.get(acl),
             Resource::Quota { entity, .. } => self.quotas.get(entity).map(|(place, _)| place),
             Resource::Credential { user, mechanism } => {
@@ -209,7 +214,7 @@ impl DesiredState {
                 self.credentials.get(&key).map(|(place, _)| place)
             }
             Resource::Topic { topic } => self.topics.get(topic).map(|(place, _)| place),
-            thing => self.topics.get(thing.within_topic()?).map(|(place, _)| place),
+            resource => self.topics.get(resource.within_topic()?).map(|(place, _)| place),
         }
     }
 }

@@ -1,10 +1,14 @@
-//! Writes what a cluster has as Strimzi's resources, and as Jikkou's where Strimzi has none.
+//! Exports the topics and users of a cluster as Strimzi resources.
+//!
+//! What Strimzi cannot express, such as SCRAM-SHA-256 or client quotas, is exported as Jikkou resources. What neither
+//! can express becomes a note.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::ApiError;
 use kt_client::admin::{
-    AclBinding, AclOperation, AclPermission, AclResourceType, Admin, PatternType, QuotaEntity, ScramMechanism,
+    AclBinding, AclOperation, AclPermission, AclResourceType, Admin, PatternType, QuotaEntity, ResourcePattern,
+    ScramMechanism,
 };
 use kt_formats::boxed;
 use serde_json::{Map, Value, json};
@@ -22,144 +26,201 @@ const JIKKOU: &str = "kafka.jikkou.io/v1";
 
 #[derive(Debug, Default)]
 pub struct Export {
-    /// Strimzi's, which kubectl takes.
+    /// Strimzi's `KafkaTopic` resources. Like `users`, they can be passed to kubectl.
     pub topics: Vec<Value>,
     pub users: Vec<Value>,
-    /// Jikkou's.
+    /// The Jikkou resources.
     pub others: Vec<Value>,
     /// What no format can hold, in a sentence each.
     pub notes: Vec<String>,
 }
 
+/// Writes documents as one YAML stream.
+///
 /// # Errors
 /// A value cannot be written as YAML.
 pub fn yaml<'a>(documents: impl IntoIterator<Item = &'a Value>) -> Result<String, String> {
-    let one = |document| {
-        Ok(format!(
-            "---\n{}",
-            serde_saphyr::to_string(document).map_err(|e| e.to_string())?
-        ))
-    };
-    documents.into_iter().map(one).collect()
+    let mut text = String::new();
+    for document in documents {
+        text += "---\n";
+        text += &serde_saphyr::to_string(document).map_err(|e| e.to_string())?;
+    }
+    Ok(text)
 }
 
-/// `cluster` is the name that Strimzi has for it. With `everything`, also the quotas that belong to no user.
+/// Exports what is in `scope`. `cluster` is the cluster's name in Strimzi. With `everything`, the quotas that belong to
+/// no user are exported, too.
 ///
 /// # Errors
-/// The cluster does not answer, or refuses to show something.
+/// The cluster does not respond, or refuses to show something.
 #[boxed]
 pub async fn export(admin: &Admin, scope: &Scope, everything: bool, cluster: &str) -> Result<Export, ApiError> {
     let mut export = Export::default();
-    let strimzi = |kind: &str, name: &str, spec: Value| json!({"apiVersion": STRIMZI, "kind": kind, "metadata": {"name": name, "labels": {"strimzi.io/cluster": cluster}}, "spec": spec});
-    let topics = admin.list_topics(false).await?.into_iter().map(|topic| topic.name);
-    let names = Vec::from_iter(topics.filter(|name| scope.has_topic(name)).collect::<BTreeSet<_>>());
+
+    let mut names: Vec<String> = admin
+        .list_topics(false)
+        .await?
+        .into_iter()
+        .map(|topic| topic.name)
+        .collect();
+    names.retain(|name| scope.has_topic(name));
+    names.sort();
+    names.dedup();
+
     for (name, definition) in names.iter().zip(definitions(admin, &names).await) {
         let Some(definition) = definition? else { continue };
         let resource = resource_name(name);
-        let spec = topic_spec((resource != *name).then_some(name), definition, name, &mut export.notes);
-        export.topics.push(strimzi("KafkaTopic", &resource, spec));
+        let spec = topic_spec(name, &resource, definition, &mut export.notes);
+        export.topics.push(strimzi("KafkaTopic", &resource, cluster, spec));
     }
     if scope.users.is_none() {
         return Ok(export);
     }
+
     let (acls, quotas, credentials) = tokio::join!(all_acls(admin), all_quotas(admin), all_credentials(admin));
-    let mut users: BTreeMap<String, Map<String, Value>> = BTreeMap::new();
-    for (user, all) in or_none(credentials)?
-        .into_iter()
-        .filter(|(user, _)| scope.has_user(user))
-    {
-        for (mechanism, _) in all {
-            let login = json!({"type": mechanism.name().to_lowercase()});
-            match mechanism {
-                ScramMechanism::Sha512 => drop(
-                    users
-                        .entry(user.clone())
-                        .or_default()
-                        .insert("authentication".into(), login),
-                ),
-                ScramMechanism::Sha256 => {
-                    export
-                        .others
-                        .push(jikkou("KafkaUser", &user, json!({"authentications": [login]})))
+    let mut users = UserSpecs::new();
+    export.add_credentials(or_none(credentials)?, scope, &mut users);
+    export.add_acls(or_none(acls)?, scope, &mut users);
+    export.add_quotas(or_none(quotas)?, scope, everything, &mut users);
+
+    for (user, spec) in users {
+        export.users.push(strimzi_user(&user, spec, cluster));
+    }
+    Ok(export)
+}
+
+/// The `spec` of each Strimzi `KafkaUser`, by user name. Credentials, ACLs and quotas each add a field.
+type UserSpecs = BTreeMap<String, Map<String, Value>>;
+
+impl Export {
+    fn add_credentials(
+        &mut self,
+        credentials: BTreeMap<String, Vec<(ScramMechanism, i32)>>,
+        scope: &Scope,
+        users: &mut UserSpecs,
+    ) {
+        for (user, mechanisms) in credentials {
+            if !scope.has_user(&user) {
+                continue;
+            }
+
+            for (mechanism, _) in mechanisms {
+                let authentication = json!({"type": mechanism.name().to_lowercase()});
+                match mechanism {
+                    ScramMechanism::Sha512 => {
+                        let spec = users.entry(user.clone()).or_default();
+                        spec.insert("authentication".into(), authentication);
+                    }
+                    ScramMechanism::Sha256 => {
+                        let spec = json!({"authentications": [authentication]});
+                        self.others.push(jikkou("KafkaUser", &user, spec));
+                    }
                 }
             }
         }
     }
-    let mut by_principal: BTreeMap<String, Vec<AclBinding>> = BTreeMap::new();
-    for acl in or_none(acls)?
-        .into_iter()
-        .filter(|acl| scope.has_principal(&acl.entry.principal))
-    {
-        by_principal.entry(acl.entry.principal.clone()).or_default().push(acl);
-    }
-    for (principal, acls) in by_principal {
-        let user = principal.strip_prefix("User:");
-        let (theirs, others): (Vec<_>, Vec<_>) = acls.into_iter().partition(|acl| user.is_some() && is_in_strimzi(acl));
-        if let Some(user) = user.filter(|_| !theirs.is_empty()) {
-            let authorization = json!({"type": "simple", "acls": rules(theirs, true)});
-            users
-                .entry(user.to_owned())
-                .or_default()
-                .insert("authorization".into(), authorization);
-        }
-        if !others.is_empty() {
-            export.others.push(jikkou(
-                "KafkaPrincipalAuthorization",
-                &principal,
-                json!({"acls": rules(others, false)}),
-            ));
-        }
-    }
-    for (entity, values) in or_none(quotas)? {
-        match entity.name("user").flatten() {
-            Some(user) if !scope.has_user(user) => {}
-            Some(user) if entity.0.len() == 1 => {
-                let quotas = quota_fields(&entity, &values, &QUOTAS, &mut export.notes);
-                users
-                    .entry(user.to_owned())
-                    .or_default()
-                    .insert("quotas".into(), quotas);
+
+    fn add_acls(&mut self, acls: BTreeSet<AclBinding>, scope: &Scope, users: &mut UserSpecs) {
+        let mut by_principal: BTreeMap<String, Vec<AclBinding>> = BTreeMap::new();
+        for acl in acls {
+            if scope.has_principal(&acl.entry.principal) {
+                by_principal.entry(acl.entry.principal.clone()).or_default().push(acl);
             }
-            None if !everything => {}
-            _ => export.others.extend(jikkou_quota(&entity, &values, &mut export.notes)),
+        }
+
+        for (principal, acls) in by_principal {
+            let user = principal.strip_prefix("User:");
+            let (for_strimzi, for_jikkou): (Vec<_>, Vec<_>) =
+                acls.into_iter().partition(|acl| user.is_some() && is_in_strimzi(acl));
+
+            if let Some(user) = user
+                && !for_strimzi.is_empty()
+            {
+                let authorization = json!({"type": "simple", "acls": rules(for_strimzi, strimzi_rule)});
+                let spec = users.entry(user.to_owned()).or_default();
+                spec.insert("authorization".into(), authorization);
+            }
+            if !for_jikkou.is_empty() {
+                let spec = json!({"acls": rules(for_jikkou, jikkou_rule)});
+                self.others
+                    .push(jikkou("KafkaPrincipalAuthorization", &principal, spec));
+            }
         }
     }
-    for (user, mut spec) in users {
-        let by_certificate = user
-            .strip_prefix("CN=")
-            .filter(|name| resource_name(name) == *name && !spec.contains_key("authentication"));
-        if by_certificate.is_some() {
-            spec.shift_insert(0, "authentication".into(), json!({"type": "tls-external"}));
+
+    fn add_quotas(
+        &mut self,
+        quotas: BTreeMap<QuotaEntity, Vec<(String, f64)>>,
+        scope: &Scope,
+        everything: bool,
+        users: &mut UserSpecs,
+    ) {
+        for (entity, values) in quotas {
+            match entity.name("user").flatten() {
+                Some(user) if !scope.has_user(user) => {}
+                Some(user) if entity.0.len() == 1 => {
+                    let fields = quota_fields(&entity, &values, &QUOTAS, &mut self.notes);
+                    let spec = users.entry(user.to_owned()).or_default();
+                    spec.insert("quotas".into(), fields);
+                }
+                None if !everything => {}
+                _ => self.others.extend(jikkou_quota(&entity, &values, &mut self.notes)),
+            }
         }
-        export
-            .users
-            .push(strimzi("KafkaUser", by_certificate.unwrap_or(&user), spec.into()));
     }
-    Ok(export)
+}
+
+/// Strimzi derives the principal `CN=NAME` from a TLS user called `NAME`, so such a principal becomes a TLS user.
+fn strimzi_user(user: &str, mut spec: Map<String, Value>, cluster: &str) -> Value {
+    if let Some(name) = user.strip_prefix("CN=")
+        && resource_name(name) == name
+        && !spec.contains_key("authentication")
+    {
+        spec.shift_insert(0, "authentication".into(), json!({"type": "tls-external"}));
+        return strimzi("KafkaUser", name, cluster, spec.into());
+    }
+    strimzi("KafkaUser", user, cluster, spec.into())
+}
+
+fn strimzi(kind: &str, name: &str, cluster: &str, spec: Value) -> Value {
+    let metadata = json!({"name": name, "labels": {"strimzi.io/cluster": cluster}});
+    json!({"apiVersion": STRIMZI, "kind": kind, "metadata": metadata, "spec": spec})
 }
 
 fn jikkou(kind: &str, name: &str, spec: Value) -> Value {
     json!({"apiVersion": JIKKOU, "kind": kind, "metadata": {"name": name}, "spec": spec})
 }
 
-fn topic_spec(topic_name: Option<&String>, mut definition: Definition, name: &str, notes: &mut Vec<String>) -> Value {
-    let mut spec = Map::from_iter(topic_name.map(|name| ("topicName".to_owned(), json!(name))));
+/// Returns the `spec` of a `KafkaTopic`. `resource` is the topic's name in Kubernetes.
+fn topic_spec(name: &str, resource: &str, mut definition: Definition, notes: &mut Vec<String>) -> Value {
+    let mut spec = Map::new();
+    if resource != name {
+        spec.insert("topicName".into(), name.into());
+    }
     spec.insert("partitions".into(), definition.partition_count().into());
-    match Vec::from_iter(BTreeSet::from_iter(definition.replicas.iter().map(Vec::len))).as_slice() {
-        [] => notes.push(format!(
+
+    let factors: BTreeSet<usize> = definition.replicas.iter().map(Vec::len).collect();
+    match factors.first() {
+        None => notes.push(format!(
             "the cluster does not report the replicas of {name}, so their number is omitted"
         )),
-        [factor] => drop(spec.insert("replicas".into(), (*factor).into())),
-        _ => notes.push(format!(
+        Some(&factor) if factors.len() == 1 => {
+            spec.insert("replicas".into(), factor.into());
+        }
+        Some(_) => notes.push(format!(
             "the partitions of {name} differ in their number of replicas, so it is omitted"
         )),
     }
+
     definition.configs.retain(|key, _| !throttles::is_mark(key));
-    spec.extend((!definition.configs.is_empty()).then(|| ("config".to_owned(), json!(definition.configs))));
+    if !definition.configs.is_empty() {
+        spec.insert("config".into(), json!(definition.configs));
+    }
     spec.into()
 }
 
-/// The name itself if Kubernetes allows it. Otherwise one that it does, with a checksum that keeps it apart from others.
+/// Returns the name itself if Kubernetes allows it. Otherwise returns a sanitized name, with a checksum to keep it
+/// unique.
 fn resource_name(name: &str) -> String {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     let is_label = |label: &str| {
@@ -179,6 +240,7 @@ fn resource_name(name: &str) -> String {
         .to_owned()
 }
 
+/// Whether Strimzi can express an ACL's resource type and operation.
 fn is_in_strimzi(acl: &AclBinding) -> bool {
     use AclResourceType as R;
     let has_type = matches!(
@@ -195,45 +257,66 @@ fn pascal_case(name: &str) -> String {
         .collect()
 }
 
-/// A rule for each resource, host and permission.
-fn rules(acls: Vec<AclBinding>, is_strimzi: bool) -> Vec<Value> {
+/// Groups ACLs into one rule for each resource, host and permission, and renders each rule with `render`.
+fn rules(acls: Vec<AclBinding>, render: fn(Rule) -> Value) -> Vec<Value> {
     let mut grouped: BTreeMap<_, Vec<&str>> = BTreeMap::new();
     for AclBinding { pattern, entry } in acls {
-        grouped
-            .entry((pattern, entry.host, entry.permission))
-            .or_default()
-            .push(entry.operation.name());
+        let operations = grouped.entry((pattern, entry.host, entry.permission)).or_default();
+        operations.push(entry.operation.name());
     }
-    let rule = |((pattern, host, permission), operations): (
-        (kt_client::admin::ResourcePattern, String, AclPermission),
-        Vec<&str>,
-    )| {
-        let (kind, name) = (pattern.resource_type.name(), pattern.name);
-        if !is_strimzi {
-            let resource = json!({"type": kind, "pattern": name, "patternType": pattern.pattern_type.name()});
-            return json!({"resource": resource, "type": permission.name(), "operations": operations, "host": host});
-        }
-        let kind = pascal_case(kind);
-        let mut resource = json!({"type": format!("{}{}", kind[..1].to_lowercase(), &kind[1..])});
-        if pattern.resource_type != AclResourceType::Cluster {
-            resource["name"] = name.into();
-        }
-        if pattern.pattern_type == PatternType::Prefixed {
-            resource["patternType"] = "prefix".into();
-        }
-        let mut rule =
-            json!({"resource": resource, "operations": Vec::from_iter(operations.into_iter().map(pascal_case))});
-        if host != "*" {
-            rule["host"] = host.into();
-        }
-        if permission == AclPermission::Deny {
-            rule["type"] = "deny".into();
-        }
-        rule
-    };
-    grouped.into_iter().map(rule).collect()
+
+    grouped
+        .into_iter()
+        .map(|((pattern, host, permission), operations)| {
+            render(Rule {
+                pattern,
+                host,
+                permission,
+                operations,
+            })
+        })
+        .collect()
 }
 
+struct Rule {
+    pattern: ResourcePattern,
+    host: String,
+    permission: AclPermission,
+    operations: Vec<&'static str>,
+}
+
+fn jikkou_rule(rule: Rule) -> Value {
+    let resource = json!({
+        "type": rule.pattern.resource_type.name(),
+        "pattern": rule.pattern.name,
+        "patternType": rule.pattern.pattern_type.name(),
+    });
+    json!({"resource": resource, "type": rule.permission.name(), "operations": rule.operations, "host": rule.host})
+}
+
+/// Fields that have Strimzi's default value are omitted.
+fn strimzi_rule(rule: Rule) -> Value {
+    let kind = pascal_case(rule.pattern.resource_type.name());
+    let mut resource = json!({"type": format!("{}{}", kind[..1].to_lowercase(), &kind[1..])});
+    if rule.pattern.resource_type != AclResourceType::Cluster {
+        resource["name"] = rule.pattern.name.into();
+    }
+    if rule.pattern.pattern_type == PatternType::Prefixed {
+        resource["patternType"] = "prefix".into();
+    }
+
+    let operations: Vec<_> = rule.operations.into_iter().map(pascal_case).collect();
+    let mut rendered = json!({"resource": resource, "operations": operations});
+    if rule.host != "*" {
+        rendered["host"] = rule.host.into();
+    }
+    if rule.permission == AclPermission::Deny {
+        rendered["type"] = "deny".into();
+    }
+    rendered
+}
+
+/// Renders the quotas that a format has `fields` for, and adds a note for each other quota.
 fn quota_fields(
     entity: &QuotaEntity,
     values: &[(String, f64)],
@@ -250,6 +333,7 @@ fn quota_fields(
         };
         notes.push(format!("{thing} is omitted, because no format has it"));
     }
+
     let field = |(field, key): &(&str, &str)| {
         let (_, value) = values.iter().find(|(name, _)| name == key)?;
         Some(((*field).to_owned(), crate::plan::quotas::number(*value)))
@@ -265,6 +349,7 @@ fn jikkou_quota(entity: &QuotaEntity, values: &[(String, f64)], notes: &mut Vec<
         (None, Some(Some(client))) => ("CLIENT", json!({"clientId": client})),
         (None, Some(None)) => ("CLIENTS_DEFAULT", json!({})),
         _ => {
+            // Jikkou has no type for this entity, so all its quotas become notes.
             quota_fields(entity, values, &[], notes);
             return None;
         }

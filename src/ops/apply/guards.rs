@@ -1,4 +1,9 @@
-//! What `kt apply` must not delete or reset, however the cluster differs from the files.
+//! Decides what `kt apply` must not delete or reset, even though the files lack it.
+//!
+//! - A resource may only seem to be missing, because a file was not understood or the path was wrong.
+//! - Pruning the credentials or ACLs with which `kt` connects would lock it out.
+//!
+//! A user overrides most guards by spelling out a resource's exact name in the scope of `--prune`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,9 +21,9 @@ use crate::plan::{ConnectorPart, Edit, Resource, State};
 pub struct Guards {
     /// The names that the scopes of `--prune` spell out.
     named: BTreeSet<(Kind, String)>,
-    /// The configs of topics that are never changed.
+    /// Selects the topic configs that are never changed (`--keep-config`).
     pub kept_configs: Option<Names>,
-    /// The user that `kt` is to the cluster, if the client's properties tell.
+    /// The user as whom `kt` authenticates, if the client's properties reveal it.
     pub login: Option<String>,
 }
 
@@ -28,7 +33,8 @@ impl std::fmt::Debug for Guards {
     }
 }
 
-/// The user that a client with these properties is. Only the brokers know that of a certificate, a ticket or a token.
+/// Returns the user as whom a client with these properties authenticates. Returns `None` for a certificate, a Kerberos
+/// ticket or a token, because only the brokers know which user they map to.
 pub fn login_of(props: &Properties) -> Option<String> {
     let security = Security::from_props(props).ok()?;
     match security.credentials {
@@ -45,9 +51,10 @@ pub fn login_of(props: &Properties) -> Option<String> {
     }
 }
 
-/// The name by which a scope would choose a thing that is deleted whole. `None` for a part of something that stays.
-fn pruned_name(thing: &Resource) -> Option<&str> {
-    match thing {
+/// Returns the name by which a prune scope selects a resource. `None` for a part of something that stays, like a
+/// config.
+fn pruned_name(resource: &Resource) -> Option<&str> {
+    match resource {
         Resource::Topic { topic } => Some(topic),
         Resource::Acl { acl } => Some(user_of(acl)),
         Resource::Quota { entity, .. } => entity.name("user").flatten(),
@@ -67,16 +74,18 @@ pub(super) fn user_of(acl: &AclBinding) -> &str {
 }
 
 impl Guards {
-    /// Notes the alternatives of a regular expression that are plain names: both in `a|b\.c`, and none in `a.*`.
+    /// Records the exact names that a scope's regular expression spells out: two in `a|b\.c`, and none in `a.*`.
     pub fn add_scope(&mut self, kind: Kind, regex: &str) {
         let regex = regex.trim_start_matches('^').trim_end_matches('$');
         let inner = regex.strip_prefix('(').and_then(|rest| rest.strip_suffix(')'));
         let regex = inner.map_or(regex, |inner| inner.trim_start_matches("?:"));
-        // A name that is no plain one equals none in a cluster, or is spelled out all the same.
+
+        // Alternatives with wildcards are recorded too. That is harmless: they match only a name with the same text.
         let plain = |part: &str| part.replace("[.]", ".").replace('\\', "");
         self.named.extend(regex.split('|').map(|part| (kind, plain(part))));
     }
 
+    /// Whether a scope spells out this exact name.
     pub(super) fn names(&self, kind: Kind, name: &str) -> bool {
         self.named.contains(&(kind, name.to_owned()))
     }
@@ -85,23 +94,24 @@ impl Guards {
         self.kept_configs.as_ref().is_some_and(|keeps| keeps(key))
     }
 
-    /// Whether `kt` has logged in as this user, who is not named.
+    /// Whether a user must not be pruned, because `kt` authenticates as that user and no scope spells out the name.
     pub(super) fn spares_user(&self, user: &str) -> bool {
         self.login.as_deref() == Some(user) && !self.names(Kind::Users, user)
     }
 
-    /// Whether an ACL may be the one that lets `kt` change ACLs, and so take a mistake back.
+    /// Whether an ACL must not be pruned, because `kt` may need it to change ACLs, and so to undo a mistake.
     pub(super) fn spares_acl(&self, acl: &AclBinding) -> bool {
-        let (entry, user) = (&acl.entry, user_of(acl));
+        let entry = &acl.entry;
+        let user = user_of(acl);
         let lets_alter = acl.pattern.resource_type == AclResourceType::Cluster
             && entry.permission == AclPermission::Allow
             && matches!(entry.operation, AclOperation::Alter | AclOperation::All);
-        let may_be_own = user == "*" || self.login.is_none() || !entry.principal.starts_with("User:");
-        lets_alter && may_be_own && !self.names(Kind::Users, user)
+        let may_apply_to_kt = user == "*" || self.login.is_none() || !entry.principal.starts_with("User:");
+        lets_alter && may_apply_to_kt && !self.names(Kind::Users, user)
     }
 
-    /// Refuses to delete or reset what may be missing only because a file was not understood, or is not there.
-    pub fn objections(&self, wanted: &DesiredState, edits: &[Edit]) -> Vec<Fault> {
+    /// Returns faults for removals that may only be due to a file that was not understood, or to a wrong path.
+    pub fn objections(&self, desired: &DesiredState, edits: &[Edit]) -> Vec<Fault> {
         let mut removed: BTreeMap<Kind, Vec<&Resource>> = BTreeMap::new();
         let is_removal = |edit: &&Edit| edit.after == State::Absent && edit.is_change();
         for Edit { thing, .. } in edits.iter().filter(is_removal) {
@@ -109,20 +119,24 @@ impl Guards {
                 removed.entry(Kind::of(thing)).or_default().push(thing);
             }
         }
+
         let mut faults = Vec::new();
-        for (kind, things) in removed {
-            let doubts = wanted.reach.doubts.iter().filter(|doubt| doubt.kinds.contains(&kind));
-            let files = BTreeSet::from_iter(doubts.map(|doubt| doubt.place.file.display().to_string()));
-            let mut unnamed = things.clone();
-            unnamed.retain(|thing| pruned_name(thing).is_some_and(|name| !self.names(kind, name)));
+        for (kind, resources) in removed {
+            let doubts = desired.reach.doubts.iter().filter(|doubt| doubt.kinds.contains(&kind));
+            let files: BTreeSet<_> = doubts.map(|doubt| doubt.place.file.display().to_string()).collect();
+            let files: Vec<_> = files.into_iter().collect();
+
+            let mut unnamed = resources.clone();
+            unnamed.retain(|resource| pruned_name(resource).is_some_and(|name| !self.names(kind, name)));
+
             let option = kind.name();
             if !files.is_empty() {
                 faults.push(Fault(format!(
                     "kt deletes and resets no {option} while it does not understand {}, and this would remove {}",
-                    brief(&Vec::from_iter(files)),
-                    brief(&things)
+                    brief(&files),
+                    brief(&resources)
                 )));
-            } else if !wanted.speaks_of(kind) && !unnamed.is_empty() {
+            } else if !desired.speaks_of(kind) && !unnamed.is_empty() {
                 faults.push(Fault(format!(
                     "the files define no {option}, so --prune would delete all in its scope: {}; check the path, or \
                      spell out their names, as in --{option} 'a|b'",

@@ -1,5 +1,13 @@
-//! Topics, users, schemas and connectors as files: `files` reads what is wanted, `drift` finds how a cluster differs from that, and
-//! `export` writes the files for a cluster. `guards` says what must not be deleted, and `saved` is a plan as a file.
+//! The engine of `kt apply` and `kt export`: topics, users, schemas and connectors, declared in files (GitOps).
+//!
+//! Read the modules in this order:
+//!
+//! 1. [`files`] reads the formats of Strimzi, Jikkou and topicctl into one [`desired_state::DesiredState`].
+//! 2. [`drift`] compares that with a cluster, and returns plans. `schemas` does the same for a schema registry.
+//! 3. `guards` and `state_topics` decide what must not be deleted, even if the files lack it.
+//! 4. `work` orders the plans and the replica moves, and `saved` stores their edits as a file for review.
+//!
+//! [`export`] goes the other way, and writes the files for an existing cluster.
 
 pub mod desired_state;
 pub mod drift;
@@ -28,7 +36,7 @@ use kt_formats::wire::ErrorCode;
 
 use crate::Names;
 
-/// Where a file says something.
+/// A position in a file, for messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
     pub file: Arc<Path>,
@@ -45,7 +53,7 @@ impl fmt::Display for Place {
     }
 }
 
-/// What is wrong, with its place and what to do.
+/// An error in the files. Its text has the position, the problem, and what to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault(pub String);
 
@@ -57,7 +65,7 @@ impl Place {
         Fault(format!("{self}: {what}"))
     }
 
-    /// For a fault that a shell command remedies. `example` is that command in quotes.
+    /// Like [`Place::fault`], for a problem that a shell command solves. `example` is that command in quotes.
     pub(crate) fn fault_with_example(&self, what: impl fmt::Display, example: &str) -> Fault {
         // The commands work on files, so they are no help in a form.
         if self.is_pasted() {
@@ -80,12 +88,12 @@ impl fmt::Display for Fault {
 
 impl std::error::Error for Fault {}
 
-/// What is exported or pruned. `None` is nothing.
+/// Selects by name what is exported or pruned. A field that is `None` selects nothing.
 #[derive(Default)]
 pub struct Scope {
     /// Never includes topics that begin with `_`, which are those of Kafka and its services.
     pub topics: Option<Names>,
-    /// Their ACLs, quotas and passwords.
+    /// Selects the ACLs, quotas and passwords of users.
     pub users: Option<Names>,
     pub subjects: Option<Names>,
 }
@@ -98,11 +106,11 @@ impl fmt::Debug for Scope {
 
 impl Scope {
     fn has_topic(&self, name: &str) -> bool {
-        !name.starts_with('_') && self.topics.as_ref().is_some_and(|has| has(name))
+        !name.starts_with('_') && self.topics.as_ref().is_some_and(|is_selected| is_selected(name))
     }
 
     fn has_user(&self, name: &str) -> bool {
-        self.users.as_ref().is_some_and(|has| has(name))
+        self.users.as_ref().is_some_and(|is_selected| is_selected(name))
     }
 
     fn has_principal(&self, principal: &str) -> bool {
@@ -110,15 +118,16 @@ impl Scope {
     }
 }
 
-/// What files and scopes call a principal.
+/// Returns the name that files and scopes use for a principal, which is without `User:`.
 fn user_name(principal: &str) -> &str {
     principal.strip_prefix("User:").unwrap_or(principal)
 }
 
-/// A cluster without an authorizer has no ACLs, and one that is too old has no quotas or passwords to show.
-fn or_none<T: Default>(answer: Result<T, ApiError>) -> Result<T, ApiError> {
-    match answer {
+/// Treats a missing feature as an empty list. A cluster without an authorizer has no ACLs, and an old cluster cannot
+/// describe quotas or passwords.
+fn or_none<T: Default>(response: Result<T, ApiError>) -> Result<T, ApiError> {
+    match response {
         Err(e) if matches!(e.code, ErrorCode::SECURITY_DISABLED | ErrorCode::UNSUPPORTED_VERSION) => Ok(T::default()),
-        answer => answer,
+        response => response,
     }
 }

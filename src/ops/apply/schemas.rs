@@ -1,4 +1,7 @@
-//! How a schema registry differs from the files, and its subjects as Jikkou's resources. The calls block.
+//! Compares a schema registry with the files, and exports its subjects as Jikkou resources. All calls block.
+//!
+//! Schemas can refer to versions of other subjects. So referenced schemas are registered first and deleted last, and
+//! the version numbers in the files are translated to those that the registry assigns.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -32,16 +35,18 @@ enum Action {
         references: Vec<(String, String, i64)>,
         normalize: bool,
     },
-    /// Softly, so that records stay readable.
+    /// A soft delete, so that existing records stay readable.
     Delete,
 }
 
-/// The level under which a subject takes any schema.
+/// The compatibility level that accepts any schema.
 const UNCHECKED: &str = "NONE";
 
 impl Step {
+    /// Makes the change, unless the subject has changed since the step was planned.
+    ///
     /// # Errors
-    /// The subject has changed since the step was planned, or the registry refuses or does not answer.
+    /// The subject has changed since the step was planned, or the registry refuses or does not respond.
     pub fn apply(&self, registry: &Client) -> Result<(), ClientError> {
         if let Some(difference) = self.difference(registry)? {
             return Err(ClientError::Refused {
@@ -84,10 +89,11 @@ impl Step {
         Ok(stale::differences(std::slice::from_ref(&self.edit), &[now]).pop())
     }
 
-    /// What has changed since these steps were planned. A later step of a thing builds on its first.
+    /// Describes what has changed since these steps were planned. Only the first step of each resource is checked,
+    /// because later steps expect its result.
     ///
     /// # Errors
-    /// The registry does not answer.
+    /// The registry does not respond.
     #[doc(hidden)]
     pub fn differences_of_all(steps: &[Self], registry: &Client) -> Result<Vec<String>, ClientError> {
         let mut seen = HashSet::new();
@@ -122,10 +128,10 @@ fn version_state(version: Option<i64>) -> State {
     State::of(version.map(|version| format!("version {version}")))
 }
 
-/// What registering a schema does, or `None` if the subject has it already.
+/// Returns the edit that registering a schema would make, or `None` if the subject has that schema already.
 ///
 /// # Errors
-/// The registry does not answer.
+/// The registry does not respond.
 pub fn registration(
     registry: &Client,
     subject: &str,
@@ -142,7 +148,7 @@ pub fn registration(
     match registry.look_up(subject, schema, normalize) {
         Ok(_) => Ok(None),
         Err(e @ (ClientError::Unreachable { .. } | ClientError::Credentials { .. })) => Err(e),
-        // It may also refer to a version that is still to come.
+        // The lookup also fails if the schema refers to a version that has not been registered yet.
         Err(_) => Ok(Some(Edit::new(
             Resource::other("schema", subject),
             Some(version_state(Some(latest.version))),
@@ -151,13 +157,13 @@ pub fn registration(
     }
 }
 
-/// The steps in their order, and the schemas that the registry would refuse. Only reads.
+/// Returns the steps in order, and a fault for each schema that the registry would reject. Changes nothing.
 ///
 /// # Errors
-/// The registry does not answer.
+/// The registry does not respond.
 pub fn find(
     registry: &Client,
-    wanted: &DesiredState,
+    desired: &DesiredState,
     prune: Option<&Names>,
 ) -> Result<(Vec<Step>, Vec<Fault>), ClientError> {
     let mut finder = Finder {
@@ -166,20 +172,53 @@ pub fn find(
         faults: Vec::new(),
         numbers: BTreeMap::new(),
     };
+    let ordered = referred_first(schemas_in(desired));
+
+    let mut remaining_versions: BTreeMap<&str, usize> = BTreeMap::new();
+    for schema in &ordered {
+        *remaining_versions.entry(schema.name).or_default() += 1;
+    }
+
+    let mut started_subjects = BTreeSet::new();
+    for schema in &ordered {
+        let name = schema.name;
+        let (_, newest) = &desired.subjects[name];
+        let level = newest.compatibility.as_deref();
+
+        let remaining = remaining_versions.entry(name).or_default();
+        *remaining -= 1;
+        let is_last_version = *remaining == 0;
+
+        if started_subjects.insert(name) {
+            // The versions of a new subject are registered without compatibility checks. An export omits some
+            // versions, and those may be what made the others compatible.
+            let restores_history = !is_last_version && level.is_some() && latest(registry, name)?.is_none();
+            finder.set_level(name, if restores_history { Some(UNCHECKED) } else { level })?;
+        }
+        finder.register(schema)?;
+        if is_last_version {
+            finder.set_level(name, level)?;
+        }
+    }
+
+    let Finder { mut steps, faults, .. } = finder;
+    if let Some(is_in_scope) = prune {
+        steps.extend(prune_steps(registry, desired, is_in_scope)?);
+    }
+    Ok((steps, faults))
+}
+
+/// Lists the schemas in the files: the numbered versions of each subject, or else its only schema.
+fn schemas_in(desired: &DesiredState) -> Vec<Schema<'_>> {
     let mut schemas = Vec::new();
-    for (name, (place, subject)) in &wanted.subjects {
-        let numbered = wanted
+
+    for (name, (place, subject)) in &desired.subjects {
+        let mut numbered = desired
             .reach
             .versions
-            .range((name.clone(), 0)..=(name.clone(), i64::MAX));
-        let before = schemas.len();
-        schemas.extend(numbered.map(|((_, number), (place, subject))| Schema {
-            name,
-            number: Some(*number),
-            place,
-            subject,
-        }));
-        if schemas.len() == before {
+            .range((name.clone(), 0)..=(name.clone(), i64::MAX))
+            .peekable();
+        if numbered.peek().is_none() {
             schemas.push(Schema {
                 name,
                 number: None,
@@ -187,104 +226,102 @@ pub fn find(
                 subject,
             });
         }
-    }
-    let ordered = referred_first(schemas);
-    let mut left: BTreeMap<&str, usize> = BTreeMap::new();
-    ordered
-        .iter()
-        .for_each(|schema| *left.entry(schema.name).or_default() += 1);
-    let mut begun = BTreeSet::new();
-    for schema in &ordered {
-        let (name, level) = (schema.name, wanted.subjects[schema.name].1.compatibility.as_deref());
-        let later = left.entry(name).or_default();
-        *later -= 1;
-        if begun.insert(name) {
-            // The versions that an export leaves out may be what made the others compatible.
-            let is_history = *later > 0 && level.is_some() && latest(registry, name)?.is_none();
-            finder.set_level(name, if is_history { Some(UNCHECKED) } else { level })?;
-        }
-        finder.register(schema)?;
-        if *later == 0 {
-            finder.set_level(name, level)?;
+        for ((_, number), (place, subject)) in numbered {
+            schemas.push(Schema {
+                name,
+                number: Some(*number),
+                place,
+                subject,
+            });
         }
     }
-    let Finder { mut steps, faults, .. } = finder;
-    if let Some(is_in_scope) = prune {
-        let mut unwanted = registry.latest(false)?;
-        let is_kept =
-            |name: &String| wanted.subjects.contains_key(name) || wanted.reach.unmanaged_subjects.contains(name);
-        unwanted.retain(|latest| is_in_scope(&latest.subject) && !is_kept(&latest.subject));
-        steps.extend(referring_first(unwanted).into_iter().map(|latest| Step {
-            edit: Edit::new(
-                Resource::other("schema", &latest.subject),
-                Some(version_state(Some(latest.version))),
-                State::Absent,
-            ),
-            subject: latest.subject,
-            action: Action::Delete,
-        }));
-    }
-    Ok((steps, faults))
+    schemas
 }
 
-/// Takes those that need not wait for another, again and again. `waits` tells that for each of those that are left. Those
-/// that wait for each other in a circle come last, for the registry to refuse.
-fn in_turns<T>(mut open: Vec<T>, waits: impl Fn(&[T]) -> Vec<bool>) -> Vec<T> {
+/// Returns the steps that delete the subjects in scope which the files lack.
+fn prune_steps(registry: &Client, desired: &DesiredState, is_in_scope: &Names) -> Result<Vec<Step>, ClientError> {
+    let is_kept =
+        |name: &String| desired.subjects.contains_key(name) || desired.reach.unmanaged_subjects.contains(name);
+    let mut pruned = registry.latest(false)?;
+    pruned.retain(|latest| is_in_scope(&latest.subject) && !is_kept(&latest.subject));
+
+    let steps = referring_first(pruned).into_iter().map(|latest| Step {
+        edit: Edit::new(
+            Resource::other("schema", &latest.subject),
+            Some(version_state(Some(latest.version))),
+            State::Absent,
+        ),
+        subject: latest.subject,
+        action: Action::Delete,
+    });
+    Ok(steps.collect())
+}
+
+/// Sorts items so that each comes after those that it depends on. `waits` returns for each remaining item whether it
+/// depends on another remaining item. Items in a cycle come last, and the registry will reject them.
+fn sort_by_dependencies<T>(mut remaining: Vec<T>, waits: impl Fn(&[T]) -> Vec<bool>) -> Vec<T> {
     let mut ordered = Vec::new();
     loop {
-        let waiting = waits(&open);
+        let waiting = waits(&remaining);
         if !waiting.contains(&false) {
-            ordered.extend(open);
+            ordered.extend(remaining);
             return ordered;
         }
-        for (one, has_to_wait) in std::mem::take(&mut open).into_iter().zip(waiting) {
-            match has_to_wait {
-                true => open.push(one),
-                false => ordered.push(one),
+
+        for (item, has_to_wait) in std::mem::take(&mut remaining).into_iter().zip(waiting) {
+            if has_to_wait {
+                remaining.push(item);
+            } else {
+                ordered.push(item);
             }
         }
     }
 }
 
-/// A subject can be deleted only after those that refer to it. Where no latest version tells, the youngest goes first.
-fn referring_first(mut all: Vec<Version>) -> Vec<Version> {
-    all.sort_by_key(|latest| std::cmp::Reverse(latest.id));
-    in_turns(all, |open| {
+/// Orders subjects for deletion: a subject can be deleted only after those that refer to it. Where the references of
+/// the latest versions do not decide, the newest schema goes first.
+fn referring_first(mut subjects: Vec<Version>) -> Vec<Version> {
+    subjects.sort_by_key(|latest| std::cmp::Reverse(latest.id));
+    sort_by_dependencies(subjects, |remaining| {
         let mut referred = HashSet::new();
-        for latest in open {
+        for latest in remaining {
             let subjects = latest.schema.references.iter().map(|reference| &reference.subject);
             referred.extend(subjects.filter(|subject| **subject != latest.subject));
         }
-        open.iter().map(|latest| referred.contains(&latest.subject)).collect()
+        remaining
+            .iter()
+            .map(|latest| referred.contains(&latest.subject))
+            .collect()
     })
 }
 
-/// Says of each subject whose schema in the files is not its latest that there is a later one. No step changes that.
+/// Returns a sentence for each subject whose schema in the files is an old version in the registry. No step fixes that.
 ///
 /// # Errors
-/// The registry does not answer.
+/// The registry does not respond.
 #[doc(hidden)]
-pub fn overtaken(registry: &Client, wanted: &DesiredState, steps: &[Step]) -> Result<Vec<String>, ClientError> {
+pub fn overtaken(registry: &Client, desired: &DesiredState, steps: &[Step]) -> Result<Vec<String>, ClientError> {
     let registered = steps
         .iter()
         .filter(|step| matches!(step.action, Action::Register { .. }));
-    let mut passed = HashSet::<&String>::from_iter(registered.map(|step| &step.subject));
-    // An export may have of a subject only the version that another refers to.
-    passed.extend(wanted.reach.versions.keys().map(|(name, _)| name));
-    let mut all = Vec::new();
-    for (name, (place, subject)) in wanted.subjects.iter().filter(|(name, _)| !passed.contains(name)) {
-        // Its references may have other numbers here.
+    let mut skipped: HashSet<&String> = registered.map(|step| &step.subject).collect();
+    // An export may contain only an old version of a subject, because another schema refers to that version.
+    skipped.extend(desired.reach.versions.keys().map(|(name, _)| name));
+
+    let mut outdated = Vec::new();
+    for (name, (place, subject)) in desired.subjects.iter().filter(|(name, _)| !skipped.contains(name)) {
+        // The lookup can fail because the schema's references have other version numbers in this registry.
         let Ok(found) = registry.look_up(name, &text_of(subject), subject.normalize) else {
             continue;
         };
         if let Some(latest) = latest(registry, name)?.filter(|latest| *latest > found.version) {
-            all.push(format!(
+            outdated.push(format!(
                 "{place}: this is version {} of subject {name}, but the latest is {latest}",
                 found.version
             ));
         }
     }
-    Ok(all)
+    Ok(outdated)
 }
 
 fn text_of(subject: &Subject) -> SchemaText {
@@ -306,7 +343,7 @@ fn text_of(subject: &Subject) -> SchemaText {
 #[derive(Clone, Copy)]
 struct Schema<'a> {
     name: &'a str,
-    /// What references in the files call it, if it says.
+    /// The version number by which other files refer to this schema, if it has the annotation.
     number: Option<i64>,
     place: &'a Place,
     subject: &'a Subject,
@@ -318,14 +355,16 @@ impl Schema<'_> {
             return other.number < self.number;
         }
         let mut references = self.subject.references.iter();
-        references.any(|(_, subject, version)| subject == other.name && other.number.is_none_or(|n| n == *version))
+        references
+            .any(|(_, subject, version)| subject == other.name && other.number.is_none_or(|number| number == *version))
     }
 }
 
-fn referred_first(all: Vec<Schema<'_>>) -> Vec<Schema<'_>> {
-    in_turns(all, |open| {
+/// Orders schemas for registration: each comes after its earlier versions, and after the schemas that it refers to.
+fn referred_first(schemas: Vec<Schema<'_>>) -> Vec<Schema<'_>> {
+    sort_by_dependencies(schemas, |remaining| {
         let mut by_name: BTreeMap<&str, Vec<&Schema<'_>>> = BTreeMap::new();
-        for schema in open {
+        for schema in remaining {
             by_name.entry(schema.name).or_default().push(schema);
         }
         let waits = |schema: &Schema<'_>| {
@@ -333,10 +372,11 @@ fn referred_first(all: Vec<Schema<'_>>) -> Vec<Schema<'_>> {
             let related = referred.chain([schema.name]).filter_map(|name| by_name.get(name));
             related.flatten().any(|other| schema.comes_after(other))
         };
-        open.iter().map(waits).collect()
+        remaining.iter().map(waits).collect()
     })
 }
 
+/// Collects the steps and faults while the schemas are compared in order.
 struct Finder<'a> {
     registry: &'a Client,
     steps: Vec<Step>,
@@ -346,68 +386,68 @@ struct Finder<'a> {
 }
 
 impl Finder<'_> {
-    fn last_step(&self, thing: &Resource) -> Option<&Step> {
-        self.steps.iter().rfind(|step| step.edit.thing == *thing)
+    fn last_step(&self, resource: &Resource) -> Option<&Step> {
+        self.steps.iter().rfind(|step| step.edit.thing == *resource)
     }
 
-    fn set_level(&mut self, name: &str, wanted: Option<&str>) -> Result<(), ClientError> {
-        let Some(wanted) = wanted else { return Ok(()) };
+    /// Adds a step that sets a subject's compatibility level, unless it has that level after the steps so far.
+    fn set_level(&mut self, name: &str, desired: Option<&str>) -> Result<(), ClientError> {
+        let Some(desired) = desired else { return Ok(()) };
         let before = match self.last_step(&Resource::other("compatibility", name)) {
             Some(earlier) => earlier.edit.after.clone(),
             None => level(self.registry, name)?,
         };
-        self.steps
-            .extend(Some(Step::set_level(name, before, wanted)).filter(|step| step.edit.is_change()));
+
+        let step = Step::set_level(name, before, desired);
+        if step.edit.is_change() {
+            self.steps.push(step);
+        }
         Ok(())
     }
 
-    fn register(
-        &mut self,
-        Schema {
+    /// Adds a step that registers a schema, unless its subject has that schema already.
+    fn register(&mut self, in_files: &Schema<'_>) -> Result<(), ClientError> {
+        let Schema {
             name,
             number,
             place,
             subject,
-        }: &Schema<'_>,
-    ) -> Result<(), ClientError> {
-        let (registry, mut subject) = (self.registry, (*subject).clone());
-        for (_, other, version) in &mut subject.references {
-            *version = self
-                .numbers
-                .get(&(other.clone(), *version))
-                .copied()
-                .unwrap_or(*version);
+        } = *in_files;
+        let registry = self.registry;
+
+        // The references get the version numbers of the registry in place of those in the files.
+        let mut subject = subject.clone();
+        for (_, referred_subject, version) in &mut subject.references {
+            if let Some(&in_registry) = self.numbers.get(&(referred_subject.clone(), *version)) {
+                *version = in_registry;
+            }
         }
         let schema = text_of(&subject);
-        let key = number.map(|number| ((*name).to_owned(), number));
+
         let Some(mut edit) = registration(registry, name, &schema, subject.normalize)? else {
-            if let Some(key) = key {
-                self.numbers
-                    .insert(key, registry.look_up(name, &schema, subject.normalize)?.version);
+            if let Some(number) = number {
+                let existing = registry.look_up(name, &schema, subject.normalize)?;
+                self.numbers.insert((name.to_owned(), number), existing.version);
             }
             return Ok(());
         };
-        let changes = |subject: &str| self.steps.iter().any(|step| step.subject == subject);
-        // The registry can judge it only once what it depends on is there.
-        if !subject.references.iter().any(|(_, other, _)| changes(other)) {
-            let why = match registry.parse(name, &schema) {
-                Err(e) => Some(e.to_string()),
-                Ok(_) if edit.before == State::Absent || changes(name) => None,
-                Ok(_) => registry
-                    .incompatibilities(name, None, &schema)?
-                    .map(|why| format!("the schema is not compatible: {}", why.join("; "))),
-            };
-            self.faults.extend(why.map(|why| place.fault(why)));
+
+        if let Some(why) = self.predict_rejection(name, &schema, &edit)? {
+            self.faults.push(place.fault(why));
         }
-        if let Some(key) = key {
-            // The number of a version that was deleted is not used again.
-            let taken = registry.highest_version(name)?;
+
+        if let Some(number) = number {
+            // The registry never reuses a number, not even that of a deleted version.
+            let highest = registry.highest_version(name)?;
             let planned = self.steps.iter().filter(|step| step.edit.thing == edit.thing).count() as i64;
-            self.numbers.insert(key, taken + planned + 1);
+            self.numbers.insert((name.to_owned(), number), highest + planned + 1);
+
             if planned > 0 {
-                (edit.before, edit.after) = (version_state(Some(taken + planned)), State::Is("a new version".into()));
+                edit.before = version_state(Some(highest + planned));
+                edit.after = State::Is("a new version".into());
             }
         }
+
         let Subject {
             kind,
             text,
@@ -417,7 +457,7 @@ impl Finder<'_> {
         } = subject;
         self.steps.push(Step {
             edit,
-            subject: (*name).to_owned(),
+            subject: name.to_owned(),
             action: Action::Register {
                 kind,
                 text,
@@ -427,32 +467,55 @@ impl Finder<'_> {
         });
         Ok(())
     }
+
+    /// Returns why the registry would reject a schema. What depends on an earlier step cannot be checked yet.
+    fn predict_rejection(&self, name: &str, schema: &SchemaText, edit: &Edit) -> Result<Option<String>, ClientError> {
+        let has_step = |subject: &str| self.steps.iter().any(|step| step.subject == subject);
+        if schema.references.iter().any(|reference| has_step(&reference.subject)) {
+            return Ok(None);
+        }
+
+        if let Err(e) = self.registry.parse(name, schema) {
+            return Ok(Some(e.to_string()));
+        }
+        if edit.before == State::Absent || has_step(name) {
+            return Ok(None);
+        }
+
+        let reasons = self.registry.incompatibilities(name, None, schema)?;
+        Ok(reasons.map(|why| format!("the schema is not compatible: {}", why.join("; "))))
+    }
 }
 
-/// The latest version of each subject in scope, and every version that these refer to.
+/// Exports the latest version of each subject in scope, and every version that these refer to.
 ///
 /// # Errors
-/// The registry does not answer.
+/// The registry does not respond.
 pub fn export(registry: &Client, is_in_scope: &Names) -> Result<Vec<Value>, ClientError> {
-    /// The level of a registry that nobody has set one in.
+    /// The compatibility level of a registry in which none has been set.
     const DEFAULT_LEVEL: &str = "BACKWARD";
     let global = registry.setting(Setting::Compatibility, None)?;
-    let mut open = registry.latest(false)?;
-    open.retain(|latest| is_in_scope(&latest.subject));
-    let (mut all, mut referred) = (BTreeMap::new(), BTreeSet::new());
-    while let Some(one) = open.pop() {
-        for Reference { subject, version, .. } in &one.schema.references {
+    let mut remaining = registry.latest(false)?;
+    remaining.retain(|latest| is_in_scope(&latest.subject));
+
+    let mut schemas = BTreeMap::new();
+    let mut referred = BTreeSet::new();
+    while let Some(exported) = remaining.pop() {
+        for Reference { subject, version, .. } in &exported.schema.references {
             if referred.insert((subject.clone(), *version)) {
-                open.push(registry.version(subject, &version.to_string())?);
+                remaining.push(registry.version(subject, &version.to_string())?);
             }
         }
-        all.insert((one.subject, one.version), one.schema);
+        schemas.insert((exported.subject, exported.version), exported.schema);
     }
-    let numbered = BTreeSet::from_iter(referred.iter().map(|(subject, _)| subject));
+
+    // The versions of a referenced subject are annotated with their numbers, so that the references can be resolved.
+    let numbered: BTreeSet<_> = referred.iter().map(|(subject, _)| subject).collect();
     let mut documents = Vec::new();
-    for ((subject, version), schema) in all {
+    for ((subject, version), schema) in schemas {
         let mut spec = json!({"schemaType": schema.kind.to_string(), "schema": schema.text});
         let mut metadata = json!({"name": subject});
+
         let level = registry.setting(Setting::Compatibility, Some(&subject))?;
         if level != global || level != DEFAULT_LEVEL || numbered.contains(&subject) {
             spec["compatibilityLevel"] = level.into();
@@ -461,9 +524,9 @@ pub fn export(registry: &Client, is_in_scope: &Names) -> Result<Vec<Value>, Clie
             metadata["annotations"] = json!({VERSION_ANNOTATION: version.to_string()});
         }
         if !schema.references.is_empty() {
-            let reference = |r: &Reference| json!({"name": r.name, "subject": r.subject, "version": r.version});
-            spec["references"] = schema.references.iter().map(reference).collect();
+            spec["references"] = schema.references.iter().map(reference_json).collect();
         }
+
         documents.push(json!({
             "apiVersion": "schemaregistry.jikkou.io/v1",
             "kind": "SchemaRegistrySubject",
@@ -472,4 +535,8 @@ pub fn export(registry: &Client, is_in_scope: &Names) -> Result<Vec<Value>, Clie
         }));
     }
     Ok(documents)
+}
+
+fn reference_json(reference: &Reference) -> Value {
+    json!({"name": reference.name, "subject": reference.subject, "version": reference.version})
 }

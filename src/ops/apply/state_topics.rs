@@ -1,4 +1,7 @@
-//! The topics in which Kafka Connect and Kafka Streams keep their state. No file defines them, and they cannot be rebuilt.
+//! Recognizes the topics in which Kafka Connect and Kafka Streams keep their state.
+//!
+//! No file defines these topics, and they cannot be rebuilt, so `--prune` must not delete them. Kafka does not mark
+//! them, so they are recognized by their names, their first keys, and the groups in the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +22,7 @@ const STREAMS_ENDINGS: [&str; 4] = [
     "-subscription-registration-topic",
     "-subscription-response-topic",
 ];
-/// How the keys in the topics of configs, statuses and offsets begin.
+/// The prefixes of the record keys in Connect's config, status and offset topics.
 const CONNECT_KEYS: [&str; 13] = [
     "connector-",
     "task-",
@@ -35,10 +38,11 @@ const CONNECT_KEYS: [&str; 13] = [
     "[\"",
     "{\"schema\":null,\"payload\":[\"",
 ];
-/// What workers give their topics of configs, statuses and offsets by default.
+/// The default partition counts of Connect's config, status and offset topics.
 const CONNECT_PARTITIONS: [usize; 3] = [1, 5, 25];
 
-/// Those of these topics that hold state, each with whose it is. What cannot be looked at counts if it may be such a topic.
+/// Returns the topics among `names` that hold state, each with a description of its owner. If groups are hidden from
+/// this user, a topic counts as soon as it may be such a topic.
 ///
 /// # Errors
 /// The groups cannot be listed, or the topics cannot be described.
@@ -48,57 +52,81 @@ pub async fn among(admin: &Admin, names: &[String]) -> Result<BTreeMap<String, &
     }
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
     let may_lack_groups = !listed.errors.is_empty() || Visibility::of(admin).await?.lacks_groups;
-    let groups = BTreeSet::from_iter(listed.groups.iter().map(|group| group.group_id.as_str()));
+    let groups: BTreeSet<&str> = listed.groups.iter().map(|group| group.group_id.as_str()).collect();
+
     let mut found = BTreeMap::new();
-    for name in names
-        .iter()
-        .filter(|name| STREAMS_ENDINGS.iter().any(|ending| name.ends_with(ending)))
-    {
-        let has_group = name.match_indices('-').any(|(at, _)| groups.contains(&name[..at]));
+    for name in names {
+        if !STREAMS_ENDINGS.iter().any(|ending| name.ends_with(ending)) {
+            continue;
+        }
+
+        // The application id is both the prefix of the topic and the name of the group.
+        let has_group = name.match_indices('-').any(|(dash, _)| groups.contains(&name[..dash]));
         if has_group || may_lack_groups {
             found.insert(name.clone(), STREAMS);
         }
     }
+
     let has_workers = may_lack_groups || listed.groups.iter().any(|group| group.protocol == "connect");
-    for name in of_connect(admin, names, has_workers).await? {
+    for name in connect_topics(admin, names, has_workers).await? {
         found.entry(name).or_insert(CONNECT);
     }
     Ok(found)
 }
 
-/// Workers may call their topics anything, so the first records decide where there are any.
-async fn of_connect(admin: &Admin, names: &[String], has_workers: bool) -> Result<Vec<String>, ApiError> {
-    let mut compacted = BTreeMap::new();
+/// Returns the state topics of Kafka Connect among `names`. They are always compacted, but may have any name. So the
+/// keys of their first records decide, and names and partition counts only if no record can be read.
+async fn connect_topics(admin: &Admin, names: &[String], has_workers: bool) -> Result<Vec<String>, ApiError> {
+    let mut partition_counts = BTreeMap::new();
     for (name, definition) in names.iter().zip(definitions(admin, names).await) {
-        let is_compacted = |policy: &String| policy.trim() == "compact";
-        if let Some(topic) = definition?.filter(|topic| topic.configs.get("cleanup.policy").is_some_and(is_compacted)) {
-            compacted.insert(name.as_str(), topic.partition_count());
+        if let Some(topic) = definition?
+            && topic
+                .configs
+                .get("cleanup.policy")
+                .is_some_and(|policy| policy.trim() == "compact")
+        {
+            partition_counts.insert(name.as_str(), topic.partition_count());
         }
     }
-    let starts =
-        |(name, count): (&&str, &usize)| Vec::from_iter((0..).take(*count).map(|n| (TopicPartition::new(*name, n), 0)));
-    let starts = Vec::from_iter(compacted.iter().flat_map(starts));
-    let prompt = admin.with_timeout(admin.timeout().min(crate::health::answer_limit(admin)));
-    let mut by_keys: BTreeMap<String, bool> = BTreeMap::new();
-    for (tp, ahead) in prompt.look_ahead(&starts, IsolationLevel::ReadUncommitted).await {
-        if let Ok(Ahead::Record { key, .. }) = ahead {
-            let key = key.unwrap_or_default();
-            let fits = CONNECT_KEYS.iter().any(|start| key.starts_with(start.as_bytes()));
-            *by_keys.entry(tp.topic.to_string()).or_insert(true) &= fits;
-        }
-    }
-    let is_state = |(name, partitions): &(&str, usize)| {
+    let has_connect_keys = check_first_keys(admin, &partition_counts).await;
+
+    let mut state_topics = Vec::new();
+    for (name, partition_count) in partition_counts {
         let lower = name.to_lowercase();
-        let has_role = ["config", "offset", "status"].iter().any(|role| lower.contains(role));
-        match by_keys.get(*name) {
-            Some(fits) => *fits && (has_workers || has_role),
-            None if has_workers => has_role || CONNECT_PARTITIONS.contains(partitions),
-            None => has_role && lower.contains("connect"),
+        let has_role_in_name = ["config", "offset", "status"].iter().any(|role| lower.contains(role));
+
+        let is_state = match has_connect_keys.get(name) {
+            Some(&keys_match) => keys_match && (has_workers || has_role_in_name),
+            None if has_workers => has_role_in_name || CONNECT_PARTITIONS.contains(&partition_count),
+            None => has_role_in_name && lower.contains("connect"),
+        };
+        if is_state {
+            state_topics.push(name.to_owned());
         }
-    };
-    Ok(compacted
-        .into_iter()
-        .filter(is_state)
-        .map(|(name, _)| name.to_owned())
-        .collect())
+    }
+    Ok(state_topics)
+}
+
+/// Reads the first record of each partition, and returns for each topic whether all these keys look like Connect's.
+/// A topic of which no record could be read is missing from the result.
+async fn check_first_keys(admin: &Admin, partition_counts: &BTreeMap<&str, usize>) -> BTreeMap<String, bool> {
+    let mut start_offsets = Vec::new();
+    for (name, count) in partition_counts {
+        start_offsets.extend(
+            (0..)
+                .take(*count)
+                .map(|partition| (TopicPartition::new(*name, partition), 0)),
+        );
+    }
+
+    let admin = admin.with_timeout(admin.timeout().min(crate::health::answer_limit(admin)));
+    let mut has_connect_keys = BTreeMap::new();
+    for (partition, first) in admin.look_ahead(&start_offsets, IsolationLevel::ReadUncommitted).await {
+        if let Ok(Ahead::Record { key, .. }) = first {
+            let key = key.unwrap_or_default();
+            let is_connect_key = CONNECT_KEYS.iter().any(|prefix| key.starts_with(prefix.as_bytes()));
+            *has_connect_keys.entry(partition.topic.to_string()).or_insert(true) &= is_connect_key;
+        }
+    }
+    has_connect_keys
 }

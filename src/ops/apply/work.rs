@@ -1,4 +1,6 @@
-//! What `kt apply` does to the brokers, in its order: for files, or exactly as a saved plan has it.
+//! Orders what `kt apply` does to the brokers: plans, and the replica moves that change replication factors.
+//!
+//! A [`Work`] comes either from the drift between files and a cluster, or from the edits of a saved plan.
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, NewPartitions, ScramAlteration, ScramMechanism};
@@ -9,37 +11,42 @@ use super::drift::{self, Drift, Factors};
 use crate::identity::Identity;
 use crate::plan::scram::AlterCredentials;
 use crate::plan::topics::AddPartitions;
-use crate::plan::ways::{Ways, value};
+use crate::plan::ways::{ChangeSet, value};
 use crate::plan::{Edit, Outcome, Plans, Resource, State};
 use crate::reassign::course::Course;
 use crate::reassign::planner::Move;
 use crate::reassign::survey;
 
+/// The steps of `kt apply`, in the order of the fields.
 #[derive(Debug, Default)]
 pub struct Work {
-    /// More replicas come first, because the plans may ask for more in sync.
+    /// The moves that add replicas. They come first, because the plans may raise `min.insync.replicas`.
     pub rising: Course,
     pub plans: Plans,
+    /// The moves that remove replicas.
     pub falling: Course,
-    /// New partitions that are to get the new factor.
+    /// The new partitions of topics whose replication factor falls. They come last, so that they get the new factor.
     pub growth: Plans,
 }
 
 impl Work {
-    /// Takes the plans and factors out of a drift.
+    /// Takes the plans out of a drift, and plans the moves for its replication factors.
     ///
     /// # Errors
-    /// The cluster does not answer, or the planner refuses.
+    /// The cluster does not respond, or the planner refuses.
     #[boxed]
     pub async fn of_drift(admin: &Admin, drift: &mut Drift) -> Result<Self, ApiError> {
         let factors: Factors = drift.rising.clone().into_iter().chain(drift.falling.clone()).collect();
         let moves = drift::moves(admin, &factors).await?;
-        let (plans, growth) = (std::mem::take(&mut drift.plans), std::mem::take(&mut drift.growth));
+        let plans = std::mem::take(&mut drift.plans);
+        let growth = std::mem::take(&mut drift.growth);
         Self::of(admin, plans, moves, growth).await
     }
 
     async fn of(admin: &Admin, plans: Plans, moves: Vec<Move>, growth: Plans) -> Result<Self, ApiError> {
-        let (rising, falling) = moves.into_iter().partition(|m| m.to.len() > m.from.len());
+        let (rising, falling) = moves
+            .into_iter()
+            .partition(|planned| planned.to.len() > planned.from.len());
         Ok(Self {
             rising: Course::of(admin, rising).await?,
             plans,
@@ -48,52 +55,63 @@ impl Work {
         })
     }
 
-    /// The work that leads to the states after these edits. Their secrets come from `files`.
+    /// Plans the work that brings each resource into the `after` state of its edit. A saved plan has no secrets, so
+    /// they are taken from `files`.
     ///
     /// # Errors
-    /// The cluster does not answer, or the files lack a secret.
+    /// The cluster does not respond, or the files lack a secret.
     #[boxed]
     pub async fn of_edits(admin: &Admin, edits: &[Edit], files: &DesiredState) -> Result<Self, ApiError> {
-        let (mut ways, mut grown) = (Ways::default(), Vec::new());
+        let mut changes = ChangeSet::default();
+        let mut new_partitions = Vec::new();
+
         for Edit { thing, after, .. } in edits {
             match (thing, after) {
-                (Resource::Partitions { topic }, _) => grown.extend(value(after).map(|total_count| AddPartitions {
-                    topic: topic.clone(),
-                    partitions: NewPartitions {
-                        total_count,
-                        assignments: None,
-                    },
-                })),
+                (Resource::Partitions { topic }, _) => {
+                    if let Some(total_count) = value(after) {
+                        new_partitions.push(AddPartitions {
+                            topic: topic.clone(),
+                            partitions: NewPartitions {
+                                total_count,
+                                assignments: None,
+                            },
+                        });
+                    }
+                }
                 (Resource::Credential { user, mechanism }, State::Secret) => {
-                    ways.credentials.push(password(user, mechanism, files)?);
+                    changes.credentials.push(password(user, mechanism, files)?);
                 }
                 (Resource::Config { resource, key }, State::Secret) => {
-                    let found = files
+                    let secret = files
                         .topics
                         .get(&resource.name)
                         .and_then(|(_, topic)| topic.configs.get(key));
-                    let found = found.ok_or_else(|| ApiError::kafka(format!("the files lack the value of {thing}")))?;
-                    ways.add(thing, &State::Is(found.as_str().into()));
+                    let secret =
+                        secret.ok_or_else(|| ApiError::kafka(format!("the files lack the value of {thing}")))?;
+                    changes.add(thing, &State::Is(secret.as_str().into()));
                 }
-                _ => ways.add(thing, after),
+                _ => changes.add(thing, after),
             }
         }
-        let moves = survey::moves_to(admin, &std::mem::take(&mut ways.moves)).await?;
-        let falls = |change: &AddPartitions| {
+
+        let moves = survey::moves_to(admin, &std::mem::take(&mut changes.moves)).await?;
+        let loses_replicas = |change: &AddPartitions| {
             moves
                 .iter()
-                .any(|m| m.topic == change.topic && m.to.len() < m.from.len())
+                .any(|planned| planned.topic == change.topic && planned.to.len() < planned.from.len())
         };
-        let (later, grown): (Vec<_>, Vec<_>) = grown.into_iter().partition(falls);
-        ways.grown = grown;
-        let (mut plans, mut growth) = (ways.into_plans(), Plans::default());
-        growth.push(later);
+        let (after_moves, before_moves): (Vec<_>, Vec<_>) = new_partitions.into_iter().partition(loses_replicas);
+        changes.grown = before_moves;
+
+        let mut plans = changes.into_plans();
+        let mut growth = Plans::default();
+        growth.push(after_moves);
         plans.read(admin).await;
         growth.read(admin).await;
         Self::of(admin, plans, moves, growth).await
     }
 
-    /// Each thing that it touches, also those that stay as they are.
+    /// Lists the resources that the work touches, including those that stay as they are.
     pub fn edits(&self) -> Vec<Edit> {
         [
             self.plans.edits(),
@@ -107,50 +125,55 @@ impl Work {
     /// What would change, and what the cluster would refuse.
     #[boxed]
     pub async fn dry_run(&self, admin: &Admin) -> Vec<Outcome> {
-        let mut all = self.plans.dry_run(admin).await;
-        all.extend(self.growth.dry_run(admin).await);
+        let mut outcomes = self.plans.dry_run(admin).await;
+        outcomes.extend(self.growth.dry_run(admin).await);
+
         let moves = [self.rising.edits(), self.falling.edits()].concat();
-        all.extend(moves.into_iter().map(|edit| Outcome { edit, error: None }));
-        all
+        outcomes.extend(moves.into_iter().map(|edit| Outcome { edit, error: None }));
+        outcomes
     }
 
     /// What has changed since it was planned, in a sentence each.
     ///
     /// # Errors
-    /// No broker answers.
+    /// No broker responds.
     #[boxed]
     pub async fn differences(&self, admin: &Admin) -> Result<Vec<String>, ApiError> {
-        let mut all = self.plans.differences(admin).await;
-        all.extend(self.growth.differences(admin).await);
-        all.extend(self.rising.differences(admin).await?);
-        all.extend(self.falling.differences(admin).await?);
-        all.dedup();
-        Ok(all)
+        let mut differences = self.plans.differences(admin).await;
+        differences.extend(self.growth.differences(admin).await);
+        differences.extend(self.rising.differences(admin).await?);
+        differences.extend(self.falling.differences(admin).await?);
+        differences.dedup();
+        Ok(differences)
     }
 
     /// The cluster and the topics that it was planned for.
     ///
     /// # Errors
-    /// No broker answers.
+    /// No broker responds.
     #[boxed]
     pub async fn identity(&self, admin: &Admin) -> Result<Identity, ApiError> {
-        let mut whole = Identity::read(admin, Default::default())
+        let mut identity = Identity::read(admin, Default::default())
             .await?
             .with_landmarks(admin)
             .await;
         let of_plans = [&self.plans, &self.growth].into_iter().filter_map(Plans::identity);
         let of_moves = [&self.rising, &self.falling].map(|course| course.identity().clone());
-        of_plans.chain(of_moves).for_each(|part| whole.update(part));
-        Ok(whole)
+        for part in of_plans.chain(of_moves) {
+            identity.update(part);
+        }
+        Ok(identity)
     }
 }
 
+/// Builds the change that sets a user's password from the files.
 fn password(user: &str, mechanism: &str, files: &DesiredState) -> Result<AlterCredentials, ApiError> {
     let lacking = |how: &str| {
         ApiError::kafka(format!(
             "user {user} needs a password, and a saved plan contains no secrets; {how}"
         ))
     };
+
     let key = ScramMechanism::by_name(mechanism).map(|mechanism| (user.to_owned(), mechanism.name()));
     let (_, credential) = key
         .and_then(|key| files.credentials.get(&key))
@@ -159,6 +182,7 @@ fn password(user: &str, mechanism: &str, files: &DesiredState) -> Result<AlterCr
     if password.is_empty() {
         return Err(lacking("the password in the files is empty"));
     }
+
     Ok(AlterCredentials {
         user: user.to_owned(),
         alterations: vec![ScramAlteration::Upsert {

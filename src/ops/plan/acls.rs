@@ -1,4 +1,4 @@
-//! Access control lists.
+//! The changes that add and remove ACLs, and helpers that list the ACLs of a cluster.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,10 @@ use kt_client::admin::{
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, MANY, MAX_RECORDS, Resource, State, by_present, from_all, in_requests, one_by_one};
+use super::{
+    Change, Each, Edit, MANY, MAX_RECORDS, Resource, State, one_by_one, pick_from_listing, predict_from_present,
+    split_into_requests,
+};
 
 /// Adds entries to one resource pattern.
 #[derive(Clone, Debug)]
@@ -31,7 +34,7 @@ impl AddAcls {
         })
     }
 
-    /// Returns the ACLs that are there already, and the change that adds only the others.
+    /// Returns the ACLs that already exist, and the change that adds only the others.
     ///
     /// # Errors
     /// The ACLs cannot be described.
@@ -48,13 +51,14 @@ impl AddAcls {
             pattern: Some(self.pattern.clone()),
             entry: None,
         };
-        let all: BTreeSet<AclBinding> = admin.describe_acls(&filter).await?.into_iter().collect();
-        Ok(self.bindings().filter(|acl| all.contains(acl)).collect())
+        let existing: BTreeSet<AclBinding> = admin.describe_acls(&filter).await?.into_iter().collect();
+        Ok(self.bindings().filter(|acl| existing.contains(acl)).collect())
     }
 
-    /// The changes that add these ACLs.
+    /// Returns the changes that add these ACLs, one for each resource pattern.
     pub fn all(acls: impl IntoIterator<Item = AclBinding>) -> Vec<Self> {
-        let sorted = Vec::from_iter(BTreeSet::from_iter(acls));
+        let distinct: BTreeSet<_> = acls.into_iter().collect();
+        let sorted: Vec<_> = distinct.into_iter().collect();
         let change = |acls: &[AclBinding]| Self {
             pattern: acls[0].pattern.clone(),
             entries: acls.iter().map(|acl| acl.entry.clone()).collect(),
@@ -71,35 +75,38 @@ impl RemoveAcls {
             entry: Some(acl.entry),
         };
         let filters: Vec<_> = acls.into_iter().map(filter).collect();
-        filters.chunks(MAX_RECORDS).map(|some| Self(some.to_vec())).collect()
+        filters.chunks(MAX_RECORDS).map(|chunk| Self(chunk.to_vec())).collect()
     }
 
-    /// The ACLs that the filters name. `None` if any filter may match more than one.
-    fn named(&self) -> Option<Vec<AclBinding>> {
-        let named = |filter: &AclBindingFilter| {
-            let (pattern, entry) = (filter.pattern.clone()?, filter.entry.clone()?);
-            let is_exact = matches!(pattern.pattern_type, PatternType::Literal | PatternType::Prefixed)
-                && pattern.resource_type != AclResourceType::Any
-                && entry.operation != AclOperation::Any
-                && entry.permission != AclPermission::Any;
-            is_exact.then_some(AclBinding { pattern, entry })
-        };
-        self.0.iter().map(named).collect()
+    /// Returns the one ACL that each filter spells out. `None` if any filter can match several ACLs.
+    fn exact_acls(&self) -> Option<Vec<AclBinding>> {
+        self.0.iter().map(exact_acl).collect()
     }
 }
 
-/// All ACLs of a cluster.
+/// Returns the ACL that a filter spells out. `None` if the filter can match several ACLs.
+fn exact_acl(filter: &AclBindingFilter) -> Option<AclBinding> {
+    let pattern = filter.pattern.clone()?;
+    let entry = filter.entry.clone()?;
+
+    let is_exact = matches!(pattern.pattern_type, PatternType::Literal | PatternType::Prefixed)
+        && pattern.resource_type != AclResourceType::Any
+        && entry.operation != AclOperation::Any
+        && entry.permission != AclPermission::Any;
+    is_exact.then_some(AclBinding { pattern, entry })
+}
+
+/// Lists all ACLs of a cluster.
 ///
 /// # Errors
-/// They cannot be described.
+/// The cluster does not describe them.
 #[boxed]
 pub async fn all_acls(admin: &Admin) -> Result<BTreeSet<AclBinding>, ApiError> {
-    Ok(BTreeSet::from_iter(
-        admin.describe_acls(&AclBindingFilter::default()).await?,
-    ))
+    let acls = admin.describe_acls(&AclBindingFilter::default()).await?;
+    Ok(acls.into_iter().collect())
 }
 
-/// Like [`all_acls`], for checks. A cluster without an authorizer has none.
+/// Like [`all_acls`], but a cluster without an authorizer has no ACLs instead of an error.
 pub(crate) async fn enforced_acls(admin: &Admin) -> Result<BTreeSet<AclBinding>, ApiError> {
     match all_acls(admin).await {
         Err(e) if lacks_authorizer(admin, &e) => Ok(BTreeSet::new()),
@@ -107,7 +114,8 @@ pub(crate) async fn enforced_acls(admin: &Admin) -> Result<BTreeSet<AclBinding>,
     }
 }
 
-/// The names and prefixes that an ACL denies to any user. A request for them tells whether this user is meant.
+/// Returns the names and prefixes in all Deny ACLs, whatever their principal. The caller can send a request for each
+/// name to find out whether the ACL applies to the current user.
 pub(crate) async fn denied_names(admin: &Admin, resource_type: AclResourceType) -> Result<BTreeSet<String>, ApiError> {
     match admin.describe_deny_acls(resource_type).await {
         Ok(acls) => Ok(acls.into_iter().map(|acl| acl.pattern.name).collect()),
@@ -171,7 +179,7 @@ pub fn supported_operations(resource_type: AclResourceType) -> &'static [AclOper
 }
 
 impl Change for AddAcls {
-    /// Those that are there already.
+    /// The requested ACLs that already exist.
     type Present = Vec<AclBinding>;
     type Done = Items<AclBinding, ()>;
 
@@ -179,17 +187,17 @@ impl Change for AddAcls {
         if changes.len() < MANY {
             return one_by_one(changes, |change| change.existing(admin)).await;
         }
-        from_all(changes, &all_acls(admin).await, |change, all| {
-            change.bindings().filter(|acl| all.contains(acl)).collect()
+        pick_from_listing(changes, &all_acls(admin).await, |change, existing| {
+            change.bindings().filter(|acl| existing.contains(acl)).collect()
         })
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
         let mut done = Vec::new();
-        for request in in_requests(changes, |change| change.entries.len()) {
+        for request in split_into_requests(changes, |change| change.entries.len()) {
             let acls: Vec<AclBinding> = request.iter().flat_map(Self::bindings).collect();
-            let mut answer = admin.create_acls(&acls).await.map(Vec::into_iter);
-            done.extend(request.iter().map(|change| match &mut answer {
+            let mut response = admin.create_acls(&acls).await.map(Vec::into_iter);
+            done.extend(request.iter().map(|change| match &mut response {
                 Ok(items) => Ok(items.take(change.entries.len()).collect()),
                 Err(e) => Err(e.clone()),
             }));
@@ -198,7 +206,7 @@ impl Change for AddAcls {
     }
 
     async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
-        by_present(changes, present, |change, _| {
+        predict_from_present(changes, present, |change, _| {
             Ok(change.bindings().map(|acl| (acl, Ok(()))).collect())
         })
     }
@@ -217,16 +225,16 @@ impl Change for AddAcls {
 }
 
 impl Change for RemoveAcls {
-    /// Those that match.
+    /// The ACLs that match the filters.
     type Present = BTreeSet<AclBinding>;
-    /// For each filter, what it has removed.
+    /// For each filter, the ACLs that it has removed.
     type Done = Each<Items<AclBinding, ()>>;
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
         one_by_one(changes, |change| async {
-            if let Some(named) = change.named().filter(|named| named.len() >= MANY) {
-                let all = all_acls(admin).await?;
-                return Ok(named.into_iter().filter(|acl| all.contains(acl)).collect());
+            if let Some(exact_acls) = change.exact_acls().filter(|exact_acls| exact_acls.len() >= MANY) {
+                let existing = all_acls(admin).await?;
+                return Ok(exact_acls.into_iter().filter(|acl| existing.contains(acl)).collect());
             }
             let mut found = BTreeSet::new();
             for filter in &change.0 {
@@ -242,7 +250,7 @@ impl Change for RemoveAcls {
     }
 
     async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
-        by_present(changes, present, |_, found| {
+        predict_from_present(changes, present, |_, found| {
             Ok(vec![Ok(found.iter().map(|acl| (acl.clone(), Ok(()))).collect())])
         })
     }
@@ -252,15 +260,20 @@ impl Change for RemoveAcls {
             let before = present.map(|present| State::there_if(present.contains(&acl)));
             Edit::new(Resource::Acl { acl }, before, State::Absent)
         };
-        match self.named().or_else(|| Some(present?.iter().cloned().collect())) {
-            Some(acls) => acls.into_iter().map(edit).collect(),
-            None => vec![Edit::new(Resource::other("acl", "all that match"), None, State::Absent)],
+        match (self.exact_acls(), present) {
+            (Some(acls), _) => acls.into_iter().map(edit).collect(),
+            (None, Some(matching)) => matching.iter().cloned().map(edit).collect(),
+            (None, None) => vec![Edit::new(Resource::other("acl", "all that match"), None, State::Absent)],
         }
     }
 
-    /// The repeated request does not match what the first one has removed.
-    fn credit_lost_request(&self, present: &Self::Present, answer: &mut Result<Self::Done, ApiError>) {
-        let Some(filters) = answer.as_mut().ok().filter(|filters| filters.iter().all(Result::is_ok)) else {
+    /// A retry no longer matches the ACLs that the first attempt has removed, so they are added to its response.
+    fn credit_lost_request(&self, present: &Self::Present, response: &mut Result<Self::Done, ApiError>) {
+        let Some(filters) = response
+            .as_mut()
+            .ok()
+            .filter(|filters| filters.iter().all(Result::is_ok))
+        else {
             return;
         };
 
@@ -275,10 +288,14 @@ impl Change for RemoveAcls {
     }
 
     fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
-        let mut all = refused(done.iter().flatten().flatten());
-        for (edit, done) in self.edits(None).into_iter().zip(done) {
-            all.extend(done.as_ref().err().map(|e| (edit.thing, e.clone())));
+        let mut refusals = refused(done.iter().flatten().flatten());
+
+        // A filter can also fail as a whole.
+        for (edit, filter_result) in self.edits(None).into_iter().zip(done) {
+            if let Err(e) = filter_result {
+                refusals.push((edit.thing, e.clone()));
+            }
         }
-        all
+        refusals
     }
 }

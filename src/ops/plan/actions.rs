@@ -1,4 +1,7 @@
-//! Changes that have no state to read and no way back: tokens, transactions, members of groups, and nodes.
+//! Changes that have no state to read and cannot be undone.
+//!
+//! They concern delegation tokens, transactions, group members and nodes. Each implements [`Action`], which is a
+//! simpler form of [`Change`].
 
 use kt_client::ApiError;
 use kt_client::admin::{
@@ -11,14 +14,16 @@ use super::{Change, Each, Edit, Resource, State, one_by_one};
 
 /// A change that takes one request.
 pub trait Action: Clone + std::fmt::Debug + Send + Sync {
+    /// The cluster's response.
     type Answer: Send + Sync;
 
+    /// Sends the request.
     fn act(&self, admin: &Admin) -> impl Future<Output = Result<Self::Answer, ApiError>> + Send;
 
-    /// What stands for the answer in a dry run.
+    /// The response that a dry run returns.
     fn placeholder() -> Self::Answer;
 
-    /// What it touches, and a word for what becomes of that.
+    /// Returns the affected resource, and a word for what happens to it, such as `aborted`.
     fn effect(&self) -> (Resource, &'static str);
 }
 
@@ -39,8 +44,8 @@ impl<A: Action> Change for A {
     }
 
     fn edits(&self, _: Option<&()>) -> Vec<Edit> {
-        let (thing, effect) = self.effect();
-        vec![Edit::new(thing, None, State::Is(effect.into()))]
+        let (resource, effect) = self.effect();
+        vec![Edit::new(resource, None, State::Is(effect.into()))]
     }
 }
 
@@ -82,10 +87,11 @@ impl Action for CreateDelegationTokenOptions {
 pub struct SetTokenExpiry {
     pub hmac: Vec<u8>,
     pub period_ms: i64,
+    /// Whether to send RenewDelegationToken instead of ExpireDelegationToken.
     pub renews: bool,
 }
 
-/// Without the secret.
+/// Omits the HMAC, which is a secret.
 impl std::fmt::Debug for SetTokenExpiry {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("SetTokenExpiry").finish_non_exhaustive()
@@ -93,13 +99,14 @@ impl std::fmt::Debug for SetTokenExpiry {
 }
 
 impl Action for SetTokenExpiry {
-    /// The time at which it expires.
+    /// The token's new expiry time.
     type Answer = i64;
 
     async fn act(&self, admin: &Admin) -> Result<i64, ApiError> {
-        match self.renews {
-            true => admin.renew_delegation_token(&self.hmac, self.period_ms).await,
-            false => admin.expire_delegation_token(&self.hmac, self.period_ms).await,
+        if self.renews {
+            admin.renew_delegation_token(&self.hmac, self.period_ms).await
+        } else {
+            admin.expire_delegation_token(&self.hmac, self.period_ms).await
         }
     }
 
@@ -113,7 +120,7 @@ impl Action for SetTokenExpiry {
     }
 }
 
-/// A change whose answer is only whether it was made.
+/// An action whose response is only success or failure.
 #[derive(Clone, Debug)]
 pub enum Intervention {
     /// Writes an abort marker to a partition, without the coordinator.
@@ -161,8 +168,8 @@ impl Action for Intervention {
 
     fn effect(&self) -> (Resource, &'static str) {
         match self {
-            Self::AbortTransaction(t) => {
-                let name = format!("of producer {} in {}", t.producer_id, t.partition);
+            Self::AbortTransaction(transaction) => {
+                let name = format!("of producer {} in {}", transaction.producer_id, transaction.partition);
                 (Resource::other("transaction", name), "aborted")
             }
             Self::FenceProducer(id) => (Resource::other("transaction", id), "aborted"),
@@ -174,7 +181,7 @@ impl Action for Intervention {
     }
 }
 
-/// Removes a controller that is gone for good from the metadata.
+/// Removes the registration of a controller that is permanently gone.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct UnregisterController(pub i32);

@@ -1,7 +1,8 @@
 //! Validates config changes without making them.
 //!
-//! The new values of broker configs are never sent, because some clusters ignore `validate_only` for them. Such a request
-//! goes out empty, which still checks the permission, and its values are checked against a broker's description.
+//! The new values of broker configs are never sent, because some clusters ignore `validate_only` for them. Such a
+//! change is sent without its operations, which still checks the permission. Its values are checked locally, against a
+//! broker's description of its configs.
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, AlterConfigOp, ConfigEntry, ConfigSource, OpType, ResourceType};
@@ -46,6 +47,7 @@ pub(super) async fn describe_any_broker(admin: &Admin) -> Option<Vec<ConfigEntry
         .ok()
 }
 
+/// Checks a new value of a broker config as far as the broker's description allows.
 fn check(op: &AlterConfigOp, described: &[ConfigEntry]) -> Result<(), ApiError> {
     let name = &op.name;
     let (OpType::Set, Some(value)) = (op.op, &op.value) else {
@@ -70,8 +72,10 @@ fn check(op: &AlterConfigOp, described: &[ConfigEntry]) -> Result<(), ApiError> 
     }
 }
 
-/// Kafka also describes throttles and the configs of listeners and plugins as read-only, although it lets them be changed.
-/// It hides the values of plugins' configs.
+/// Whether a config can only be changed by a restart.
+///
+/// `is_read_only` alone is not enough: Kafka also describes throttles and the configs of listeners and plugins as
+/// read-only, although they are dynamic. The configs of plugins can be recognized by being sensitive.
 fn needs_restart(entry: &ConfigEntry) -> bool {
     let is_static = matches!(
         entry.source,

@@ -1,4 +1,7 @@
-//! Configurations of topics, brokers, loggers, groups and client metrics.
+//! The change that sets and deletes configs of topics, brokers, loggers, groups and client metrics.
+//!
+//! An edit records only the value that is set on the resource itself, so an inherited value counts as absent. The
+//! values of sensitive configs never appear in an edit.
 
 use indexmap::IndexSet;
 use kt_client::ApiError;
@@ -8,7 +11,7 @@ use kt_client::admin::{
 use serde_json::Value;
 
 use super::config_validation::describe_any_broker;
-use super::{Change, Each, Edit, Resource, State, in_requests, results, throttles};
+use super::{Change, Each, Edit, Resource, State, results, split_into_requests, throttles};
 
 #[derive(Clone, Debug)]
 pub struct AlterConfigs {
@@ -16,12 +19,12 @@ pub struct AlterConfigs {
     pub ops: Vec<AlterConfigOp>,
 }
 
-/// What a broker says of a key.
+/// The current state of one config, as a broker describes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
     pub name: String,
     pub setting: Setting,
-    /// Whether no value of it may be shown or stored.
+    /// Whether the config is sensitive, so that its values must not be shown or stored.
     pub is_secret: bool,
 }
 
@@ -46,7 +49,7 @@ impl Setting {
     }
 }
 
-/// The source of what is set on the resource itself.
+/// Returns the `ConfigSource` of a value that is set on the resource itself.
 pub fn own_source(resource: &ConfigResource) -> ConfigSource {
     match resource.resource_type {
         ResourceType::Topic => ConfigSource::DynamicTopicConfig,
@@ -78,11 +81,15 @@ impl AlterConfigs {
         self
     }
 
-    /// The defaults of all brokers describe only the keys that are set. One broker's description tells which others are secret.
+    /// Whether the change is to the cluster-wide defaults of brokers.
     fn is_of_broker_defaults(&self) -> bool {
         self.resource.resource_type == ResourceType::Broker && self.resource.name.is_empty()
     }
 
+    /// Returns the current state of each config that the change touches.
+    ///
+    /// The cluster-wide broker defaults describe only the keys that are set. For other keys, `of_any_broker`, the
+    /// description of a single broker, tells whether they are sensitive.
     fn found(&self, entries: &[ConfigEntry], of_any_broker: &[ConfigEntry]) -> Vec<Found> {
         let of_any_broker = if self.is_of_broker_defaults() {
             of_any_broker
@@ -108,7 +115,8 @@ impl AlterConfigs {
         self.ops.iter().map(found).collect()
     }
 
-    /// The edits for the values that are not in effect. Some clusters report a value that equals the default as not set.
+    /// Returns the edits whose values are not in effect. An inherited value counts too, because some clusters report a
+    /// value that equals the default as not set.
     pub(super) fn unmet(&self, present: &Vec<Found>) -> Vec<Edit> {
         let mut unmet = Vec::new();
 
@@ -124,7 +132,33 @@ impl AlterConfigs {
         unmet
     }
 
-    /// For a key that the broker has not described. Only brokers have secrets, and their plugins may have any key.
+    /// Returns the edit of one operation. `found` is `None` if the config could not be read.
+    fn edit(&self, op: &AlterConfigOp, found: Option<&Found>) -> Edit {
+        let before = found.map(|found| match &found.setting {
+            Setting::Own(value) => State::Is(value.as_str().into()),
+            Setting::Secret => State::Secret,
+            Setting::Inherited(_) => State::Absent,
+        });
+
+        let is_secret = found.map_or_else(|| self.may_be_secret(&op.name), |found| found.is_secret);
+        let after = match op.op {
+            OpType::Set if is_secret => State::Secret,
+            OpType::Set => State::of(op.value.as_deref()),
+            // A logger whose level is deleted gets the level of the root logger.
+            OpType::Delete if self.resource.resource_type == ResourceType::BrokerLogger => State::Unknown,
+            OpType::Delete => State::Absent,
+            OpType::Append | OpType::Subtract => State::Unknown,
+        };
+
+        let config = Resource::Config {
+            resource: self.resource.clone(),
+            key: op.name.clone(),
+        };
+        Edit::new(config, before, after)
+    }
+
+    /// Guesses whether a key that the broker has not described is sensitive. A broker's plugins may have secrets under
+    /// any key, so a broker key counts as sensitive unless it is a `log.` config or a throttle.
     fn may_be_secret(&self, key: &str) -> bool {
         match self.resource.resource_type {
             ResourceType::Broker if !key.starts_with("log.") => !throttles::is_rate(key),
@@ -134,9 +168,14 @@ impl AlterConfigs {
 
     pub(super) async fn alter(admin: &Admin, changes: &[Self], validate_only: bool) -> Each<()> {
         let mut done = Vec::new();
-        for request in in_requests(changes, |change| change.ops.len()) {
-            let all: Vec<_> = request.iter().map(|c| (c.resource.clone(), c.ops.clone())).collect();
-            done.extend(results(admin.incremental_alter_configs(&all, validate_only).await));
+        for request in split_into_requests(changes, |change| change.ops.len()) {
+            let alterations: Vec<_> = request
+                .iter()
+                .map(|change| (change.resource.clone(), change.ops.clone()))
+                .collect();
+            done.extend(results(
+                admin.incremental_alter_configs(&alterations, validate_only).await,
+            ));
         }
         done
     }
@@ -163,36 +202,49 @@ pub(super) async fn not_in_effect(admin: &Admin, edits: Vec<Edit>) -> Result<Vec
 /// Whether two texts are the same value. Brokers describe a value as they have parsed it: `0.50` as `0.5`, `TRUE` as
 /// `true`, and `compact, delete` without the space. Recent ones also drop an item that a list repeats.
 pub fn mean_the_same(a: &str, b: &str) -> bool {
-    let is_same_item = |(a, b): (&str, &str)| match (a, b) {
-        (a, b) if a == b => true,
-        (a, b) if ["true", "false"].iter().any(|word| word.eq_ignore_ascii_case(a)) => a.eq_ignore_ascii_case(b),
-        (a, b) => match (a.parse::<i128>(), b.parse::<i128>()) {
-            (Ok(a), Ok(b)) => a == b,
-            _ => a.parse::<f64>().is_ok_and(|a| b.parse() == Ok(a)),
-        },
-    };
+    let a_items: IndexSet<_> = a.split(',').map(str::trim).collect();
+    let b_items: IndexSet<_> = b.split(',').map(str::trim).collect();
 
-    let a: IndexSet<_> = a.split(',').map(str::trim).collect();
-    let b: IndexSet<_> = b.split(',').map(str::trim).collect();
-    a.len() == b.len() && a.into_iter().zip(b).all(is_same_item)
+    a_items.len() == b_items.len() && a_items.into_iter().zip(b_items).all(|(a, b)| is_same_item(a, b))
+}
+
+fn is_same_item(a: &str, b: &str) -> bool {
+    if a == b {
+        return true;
+    }
+    if a.eq_ignore_ascii_case("true") || a.eq_ignore_ascii_case("false") {
+        return a.eq_ignore_ascii_case(b);
+    }
+
+    // Integers are compared exactly, because large ones that differ can be the same `f64`.
+    match (a.parse::<i128>(), b.parse::<i128>()) {
+        (Ok(a), Ok(b)) => a == b,
+        _ => a.parse::<f64>().is_ok_and(|a| b.parse() == Ok(a)),
+    }
 }
 
 impl Change for AlterConfigs {
-    /// For each operation.
+    /// One entry for each of `ops`.
     type Present = Vec<Found>;
     type Done = ();
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
         let resources: Vec<_> = changes.iter().map(|change| change.resource.clone()).collect();
-        let described = admin.describe_configs(&resources, DescribeConfigsOptions::default());
-        let both = changes.iter().zip(results(described.await));
+        let described = results(
+            admin
+                .describe_configs(&resources, DescribeConfigsOptions::default())
+                .await,
+        );
 
         let mut of_any_broker = Vec::new();
         if changes.iter().any(Self::is_of_broker_defaults) {
             of_any_broker = describe_any_broker(admin).await.unwrap_or_default();
         }
 
-        both.map(|(change, entries)| Ok(change.found(&entries?, &of_any_broker)))
+        changes
+            .iter()
+            .zip(described)
+            .map(|(change, entries)| Ok(change.found(&entries?, &of_any_broker)))
             .collect()
     }
 
@@ -205,25 +257,12 @@ impl Change for AlterConfigs {
     }
 
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
-        let edit = |(n, op): (usize, &AlterConfigOp)| {
-            let found = present.and_then(|present| present.get(n));
-            let before = found.map(|found| match &found.setting {
-                Setting::Own(value) => State::Is(value.as_str().into()),
-                Setting::Secret => State::Secret,
-                Setting::Inherited(_) => State::Absent,
-            });
-            let after = match op.op {
-                OpType::Set if found.map_or_else(|| self.may_be_secret(&op.name), |f| f.is_secret) => State::Secret,
-                OpType::Set => State::of(op.value.as_deref()),
-                // A logger then has the level of the root.
-                OpType::Delete if self.resource.resource_type == ResourceType::BrokerLogger => State::Unknown,
-                OpType::Delete => State::Absent,
-                OpType::Append | OpType::Subtract => State::Unknown,
-            };
-            let (resource, key) = (self.resource.clone(), op.name.clone());
-            Edit::new(Resource::Config { resource, key }, before, after)
-        };
-        self.ops.iter().enumerate().map(edit).collect()
+        let found = |index: usize| present.and_then(|present| present.get(index));
+        self.ops
+            .iter()
+            .enumerate()
+            .map(|(index, op)| self.edit(op, found(index)))
+            .collect()
     }
 }
 

@@ -1,4 +1,7 @@
-//! How a change ends after the cluster has accepted it: it holds, it does not hold, or it is not confirmed.
+//! The result of reading a change back after the cluster has accepted it.
+//!
+//! A change "holds" if the cluster shows the requested state. If it provably does not hold, it becomes an error. If
+//! neither can be proved, it is "not confirmed", which becomes a warning. [`super::propagation`] does the reading.
 
 use std::collections::{HashMap, HashSet};
 
@@ -16,12 +19,12 @@ pub(super) enum Confirmation {
     NotConfirmed(Doubt),
 }
 
-/// One for each change of a plan. `None` if it was refused, or has no state that could be read.
+/// One entry for each change of a plan. It is `None` if the change was rejected, or has no state that can be read back.
 pub(super) type Confirmations = Vec<Option<Confirmation>>;
 
 /// The edits that would still be needed: each leads from what the cluster shows to what was requested.
 #[derive(Clone, Debug, thiserror::Error)]
-#[error("{}", brief(&Vec::from_iter(.0.iter().map(describe))))]
+#[error("{}", brief(&.0.iter().map(describe).collect::<Vec<_>>()))]
 pub(super) struct Mismatch(pub Vec<Edit>);
 
 /// Why a change is not confirmed.
@@ -78,7 +81,8 @@ impl Mismatch {
     }
 }
 
-/// Lets `kt apply` and `kt undo` go on with a warning if a topic lacks only configs that the cluster does not have at all.
+/// Downgrades a mismatch to a warning if a topic lacks only configs that the cluster does not offer at all. This lets
+/// `kt apply` and `kt undo` continue.
 pub(super) fn tolerate_dropped_configs(confirmations: &mut Confirmations) {
     for confirmation in confirmations.iter_mut().flatten() {
         if let Confirmation::DoesNotHold(Mismatch(edits)) = confirmation
@@ -89,7 +93,8 @@ pub(super) fn tolerate_dropped_configs(confirmations: &mut Confirmations) {
     }
 }
 
-/// A config that the cluster has would show at least its default.
+/// Returns the key of a topic config that the cluster has dropped. A config that it offers would show at least a
+/// default.
 fn dropped_config(edit: &Edit) -> Option<String> {
     match (&edit.thing, &edit.before) {
         (Resource::Config { key, .. }, State::Absent) if edit.thing.within_topic().is_some() => Some(key.clone()),
@@ -98,10 +103,10 @@ fn dropped_config(edit: &Edit) -> Option<String> {
 }
 
 /// Turns the result of each change that does not hold into an error.
-pub(super) fn fail_mismatches<T>(answers: &mut [Result<T, ApiError>], confirmations: &[Option<Confirmation>]) {
-    for (answer, confirmation) in answers.iter_mut().zip(confirmations) {
+pub(super) fn fail_mismatches<T>(responses: &mut [Result<T, ApiError>], confirmations: &[Option<Confirmation>]) {
+    for (response, confirmation) in responses.iter_mut().zip(confirmations) {
         if let Some(Confirmation::DoesNotHold(mismatch)) = confirmation {
-            *answer = Err(mismatch.to_error());
+            *response = Err(mismatch.to_error());
         }
     }
 }
@@ -109,28 +114,30 @@ pub(super) fn fail_mismatches<T>(answers: &mut [Result<T, ApiError>], confirmati
 /// The confirmations of all plans of a command, for its output.
 #[derive(Default)]
 pub(super) struct ConfirmationLog {
+    /// Whether the last change of each resource holds.
     holds: HashMap<Resource, bool>,
-    /// Of the changes that the caller has got as successes.
+    /// The changes that were returned as successes although they are not confirmed, each under its first resource.
     unreported: IndexMap<Resource, Confirmation>,
-    /// A consumer may overwrite their offsets at any time.
+    /// The groups with a consumer that is still committing, and so may overwrite the new offsets at any time.
     pub contested_groups: HashSet<String>,
 }
 
 impl ConfirmationLog {
-    pub fn add<C: Change>(&mut self, plan: &Plan<C>, answers: &Each<C::Done>, confirmations: Confirmations) {
+    pub fn add<C: Change>(&mut self, plan: &Plan<C>, responses: &Each<C::Done>, confirmations: Confirmations) {
         for (index, confirmation) in confirmations.into_iter().enumerate() {
             let Some(confirmation) = confirmation else { continue };
             let holds = matches!(confirmation, Confirmation::Holds);
             let mut edits = plan.edits_of(index);
 
             if !holds
-                && answers[index].is_ok()
+                && responses[index].is_ok()
                 && let Some(first) = edits.first()
             {
                 self.unreported.insert(first.thing.clone(), confirmation);
             }
 
-            // A caller that has not read the cluster knows a filter or a group only as a whole.
+            // Without the present, a change has one summary edit for a whole ACL filter or group. The caller may look
+            // up that edit's resource instead of the individual ACLs or offsets.
             edits.extend(plan.changes[index].edits(None));
             self.holds.extend(edits.into_iter().map(|edit| (edit.thing, holds)));
         }
@@ -142,7 +149,7 @@ impl ConfirmationLog {
         self.holds.get(thing).map(|holds| *holds && !is_contested)
     }
 
-    /// Changes with the same reason share a warning.
+    /// Returns the warnings for the user. Unconfirmed changes with the same reason share one warning.
     pub fn into_warnings(self) -> Vec<String> {
         let mut warnings = Vec::new();
         let mut by_reason = IndexMap::<String, Vec<Resource>>::new();
@@ -155,10 +162,10 @@ impl ConfirmationLog {
             }
         }
 
-        for (reason, things) in by_reason {
+        for (reason, resources) in by_reason {
             warnings.push(format!(
                 "the change to {} was accepted, but is not confirmed: {reason}",
-                brief(&things)
+                brief(&resources)
             ));
         }
         warnings

@@ -1,7 +1,8 @@
-//! Creates topics, also if an earlier topic of the same name is still being deleted.
+//! Creates topics, and retries while an earlier topic of the same name is still being deleted.
 //!
-//! With ZooKeeper, the brokers drop a deleted topic at once, but its name stays taken until all replicas are gone.
-//! Meanwhile the controller responds that the topic exists. So that response counts only once a broker shows the topic.
+//! With ZooKeeper, the brokers drop a deleted topic from their metadata at once, but its name stays taken until all
+//! replicas are gone. Meanwhile the controller responds with `TOPIC_ALREADY_EXISTS`. So that error is final only once a
+//! broker shows the topic.
 
 use std::time::Duration;
 
@@ -12,12 +13,12 @@ use kt_formats::wire::ErrorCode;
 use tokio::time::Instant;
 
 use super::topics::describe;
-use super::{Each, in_requests, propagation, results};
+use super::{Each, propagation, results, split_into_requests};
 
 /// How long to wait for the deletion. It cannot finish while a broker with a replica is down.
 const DELETION_LIMIT: Duration = Duration::from_secs(30);
 
-/// Kafka has no error code for this state, and only its later releases have these words.
+/// Kafka has no error code for a pending deletion. Its later releases put these words into the error message.
 const MARKED: &str = "is marked for deletion";
 
 /// Whether a topic was not created because its predecessor's deletion has not finished.
@@ -33,7 +34,8 @@ pub(super) async fn create(admin: &Admin, topics: &[NewTopic], validate_only: bo
         return done;
     }
 
-    // KRaft deletes a topic in one step. There, another client has just created it, and the broker is behind.
+    // KRaft deletes a topic in one step. So there, a name is blocked only because another client has just created the
+    // topic and the broker is behind, which needs a shorter wait.
     let uses_kraft = admin.uses_kraft().await;
     let limit = if uses_kraft { propagation::LIMIT } else { DELETION_LIMIT };
     let deadline = Instant::now() + limit.min(admin.timeout());
@@ -42,8 +44,8 @@ pub(super) async fn create(admin: &Admin, topics: &[NewTopic], validate_only: bo
     while !blocked.is_empty() && Instant::now() < deadline {
         backoff.wait().await;
 
-        let again: Vec<_> = blocked.iter().map(|index| topics[*index].clone()).collect();
-        for (index, result) in blocked.into_iter().zip(send(admin, &again, validate_only).await) {
+        let retried: Vec<_> = blocked.iter().map(|index| topics[*index].clone()).collect();
+        for (index, result) in blocked.into_iter().zip(send(admin, &retried, validate_only).await) {
             done[index] = result;
         }
         blocked = find_blocked(admin, topics, &done).await;
@@ -58,7 +60,7 @@ pub(super) async fn create(admin: &Admin, topics: &[NewTopic], validate_only: bo
     done
 }
 
-/// The positions of the topics whose names are taken although they cannot be used.
+/// Returns the indexes of the topics whose names are taken, although they are being deleted or no broker shows them.
 async fn find_blocked(admin: &Admin, topics: &[NewTopic], done: &Each<CreatedTopic>) -> Vec<usize> {
     let mut blocked = Vec::new();
     let mut taken = Vec::new();
@@ -88,7 +90,7 @@ async fn send(admin: &Admin, topics: &[NewTopic], validate_only: bool) -> Each<C
         1 + partitions.max(topic.assignments.len()) + topic.configs.len()
     };
     let mut done = Vec::new();
-    for request in in_requests(topics, records) {
+    for request in split_into_requests(topics, records) {
         done.extend(results(admin.create_topics(request, validate_only).await));
     }
     done

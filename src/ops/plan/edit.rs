@@ -1,4 +1,7 @@
-//! One thing in a cluster, before and after a change. Dry runs show these, and the journal stores them.
+//! An [`Edit`] is one [`Resource`] with its [`State`] before and after a change.
+//!
+//! Dry runs, `kt apply` and `kt log` print edits. The journal and saved plans store them, so their serialized form is a
+//! file format and must stay compatible.
 
 use std::fmt;
 
@@ -15,15 +18,15 @@ use crate::groups::Kind;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Resource {
-    /// Its state is a [`super::topics::Definition`].
+    /// A topic as a whole. Its state is a [`super::topics::Definition`].
     Topic {
         topic: String,
     },
-    /// Their number.
+    /// The number of partitions of a topic.
     Partitions {
         topic: String,
     },
-    /// The first offset of a partition, or all records of a topic.
+    /// The log start offset of a partition. Without a partition, all records of the topic.
     Records {
         topic: String,
         partition: Option<i32>,
@@ -59,7 +62,8 @@ pub enum Resource {
         connector: String,
         part: ConnectorPart,
     },
-    /// What `kt` only notes, such as `feature` and `group.version`.
+    /// A resource whose changes are journaled but cannot be undone. Example: `what` is `feature`, and `name` is
+    /// `group.version`.
     Other {
         what: String,
         name: String,
@@ -69,12 +73,12 @@ pub enum Resource {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ConnectorPart {
-    /// Its state is the config, with secrets hidden.
+    /// The connector as a whole. Its state is its config, with secrets hidden.
     Whole,
     Config(String),
-    /// Whether it is running, paused or stopped.
+    /// The target state: running, paused or stopped.
     Target,
-    /// That of a partition, which is JSON.
+    /// The offset of one partition. The string is the partition as JSON.
     Offset(String),
     /// The run of a task or of the connector itself, which a restart ends.
     Run(Option<u32>),
@@ -88,7 +92,7 @@ impl Resource {
         }
     }
 
-    /// `config`
+    /// The word for this kind of resource, such as `config`.
     pub fn kind(&self) -> &str {
         match self {
             Self::Topic { .. } => "topic",
@@ -111,7 +115,7 @@ impl Resource {
         }
     }
 
-    /// What it belongs to: `topic orders`.
+    /// The name of what the resource belongs to, such as `topic orders`.
     pub fn owner(&self) -> String {
         let words = |name: &str| name.to_lowercase().replace('_', " ");
         match self {
@@ -136,7 +140,8 @@ impl Resource {
                 parts.collect::<Vec<_>>().join(" with ")
             }
             Self::Acl { acl } => {
-                let (kind, name) = (words(acl.pattern.resource_type.name()), &acl.pattern.name);
+                let kind = words(acl.pattern.resource_type.name());
+                let name = &acl.pattern.name;
                 match acl.pattern.pattern_type {
                     PatternType::Prefixed => format!("{kind} prefix {name}"),
                     _ => format!("{kind} {name}"),
@@ -150,7 +155,7 @@ impl Resource {
         }
     }
 
-    /// Which of its owner's it is: `retention.ms`.
+    /// The name of the resource within its owner, such as `retention.ms`.
     pub fn key(&self) -> Option<String> {
         match self {
             Self::Config { key, .. } | Self::Quota { key, .. } | Self::Credential { mechanism: key, .. } => {
@@ -179,7 +184,7 @@ impl Resource {
         }
     }
 
-    /// The topic that it disappears with.
+    /// The topic that the resource is a part of. Deleting that topic deletes the resource, too.
     pub fn within_topic(&self) -> Option<&str> {
         match self {
             Self::Partitions { topic }
@@ -195,7 +200,8 @@ impl Resource {
 /// `config retention.ms of topic orders`
 impl fmt::Display for Resource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (kind, owner) = (self.kind(), self.owner());
+        let kind = self.kind();
+        let owner = self.owner();
         match (self, self.key()) {
             (_, Some(key)) => write!(f, "{kind} {key} of {owner}"),
             (Self::Topic { .. } | Self::Other { .. }, None) => write!(f, "{kind} {owner}"),
@@ -210,13 +216,13 @@ impl fmt::Display for Resource {
 pub enum State {
     Absent,
     Is(Value),
-    /// It is there, but its value is never shown or stored.
+    /// The resource exists, but its value is never shown or stored.
     Secret,
     Unknown,
 }
 
 impl State {
-    /// Of a thing that has no value, such as an ACL.
+    /// The state of a resource that only exists or does not, such as an ACL.
     pub fn there_if(is_there: bool) -> Self {
         Self::of(is_there.then_some(true))
     }
@@ -234,7 +240,7 @@ impl State {
         }
     }
 
-    /// Whether nothing shows a difference.
+    /// Like [`State::equals`], but a secret counts as equal to any value, because it cannot be compared.
     pub fn may_equal(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Secret, state) | (state, Self::Secret) => matches!(state, Self::Secret | Self::Is(_)),
@@ -273,27 +279,27 @@ impl Edit {
     /// Whether anything may be different afterwards.
     pub fn is_change(&self) -> bool {
         match (&self.thing, &self.before, &self.after) {
-            // Only its plugin knows whether 1.0 means 1.
+            // Connector values are compared exactly, because only the plugin knows whether `1.0` means `1`.
             (Resource::Connector { .. }, State::Is(before), State::Is(after)) => before != after,
             _ => !self.before.equals(&self.after),
         }
     }
 
-    /// What the edit destroys for good, if anything: `the deleted records of orders-0`.
+    /// Describes the data that the edit destroys permanently, if any, such as `the deleted records of orders-0`.
     pub fn destroys(&self) -> Option<String> {
         let owner = self.thing.owner();
-        let number = |state: &State| {
-            if let State::Is(value) = state {
-                value.as_i64()
-            } else {
-                None
-            }
+        if !self.is_change() {
+            return None;
+        }
+
+        let number = |state: &State| match state {
+            State::Is(value) => value.as_i64(),
+            _ => None,
         };
         match &self.thing {
-            _ if !self.is_change() => None,
             Resource::Records { partition: None, .. } => Some(format!("the records and committed offsets of {owner}")),
             Resource::Records { .. } => Some(format!("the deleted records of {owner}")),
-            // Kafka refuses a smaller number.
+            // Kafka rejects a decrease, so nothing is lost. An increase can never be reverted.
             Resource::Partitions { .. } if number(&self.before) > number(&self.after) => None,
             Resource::Partitions { .. } => Some(format!("the smaller number of partitions of {owner}")),
             thing @ Resource::Connector { part, .. } if format!("{thing} {}", self.before).contains(HIDDEN) => {
@@ -307,10 +313,14 @@ impl Edit {
         }
     }
 
-    /// What an undo cannot restore, if anything.
+    /// Describes what an undo cannot restore, if anything. That includes whatever the edit [destroys](Edit::destroys).
     pub fn loss(&self) -> Option<String> {
         let thing = &self.thing;
-        self.destroys().or_else(|| match (thing, &self.before, &self.after) {
+        if let Some(destroyed) = self.destroys() {
+            return Some(destroyed);
+        }
+
+        match (thing, &self.before, &self.after) {
             (Resource::Other { .. }, ..) => Some(thing.to_string()),
             (
                 Resource::Connector {
@@ -330,11 +340,11 @@ impl Edit {
                 _,
             ) => Some(format!("that there was no {thing}")),
             _ => None,
-        })
+        }
     }
 }
 
-/// An edit that was made or rehearsed.
+/// The result of an edit that was sent, or predicted in a dry run.
 #[derive(Clone, Debug)]
 pub struct Outcome {
     pub edit: Edit,
@@ -344,7 +354,7 @@ pub struct Outcome {
 impl Outcome {
     /// Whether the edit was certainly not made. After a timeout, it may have been.
     pub fn is_refused(&self) -> bool {
-        let is_open = |e: &ApiError| matches!(e.code, ErrorCode::REQUEST_TIMED_OUT | ErrorCode::NETWORK_EXCEPTION);
-        self.error.as_ref().is_some_and(|e| !is_open(e))
+        let is_ambiguous = |e: &ApiError| matches!(e.code, ErrorCode::REQUEST_TIMED_OUT | ErrorCode::NETWORK_EXCEPTION);
+        self.error.as_ref().is_some_and(|e| !is_ambiguous(e))
     }
 }

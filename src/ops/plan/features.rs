@@ -1,40 +1,43 @@
-//! The levels of a cluster's features.
+//! The change that sets the level of a cluster feature, such as `metadata.version`.
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, UpgradeType};
 use kt_formats::boxed;
 
-use super::{Change, Each, Edit, Resource, State, from_all, results_of_request};
+use super::{Change, Each, Edit, Resource, State, pick_from_listing, results_of_request};
 
 #[derive(Clone, Debug)]
 pub struct SetFeature {
     pub feature: String,
-    /// 0 turns it off.
+    /// The new level. 0 disables the feature.
     pub level: i16,
     pub kind: UpgradeType,
 }
 
 impl SetFeature {
-    /// Asks the controller whether it would make the changes.
+    /// Has the controller validate the changes, without making them.
     #[boxed]
     pub async fn validate(admin: &Admin, changes: &[Self]) -> Each<()> {
         Self::update(admin, changes, true).await
     }
 
     async fn update(admin: &Admin, changes: &[Self], validate_only: bool) -> Each<()> {
-        let updates = Vec::from_iter(changes.iter().map(|c| (c.feature.clone(), c.level, c.kind)));
+        let updates: Vec<_> = changes
+            .iter()
+            .map(|change| (change.feature.clone(), change.level, change.kind))
+            .collect();
         results_of_request(admin.update_features(&updates, validate_only).await, changes.len())
     }
 }
 
 impl Change for SetFeature {
-    /// The level.
+    /// The finalized level, or 0 if the feature has none.
     type Present = i16;
     type Done = ();
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<i16> {
-        from_all(changes, &admin.describe_features(None).await, |change, all| {
-            let found = all.finalized.iter().find(|(name, _)| *name == change.feature);
+        pick_from_listing(changes, &admin.describe_features(None).await, |change, features| {
+            let found = features.finalized.iter().find(|(name, _)| *name == change.feature);
             found.map_or(0, |(_, level)| *level)
         })
     }

@@ -1,4 +1,9 @@
-//! What every plan of a client passes: the journal, or a dry run.
+//! A [`Gate`] intercepts every plan of an Admin client, to journal it or to turn it into a dry run.
+//!
+//! The gate is attached to the client with [`Gate::guard`], so commands need no code of their own for either. Before a
+//! plan is sent, the gate shows the records that it would delete as a side effect. Afterwards, the gate reads the
+//! changes back. A change that provably has not taken effect becomes an error (except for Kafka's scripts), and a
+//! change that cannot be confirmed becomes a warning.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -19,17 +24,17 @@ use super::{Change, Each, Edit, Outcome, Plan, Resource, State};
 use crate::identity::Identity;
 use crate::journal::Draft;
 
-/// How long the journal waits for the state before. The change is made without it, too.
+/// The timeout for the gate's own reads. If the old state cannot be read in time, the change is made anyway.
 const READ_LIMIT: Duration = Duration::from_secs(5);
 
-type Tell = Box<dyn Fn(Notice) + Send + Sync>;
+type Notify = Box<dyn Fn(Notice) + Send + Sync>;
 
-/// What a gate with a journal has to tell the user.
+/// A message for the user from a gate with a journal.
 #[doc(hidden)]
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Notice {
-    /// A plan is about to destroy these things.
+    /// A plan is about to destroy data that cannot be restored. Each string describes one loss.
     CannotUndo(Vec<String>),
     /// The journal cannot be written for this reason. The change is made anyway.
     JournalFailed(String),
@@ -44,6 +49,7 @@ impl std::fmt::Display for Notice {
     }
 }
 
+/// Journals, reviews and confirms the plans of a client, or turns them into dry runs.
 pub struct Gate {
     mode: Mode,
     review: Review,
@@ -51,15 +57,15 @@ pub struct Gate {
 }
 
 enum Mode {
-    DryRun(Mutex<Rehearsed>),
-    Journal(Box<Mutex<Draft>>, Tell),
+    DryRun(Mutex<DryRunResults>),
+    Journal(Box<Mutex<Draft>>, Notify),
     WithoutJournal,
-    /// A change that does not hold is only a warning, because Kafka's scripts report what the cluster has responded.
+    /// For Kafka's scripts, which report only the cluster's response. A change that has not taken effect is a warning.
     Script,
 }
 
 #[derive(Default)]
-struct Rehearsed {
+struct DryRunResults {
     outcomes: Vec<Outcome>,
     losses: Vec<Loss>,
 }
@@ -71,29 +77,31 @@ impl std::fmt::Debug for Gate {
 }
 
 impl Gate {
-    /// Plans get the answers that they would get, and change nothing.
+    /// Creates a gate that changes nothing. Plans return the responses that the cluster is expected to give.
     pub fn dry_run() -> Arc<Self> {
         Self::new(Mode::DryRun(Mutex::default()))
     }
 
-    /// Plans are noted before they are sent. `tell` gets what they destroy, and problems of the journal.
-    pub fn journal(draft: Draft, tell: impl Fn(&str) + Send + Sync + 'static) -> Arc<Self> {
-        Self::journal_with_notices(draft, move |notice| tell(&notice.to_string()))
+    /// Creates a gate that journals plans before they are sent. `notify` receives warnings about irreversible changes
+    /// and about a journal that cannot be written.
+    pub fn journal(draft: Draft, notify: impl Fn(&str) + Send + Sync + 'static) -> Arc<Self> {
+        Self::journal_with_notices(draft, move |notice| notify(&notice.to_string()))
     }
 
     /// Like [`Self::journal`], for a caller that treats the kinds of notices differently.
     #[doc(hidden)]
-    pub fn journal_with_notices(draft: Draft, tell: impl Fn(Notice) + Send + Sync + 'static) -> Arc<Self> {
-        Self::new(Mode::Journal(Box::new(Mutex::new(draft)), Box::new(tell)))
+    pub fn journal_with_notices(draft: Draft, notify: impl Fn(Notice) + Send + Sync + 'static) -> Arc<Self> {
+        Self::new(Mode::Journal(Box::new(Mutex::new(draft)), Box::new(notify)))
     }
 
-    /// Plans are only reviewed.
+    /// Creates a gate that reviews and confirms plans, but does not journal them.
     #[doc(hidden)]
     pub fn without_journal() -> Arc<Self> {
         Self::new(Mode::WithoutJournal)
     }
 
-    /// Plans are sent as Kafka's scripts send them, and then read back for [`Self::take_warnings`].
+    /// Creates a gate that reads nothing beforehand, like Kafka's scripts. Changes are still read back afterwards, for
+    /// [`Self::take_warnings`].
     #[doc(hidden)]
     pub fn for_script() -> Arc<Self> {
         Self::new(Mode::Script)
@@ -134,7 +142,7 @@ impl Gate {
         admin.with_attachment(Some(self.clone()))
     }
 
-    /// Returns the same client without its gate, for changes that the caller takes back itself.
+    /// Returns the same client without its gate, for changes that the caller reverts itself.
     pub fn bypass(admin: &Admin) -> Admin {
         admin.with_attachment(None)
     }
@@ -146,7 +154,7 @@ impl Gate {
     /// What the plans of a dry run would have done.
     pub fn take_dry_run_outcomes(&self) -> Vec<Outcome> {
         match &self.mode {
-            Mode::DryRun(seen) => std::mem::take(&mut seen.lock().outcomes),
+            Mode::DryRun(results) => std::mem::take(&mut results.lock().outcomes),
             Mode::Journal(..) | Mode::WithoutJournal | Mode::Script => Vec::new(),
         }
     }
@@ -155,18 +163,18 @@ impl Gate {
     #[doc(hidden)]
     pub fn take_losses(&self) -> Vec<Loss> {
         match &self.mode {
-            Mode::DryRun(seen) => std::mem::take(&mut seen.lock().losses),
+            Mode::DryRun(results) => std::mem::take(&mut results.lock().losses),
             Mode::Journal(..) | Mode::WithoutJournal | Mode::Script => Vec::new(),
         }
     }
 
-    /// Whether the cluster was seen to have the last change of a thing. `None` if no such change was read back.
+    /// Whether the last change of a resource was confirmed. `None` if no such change was read back.
     #[doc(hidden)]
-    pub fn is_confirmed(&self, thing: &Resource) -> Option<bool> {
-        self.confirmations.lock().holds(thing)
+    pub fn is_confirmed(&self, resource: &Resource) -> Option<bool> {
+        self.confirmations.lock().holds(resource)
     }
 
-    /// Describes the changes that were returned as successes, but not seen to hold. Call it once a command has ended.
+    /// Describes the changes that were reported as successful, but not confirmed. Call it when a command has ended.
     #[doc(hidden)]
     pub fn take_warnings(&self) -> Vec<String> {
         std::mem::take(&mut *self.confirmations.lock()).into_warnings()
@@ -193,44 +201,48 @@ impl Gate {
     /// Tells the journal which cluster the entry is for. Plans do that by themselves.
     #[boxed]
     pub async fn identify(&self, admin: &Admin) {
-        self.note_identity(admin, None, &[]).await;
+        self.record_identity(admin, None, &[]).await;
     }
 
-    async fn note_identity(&self, admin: &Admin, seen: Option<Identity>, edits: &[Edit]) {
+    /// Records the cluster's identity in the journal. `known` saves a request if the plan has read it already.
+    async fn record_identity(&self, admin: &Admin, known: Option<Identity>, edits: &[Edit]) {
         let Mode::Journal(draft, _) = &self.mode else { return };
-        let seen = match seen {
-            Some(seen) => Ok(seen),
+
+        let identity = match known {
+            Some(identity) => Ok(identity),
             None => Identity::read(admin, BTreeSet::new()).await,
         };
-        let Ok(mut seen) = seen else {
+        let Ok(mut identity) = identity else {
             if let Ok(cluster) = admin.cluster().await {
                 draft.lock().set_cluster_id(cluster.cluster_id.as_deref());
             }
             return;
         };
 
-        // Finding landmarks reads all topics. A topic that outlasts the change identifies the cluster as well.
+        // Landmarks are other topics whose ids identify the cluster. Finding them lists all topics, so they are
+        // skipped if the identity already has a topic that will still exist after the change.
         let deletes_topic = edits
             .iter()
             .any(|edit| matches!((&edit.thing, &edit.after), (Resource::Topic { .. }, State::Absent)));
-        if deletes_topic || (seen.topics.is_empty() && !draft.lock().is_identified()) {
-            seen = seen.with_landmarks(admin).await;
+        if deletes_topic || (identity.topics.is_empty() && !draft.lock().is_identified()) {
+            identity = identity.with_landmarks(admin).await;
         }
-        draft.lock().set_identity(seen);
+        draft.lock().set_identity(identity);
     }
 
-    /// Lets a change pass that is no plan, such as one of a schema registry. `None` in a dry run.
+    /// Journals a change that is not a plan, such as a request to a schema registry. In a dry run, `make` is not called
+    /// and the result is `None`.
     ///
     /// # Errors
-    /// Those of `make`. The change then counts as not made.
+    /// Returns the error of `make`. The journal then records the change as not made.
     pub fn around<T, E>(&self, edits: Vec<Edit>, make: impl FnOnce() -> Result<T, E>) -> Result<Option<T>, E> {
         self.around_unsure(edits, make, |_| false)
     }
 
-    /// Like [`Gate::around`], for a change that may have been made in spite of some errors.
+    /// Like [`Gate::around`], but if `may_be_made` is true for the error, the journal leaves the outcome open.
     ///
     /// # Errors
-    /// Those of `make`.
+    /// Returns the error of `make`.
     pub fn around_unsure<T, E>(
         &self,
         edits: Vec<Edit>,
@@ -238,111 +250,119 @@ impl Gate {
         may_be_made: impl Fn(&E) -> bool,
     ) -> Result<Option<T>, E> {
         let edits: Vec<Edit> = edits.into_iter().filter(Edit::is_change).collect();
-        if let Mode::DryRun(seen) = &self.mode {
-            seen.lock()
+        if let Mode::DryRun(results) = &self.mode {
+            results
+                .lock()
                 .outcomes
                 .extend(edits.into_iter().map(|edit| Outcome { edit, error: None }));
             return Ok(None);
         }
-        self.announce(&edits);
+
+        self.begin_journal_step(&edits);
         let made = make();
         if !made.as_ref().is_err_and(may_be_made) {
-            self.conclude(&vec![made.is_err(); edits.len()]);
+            self.end_journal_step(&vec![made.is_err(); edits.len()]);
         }
         made.map(Some)
     }
 
-    /// Like [`Gate::around`], for one edit that takes a while.
+    /// Like [`Gate::around`], for a single edit that is made asynchronously.
     ///
     /// # Errors
-    /// Those of `make`.
+    /// Returns the error of `make`.
     pub async fn around_async<T, E>(
         &self,
         edit: Edit,
         make: impl Future<Output = Result<T, E>>,
     ) -> Result<Option<T>, E> {
-        if let Mode::DryRun(seen) = &self.mode {
-            seen.lock().outcomes.push(Outcome { edit, error: None });
+        if let Mode::DryRun(results) = &self.mode {
+            results.lock().outcomes.push(Outcome { edit, error: None });
             return Ok(None);
         }
-        self.announce(&[edit]);
+
+        self.begin_journal_step(&[edit]);
         let made = make.await;
-        self.conclude(&[made.is_err()]);
+        self.end_journal_step(&[made.is_err()]);
         made.map(Some)
     }
 
+    /// Executes a plan as the gate's mode requires, and returns the response to each change.
     pub(super) async fn pass<C: Change>(&self, admin: &Admin, plan: &Plan<C>) -> Each<C::Done> {
         let reader = admin.with_timeout(admin.timeout().min(READ_LIMIT));
-        let needs_present = !matches!(self.mode, Mode::WithoutJournal | Mode::Script);
-        let plan = match needs_present && plan.present.is_empty() {
-            true => Cow::Owned(
-                plan.clone()
-                    .with_present(if self.is_dry_run() { admin } else { &reader })
-                    .await,
-            ),
-            false => Cow::Borrowed(plan),
-        };
-        if let Mode::DryRun(seen) = &self.mode {
-            let mut done = C::dry_run(admin, &plan.changes, &plan.present).await;
-            super::permissions::refuse_forbidden(&reader, &plan, &mut done).await;
 
-            let mut outcomes = plan.outcomes(&done);
-            outcomes.retain(|o| o.error.is_some() || o.edit.is_change());
-            let possible = Vec::from_iter(outcomes.iter().filter(|o| o.error.is_none()).map(|o| o.edit.clone()));
-            let losses = losses::of(&reader, &possible).await;
-            let mut seen = seen.lock();
-            seen.outcomes.extend(outcomes);
-            seen.losses.extend(losses);
-            return done;
+        let needs_present = !matches!(self.mode, Mode::WithoutJournal | Mode::Script);
+        let plan = if needs_present && plan.present.is_empty() {
+            let client = if self.is_dry_run() { admin } else { &reader };
+            Cow::Owned(plan.clone().with_present(client).await)
+        } else {
+            Cow::Borrowed(plan)
+        };
+
+        if let Mode::DryRun(results) = &self.mode {
+            return dry_run_plan(admin, &reader, &plan, results).await;
         }
 
         if let Err(e) = self.review.check(&reader, &plan).await {
             return plan.changes.iter().map(|_| Err(e.clone())).collect();
         }
-        if matches!(self.mode, Mode::WithoutJournal | Mode::Script) {
-            let done = plan.send(admin).await;
-            return self.confirm(admin, &plan, done).await;
-        }
 
+        let responses = match &self.mode {
+            Mode::Journal(draft, _) => self.send_with_journal(admin, &reader, &plan, draft).await,
+            _ => plan.send(admin).await,
+        };
+        self.confirm(admin, &plan, responses).await
+    }
+
+    /// Journals the edits, sends the plan, and then journals which edits the cluster has rejected.
+    /// `reader` is `admin` with a shorter timeout.
+    async fn send_with_journal<C: Change>(
+        &self,
+        admin: &Admin,
+        reader: &Admin,
+        plan: &Plan<C>,
+        draft: &Mutex<Draft>,
+    ) -> Each<C::Done> {
         let edits: Vec<Edit> = plan.edits().into_iter().filter(Edit::is_change).collect();
-        self.note_identity(&reader, plan.identity.clone(), &edits).await;
-        self.announce(&edits);
+        self.record_identity(reader, plan.identity.clone(), &edits).await;
+        self.begin_journal_step(&edits);
 
         let unanswered_before = admin.changes().unanswered();
-        let mut done = plan.send(admin).await;
+        let mut responses = plan.send(admin).await;
 
-        // A request whose response is lost is sent again, and the cluster may refuse it because the first one has worked.
+        // The client retries a request whose response was lost. The cluster may then reject the retry because the
+        // first attempt has succeeded.
         let has_lost_response = admin.changes().unanswered() > unanswered_before;
         if has_lost_response {
-            plan.recognize_repeats(admin, &mut done).await;
+            plan.recognize_retries(admin, &mut responses).await;
         }
 
-        let mut created = Vec::new();
-        for (change, done) in plan.changes.iter().zip(&done) {
-            created.extend(done.as_ref().ok().and_then(|done| change.created_topic(done)));
+        let mut created_topics = Vec::new();
+        for (change, response) in plan.changes.iter().zip(&responses) {
+            if let Ok(done) = response {
+                created_topics.extend(change.created_topic(done));
+            }
         }
 
-        // An id that an undo cannot read again would look like that of a topic which is gone.
-        if let Mode::Journal(draft, _) = &self.mode
-            && !created.is_empty()
-            && !reader.lacks_topic_ids().await
-        {
-            for (name, id) in created {
+        // If the cluster's metadata has no topic ids, an undo could not find these ids again, and would conclude
+        // that the topics are gone.
+        if !created_topics.is_empty() && !reader.lacks_topic_ids().await {
+            for (name, id) in created_topics {
                 draft.lock().add_created_topic(name, id);
             }
         }
 
-        let mut outcomes = plan.outcomes(&done);
+        let mut outcomes = plan.outcomes(&responses);
         outcomes.retain(|outcome| outcome.edit.is_change());
         let is_refused: Vec<bool> = outcomes
             .iter()
-            .map(|outcome| outcome.is_refused() && !(has_lost_response && may_be_repeat(outcome)))
+            .map(|outcome| outcome.is_refused() && !(has_lost_response && may_be_rejected_retry(outcome)))
             .collect();
-        self.conclude(&is_refused);
+        self.end_journal_step(&is_refused);
 
-        self.confirm(admin, &plan, done).await
+        responses
     }
 
+    /// Reads the changes back, and keeps the confirmations for the command's output.
     async fn confirm<C: Change>(&self, admin: &Admin, plan: &Plan<C>, mut done: Each<C::Done>) -> Each<C::Done> {
         let mut confirmations = propagation::confirm(admin, plan, &done).await;
         if plan.is_declared {
@@ -356,29 +376,59 @@ impl Gate {
         done
     }
 
-    fn announce(&self, edits: &[Edit]) {
-        let Mode::Journal(draft, tell) = &self.mode else { return };
+    /// Warns about what the edits destroy, and writes them to the journal before they are sent.
+    fn begin_journal_step(&self, edits: &[Edit]) {
+        let Mode::Journal(draft, notify) = &self.mode else {
+            return;
+        };
         let destroyed: Vec<String> = edits.iter().filter_map(Edit::destroys).collect();
-        // An undo has shown its own plan.
+        // `kt undo` has already shown its plan, so it needs no warning.
         if !destroyed.is_empty() && !draft.lock().is_undo() {
-            tell(Notice::CannotUndo(destroyed));
+            notify(Notice::CannotUndo(destroyed));
         }
         if let Err(e) = draft.lock().begin_step(edits) {
-            tell(Notice::JournalFailed(e.to_string()));
+            notify(Notice::JournalFailed(e.to_string()));
         }
     }
 
-    fn conclude(&self, is_refused: &[bool]) {
-        if let Mode::Journal(draft, tell) = &self.mode
+    fn end_journal_step(&self, is_refused: &[bool]) {
+        if let Mode::Journal(draft, notify) = &self.mode
             && let Err(e) = draft.lock().end_step(is_refused)
         {
-            tell(Notice::JournalFailed(e.to_string()));
+            notify(Notice::JournalFailed(e.to_string()));
         }
     }
 }
 
-/// Whether the error is one that the same change gets a second time.
-fn may_be_repeat(outcome: &Outcome) -> bool {
+/// Predicts the responses to a plan, and adds its outcomes and losses to `results`.
+/// `reader` is `admin` with a shorter timeout.
+async fn dry_run_plan<C: Change>(
+    admin: &Admin,
+    reader: &Admin,
+    plan: &Plan<C>,
+    results: &Mutex<DryRunResults>,
+) -> Each<C::Done> {
+    let mut responses = C::dry_run(admin, &plan.changes, &plan.present).await;
+    super::permissions::refuse_forbidden(reader, plan, &mut responses).await;
+
+    let mut outcomes = plan.outcomes(&responses);
+    outcomes.retain(|outcome| outcome.error.is_some() || outcome.edit.is_change());
+
+    let accepted_edits: Vec<Edit> = outcomes
+        .iter()
+        .filter(|outcome| outcome.error.is_none())
+        .map(|outcome| outcome.edit.clone())
+        .collect();
+    let losses = losses::of(reader, &accepted_edits).await;
+
+    let mut results = results.lock();
+    results.outcomes.extend(outcomes);
+    results.losses.extend(losses);
+    responses
+}
+
+/// Whether the outcome's error is what a retry would get after a successful first attempt.
+fn may_be_rejected_retry(outcome: &Outcome) -> bool {
     const CODES: [ErrorCode; 7] = [
         ErrorCode::TOPIC_ALREADY_EXISTS,
         ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
@@ -392,6 +442,7 @@ fn may_be_repeat(outcome: &Outcome) -> bool {
     !was_bound_to_fail(&outcome.edit) && outcome.error.as_ref().is_some_and(|e| CODES.contains(&e.code))
 }
 
+/// Whether even a first attempt would have been rejected, because the cluster was already in the requested state.
 fn was_bound_to_fail(edit: &Edit) -> bool {
     let creates_existing_topic = matches!(
         edit,
@@ -405,28 +456,29 @@ fn was_bound_to_fail(edit: &Edit) -> bool {
 }
 
 impl<C: Change> Plan<C> {
-    /// Turns errors into successes where the change was missing before, and is there now.
-    async fn recognize_repeats(&self, admin: &Admin, answers: &mut Each<C::Done>) {
-        for (index, answer) in answers.iter_mut().enumerate() {
+    /// Turns the errors of retries into successes, if the change was missing before the first attempt and is there now.
+    async fn recognize_retries(&self, admin: &Admin, responses: &mut Each<C::Done>) {
+        for (index, response) in responses.iter_mut().enumerate() {
             let was_missing = |edit: &Edit| edit.before != State::Unknown && !was_bound_to_fail(edit);
 
-            if let Err(e) = answer
+            if let Err(e) = response
                 && self.edits_of(index).iter().all(was_missing)
                 && let Some(done) = self.changes[index].made_already(admin, e).await
             {
-                *answer = Ok(done);
+                *response = Ok(done);
             }
             if let Some(Ok(present)) = self.present.get(index) {
-                self.changes[index].credit_lost_request(present, answer);
+                self.changes[index].credit_lost_request(present, response);
             }
         }
     }
 
-    /// Makes the changes past any gate, and waits until they show. The present must just have been read.
+    /// Sends the changes without the gate or the staleness check, and waits until the brokers show them. The caller
+    /// must have read the present just before.
     pub(crate) async fn apply_and_settle(&self, admin: &Admin) -> Vec<Outcome> {
         if self.changes.is_empty() {
             return Vec::new();
         }
-        self.outcomes(&self.send_and_settle(admin).await)
+        self.outcomes(&self.send_and_confirm(admin).await)
     }
 }

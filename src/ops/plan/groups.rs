@@ -1,4 +1,6 @@
-//! Offsets of groups, and the groups themselves.
+//! The changes that set and delete the committed offsets of groups, and delete groups.
+//!
+//! Kafka cannot validate these requests without executing them. So most dry runs check that the group has no members.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -7,10 +9,10 @@ use kt_client::admin::{Admin, GroupState, Items, OffsetAndMetadata};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, Resource, State, by_present, results, side_by_side};
+use super::{Change, Each, Edit, Resource, State, concurrently, predict_from_present, results};
 use crate::groups::{Committed, Kind, committed, states};
 
-/// Sets where a group without members goes on.
+/// Sets the offsets at which a group resumes. The group must have no members.
 #[derive(Clone, Debug)]
 pub struct SetOffsets {
     pub kind: Kind,
@@ -38,22 +40,30 @@ pub struct DeleteGroup {
     pub group: String,
 }
 
-fn thing(kind: Kind, group: &str, tp: &TopicPartition) -> Resource {
+fn offset_resource(kind: Kind, group: &str, partition: &TopicPartition) -> Resource {
     Resource::Offset {
         group_kind: kind,
         group: group.to_owned(),
-        topic: tp.topic.to_string(),
-        partition: tp.partition,
+        topic: partition.topic.to_string(),
+        partition: partition.partition,
     }
 }
 
-fn edit(kind: Kind, group: &str, tp: &TopicPartition, present: Option<&Committed>, after: Option<i64>) -> Edit {
+/// Returns the edit of one committed offset. A negative offset counts as absent.
+fn offset_edit(
+    kind: Kind,
+    group: &str,
+    partition: &TopicPartition,
+    present: Option<&Committed>,
+    after: Option<i64>,
+) -> Edit {
     let state = |offset: Option<i64>| State::of(offset.filter(|offset| *offset >= 0));
-    let before = present.map(|present| state(present.get(tp).copied()));
-    Edit::new(thing(kind, group, tp), before, state(after))
+    let before = present.map(|present| state(present.get(partition).copied()));
+    Edit::new(offset_resource(kind, group, partition), before, state(after))
 }
 
-/// The deletion of those offsets of a group that `is_deleted` chooses.
+/// Returns the edits that delete a group's offsets in the topics that `is_deleted` selects. If the offsets could not be
+/// read, a single edit stands for all of them.
 fn deletions(kind: Kind, group: &str, present: Option<&Committed>, is_deleted: impl Fn(&str) -> bool) -> Vec<Edit> {
     let Some(committed) = present else {
         return vec![Edit::new(
@@ -62,22 +72,29 @@ fn deletions(kind: Kind, group: &str, present: Option<&Committed>, is_deleted: i
             State::Absent,
         )];
     };
-    let partitions: BTreeSet<_> = committed.keys().filter(|tp| is_deleted(&tp.topic)).collect();
+    let partitions: BTreeSet<_> = committed
+        .keys()
+        .filter(|partition| is_deleted(&partition.topic))
+        .collect();
     partitions
         .into_iter()
-        .map(|tp| edit(kind, group, tp, present, None))
+        .map(|partition| offset_edit(kind, group, partition, present, None))
         .collect()
 }
 
 fn refused(kind: Kind, group: &str, done: &Items<TopicPartition, ()>) -> Vec<(Resource, ApiError)> {
-    let failed = done.iter().filter_map(|(tp, done)| Some((tp, done.clone().err()?)));
-    failed.map(|(tp, e)| (thing(kind, group, tp), e)).collect()
+    let failed = done
+        .iter()
+        .filter_map(|(partition, done)| Some((partition, done.clone().err()?)));
+    failed
+        .map(|(partition, e)| (offset_resource(kind, group, partition), e))
+        .collect()
 }
 
-/// Returns whether the group exists.
+/// Checks that a group has no members, and returns whether it exists.
 ///
 /// # Errors
-/// It has members.
+/// The group has members, or its state cannot be read.
 async fn check_idle(admin: &Admin, kind: Kind, group: &str) -> Result<bool, ApiError> {
     match states(admin, kind, &[group.to_owned()]).await?.pop() {
         None | Some((_, None | Some(GroupState::Dead))) => Ok(false),
@@ -94,17 +111,17 @@ impl Change for SetOffsets {
     type Done = Items<TopicPartition, ()>;
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
-        side_by_side(changes, |change| committed(admin, change.kind, &change.group)).await
+        concurrently(changes, |change| committed(admin, change.kind, &change.group)).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
-        side_by_side(changes, |change| async {
+        concurrently(changes, |change| async {
             if change.kind == Kind::Share {
                 return admin.alter_share_group_offsets(&change.group, &change.offsets).await;
             }
             let offsets = change.offsets.iter();
             let offsets: Vec<_> = offsets
-                .map(|(tp, o)| (tp.clone(), OffsetAndMetadata::new(*o)))
+                .map(|(partition, offset)| (partition.clone(), OffsetAndMetadata::new(*offset)))
                 .collect();
             admin.alter_group_offsets(&change.group, &offsets).await
         })
@@ -112,9 +129,13 @@ impl Change for SetOffsets {
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
-        side_by_side(changes, |change| async {
+        concurrently(changes, |change| async {
             check_idle(admin, change.kind, &change.group).await?;
-            Ok(change.offsets.iter().map(|(tp, _)| (tp.clone(), Ok(()))).collect())
+            Ok(change
+                .offsets
+                .iter()
+                .map(|(partition, _)| (partition.clone(), Ok(())))
+                .collect())
         })
         .await
     }
@@ -122,7 +143,7 @@ impl Change for SetOffsets {
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
         let offsets = self.offsets.iter();
         offsets
-            .map(|(tp, offset)| edit(self.kind, &self.group, tp, present, Some(*offset)))
+            .map(|(partition, offset)| offset_edit(self.kind, &self.group, partition, present, Some(*offset)))
             .collect()
     }
 
@@ -137,12 +158,12 @@ impl Change for SetOffsets {
 #[derive(Clone, Debug)]
 pub struct SetOffsetsKeepingMetadata {
     pub change: SetOffsets,
-    /// The same group, or the one whose offsets are copied.
+    /// The group whose metadata is kept: the changed group itself, or the group whose offsets are copied.
     pub source: String,
 }
 
 impl SetOffsetsKeepingMetadata {
-    fn plain(changes: &[Self]) -> Vec<SetOffsets> {
+    fn without_metadata(changes: &[Self]) -> Vec<SetOffsets> {
         changes.iter().map(|keeping| keeping.change.clone()).collect()
     }
 
@@ -152,20 +173,19 @@ impl SetOffsetsKeepingMetadata {
             return admin.alter_share_group_offsets(group, offsets).await;
         }
 
-        let mut present = match admin
+        let (_, listed) = admin
             .list_group_offsets(&[(self.source.clone(), None)], false)
             .await
-            .remove(0)
-            .1
-        {
+            .remove(0);
+        let mut source_offsets: HashMap<_, _> = match listed {
             Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => HashMap::new(),
-            present => HashMap::from_iter(present?),
+            listed => listed?.into_iter().collect(),
         };
 
         let mut commits = Vec::new();
         for (partition, offset) in offsets {
             let mut commit = OffsetAndMetadata::new(*offset);
-            if let Some(Some(old)) = present.remove(partition)
+            if let Some(Some(old)) = source_offsets.remove(partition)
                 && old.offset == *offset
             {
                 commit.metadata = old.metadata;
@@ -181,15 +201,15 @@ impl Change for SetOffsetsKeepingMetadata {
     type Done = Items<TopicPartition, ()>;
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
-        SetOffsets::read(admin, &Self::plain(changes)).await
+        SetOffsets::read(admin, &Self::without_metadata(changes)).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
-        side_by_side(changes, |change| change.commit(admin)).await
+        concurrently(changes, |change| change.commit(admin)).await
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], present: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
-        SetOffsets::dry_run(admin, &Self::plain(changes), present).await
+        SetOffsets::dry_run(admin, &Self::without_metadata(changes), present).await
     }
 
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
@@ -206,23 +226,30 @@ impl Change for DeleteOffsets {
     type Done = Items<TopicPartition, ()>;
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
-        side_by_side(changes, |change| committed(admin, Kind::Consumer, &change.group)).await
+        concurrently(changes, |change| committed(admin, Kind::Consumer, &change.group)).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
-        side_by_side(changes, |c| admin.delete_group_offsets(&c.group, &c.partitions)).await
+        concurrently(changes, |change| {
+            admin.delete_group_offsets(&change.group, &change.partitions)
+        })
+        .await
     }
 
     async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
-        by_present(changes, present, |change, _| {
-            Ok(change.partitions.iter().map(|tp| (tp.clone(), Ok(()))).collect())
+        predict_from_present(changes, present, |change, _| {
+            Ok(change
+                .partitions
+                .iter()
+                .map(|partition| (partition.clone(), Ok(())))
+                .collect())
         })
     }
 
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
         let partitions = self.partitions.iter();
         partitions
-            .map(|tp| edit(Kind::Consumer, &self.group, tp, present, None))
+            .map(|partition| offset_edit(Kind::Consumer, &self.group, partition, present, None))
             .collect()
     }
 
@@ -236,15 +263,18 @@ impl Change for DeleteShareOffsets {
     type Done = Items<String, ()>;
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
-        side_by_side(changes, |change| committed(admin, Kind::Share, &change.group)).await
+        concurrently(changes, |change| committed(admin, Kind::Share, &change.group)).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
-        side_by_side(changes, |c| admin.delete_share_group_offsets(&c.group, &c.topics)).await
+        concurrently(changes, |change| {
+            admin.delete_share_group_offsets(&change.group, &change.topics)
+        })
+        .await
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
-        side_by_side(changes, |change| async {
+        concurrently(changes, |change| async {
             check_idle(admin, Kind::Share, &change.group).await?;
             Ok(change.topics.iter().map(|topic| (topic.clone(), Ok(()))).collect())
         })
@@ -253,7 +283,7 @@ impl Change for DeleteShareOffsets {
 
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
         deletions(Kind::Share, &self.group, present, |topic| {
-            self.topics.iter().any(|t| t == topic)
+            self.topics.iter().any(|deleted| deleted == topic)
         })
     }
 }
@@ -263,14 +293,14 @@ impl Change for DeleteGroup {
     type Done = ();
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
-        side_by_side(changes, |change| committed(admin, change.kind, &change.group)).await
+        concurrently(changes, |change| committed(admin, change.kind, &change.group)).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
         let mut done = Vec::new();
-        for alike in changes.chunk_by(|a, b| a.kind == b.kind) {
-            let groups: Vec<String> = alike.iter().map(|change| change.group.clone()).collect();
-            done.extend(results(match alike[0].kind {
+        for same_kind in changes.chunk_by(|a, b| a.kind == b.kind) {
+            let groups: Vec<String> = same_kind.iter().map(|change| change.group.clone()).collect();
+            done.extend(results(match same_kind[0].kind {
                 Kind::Share => admin.delete_share_groups(&groups).await,
                 Kind::Consumer | Kind::Streams => admin.delete_groups(&groups).await,
             }));
@@ -279,20 +309,27 @@ impl Change for DeleteGroup {
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<()> {
-        side_by_side(changes, |change| async {
+        concurrently(changes, |change| async {
             let exists = check_idle(admin, change.kind, &change.group).await?;
-            exists.then_some(()).ok_or_else(|| ErrorCode::GROUP_ID_NOT_FOUND.into())
+            if exists {
+                Ok(())
+            } else {
+                Err(ErrorCode::GROUP_ID_NOT_FOUND.into())
+            }
         })
         .await
     }
 
-    fn credit_lost_request(&self, present: &Committed, answer: &mut Result<(), ApiError>) {
-        if !answer.as_ref().is_err_and(|e| e.code == ErrorCode::GROUP_ID_NOT_FOUND) {
+    fn credit_lost_request(&self, present: &Committed, response: &mut Result<(), ApiError>) {
+        if !response
+            .as_ref()
+            .is_err_and(|e| e.code == ErrorCode::GROUP_ID_NOT_FOUND)
+        {
             return;
         }
 
-        // Without offsets, nothing shows that the group has ever existed.
-        *answer = if present.is_empty() {
+        // If the group had offsets, the first attempt has deleted it. Without offsets, it may never have existed.
+        *response = if present.is_empty() {
             let text = "The group does not exist. A response was lost, so this command may have deleted it.";
             Err(ApiError::with_text(ErrorCode::GROUP_ID_NOT_FOUND, text))
         } else {
@@ -300,7 +337,7 @@ impl Change for DeleteGroup {
         };
     }
 
-    /// A group comes back with its offsets. One that has none does not.
+    /// An undo restores a group by committing its offsets. A group without offsets gets an edit that cannot be undone.
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
         let mut edits = deletions(self.kind, &self.group, present, |_| true);
         if edits.is_empty() {

@@ -1,4 +1,6 @@
-//! Elects leaders.
+//! The change that runs preferred or unclean leader elections.
+//!
+//! Kafka cannot validate an election, so a dry run predicts it from the topics' metadata.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -7,12 +9,12 @@ use kt_client::admin::{Admin, ElectionType, Items};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, Resource, State, by_present, one_by_one};
+use super::{Change, Each, Edit, Resource, State, one_by_one, predict_from_present};
 
 #[derive(Clone, Debug)]
 pub struct ElectLeaders {
     pub election: ElectionType,
-    /// `None` for all that need it.
+    /// `None` selects all partitions that need an election.
     pub partitions: Option<Vec<TopicPartition>>,
 }
 
@@ -21,15 +23,16 @@ pub struct ElectLeaders {
 pub struct Candidate {
     partition: TopicPartition,
     leader: Option<i32>,
-    /// `None` if the controller chooses.
+    /// The preferred replica. `None` in an unclean election, where the controller chooses the leader.
     successor: Option<i32>,
+    /// False if the preferred replica is not in sync.
     is_possible: bool,
 }
 
 impl ElectLeaders {
     async fn candidates(&self, admin: &Admin) -> Result<Vec<Candidate>, ApiError> {
         let topics: BTreeSet<String> = match &self.partitions {
-            Some(partitions) => partitions.iter().map(|tp| tp.topic.to_string()).collect(),
+            Some(partitions) => partitions.iter().map(|partition| partition.topic.to_string()).collect(),
             None => admin
                 .list_topics(true)
                 .await?
@@ -37,16 +40,24 @@ impl ElectLeaders {
                 .map(|topic| topic.name)
                 .collect(),
         };
-        let named: Option<HashSet<_>> = self.partitions.as_ref().map(|all| all.iter().collect());
+        let topics: Vec<String> = topics.into_iter().collect();
+        let selected: Option<HashSet<_>> = self.partitions.as_ref().map(|partitions| partitions.iter().collect());
+
         let mut candidates = Vec::new();
-        for (name, topic) in admin.describe_topics(&Vec::from_iter(topics), false).await {
-            for p in topic?.partitions {
-                let partition = TopicPartition::new(name.as_str(), p.partition);
-                let (leader, first) = (p.leader.map(|node| node.id), p.replicas.first().map(|node| node.id));
-                let successor = first.filter(|_| self.election == ElectionType::Preferred);
+        for (name, topic) in admin.describe_topics(&topics, false).await {
+            for info in topic?.partitions {
+                let partition = TopicPartition::new(name.as_str(), info.partition);
+                let leader = info.leader.map(|node| node.id);
+                let successor = if self.election == ElectionType::Preferred {
+                    info.replicas.first().map(|node| node.id)
+                } else {
+                    None
+                };
+
                 let is_needed = leader.is_none() || (successor.is_some() && leader != successor);
-                if is_needed && named.as_ref().is_none_or(|named| named.contains(&partition)) {
-                    let is_possible = successor.is_none_or(|id| p.isr.iter().any(|node| node.id == id));
+                let is_selected = selected.as_ref().is_none_or(|selected| selected.contains(&partition));
+                if is_needed && is_selected {
+                    let is_possible = successor.is_none_or(|id| info.isr.iter().any(|node| node.id == id));
                     candidates.push(Candidate {
                         partition,
                         leader,
@@ -69,28 +80,32 @@ impl Change for ElectLeaders {
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
-        one_by_one(changes, |c| admin.elect_leaders(c.election, c.partitions.as_deref())).await
+        one_by_one(changes, |change| {
+            admin.elect_leaders(change.election, change.partitions.as_deref())
+        })
+        .await
     }
 
     async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<Self::Done> {
-        let result = |c: &Candidate| match c.is_possible {
-            true => (c.partition.clone(), Ok(())),
-            false => (
-                c.partition.clone(),
-                Err(ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE.into()),
-            ),
+        let result = |candidate: &Candidate| {
+            let result = if candidate.is_possible {
+                Ok(())
+            } else {
+                Err(ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE.into())
+            };
+            (candidate.partition.clone(), result)
         };
-        by_present(changes, present, |_, candidates| {
+        predict_from_present(changes, present, |_, candidates| {
             Ok(candidates.iter().map(result).collect())
         })
     }
 
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
-        let edit = |c: &Candidate| {
-            let after = c.successor.map_or(State::Unknown, |id| State::Is(id.into()));
+        let edit = |candidate: &Candidate| {
+            let after = candidate.successor.map_or(State::Unknown, |id| State::Is(id.into()));
             Edit::new(
-                Resource::other("leader", &c.partition),
-                Some(State::of(c.leader)),
+                Resource::other("leader", &candidate.partition),
+                Some(State::of(candidate.leader)),
                 after,
             )
         };
@@ -101,7 +116,11 @@ impl Change for ElectLeaders {
     }
 
     fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
-        let failed = done.iter().filter_map(|(tp, done)| Some((tp, done.clone().err()?)));
-        failed.map(|(tp, e)| (Resource::other("leader", tp), e)).collect()
+        let failed = done
+            .iter()
+            .filter_map(|(partition, done)| Some((partition, done.clone().err()?)));
+        failed
+            .map(|(partition, e)| (Resource::other("leader", partition), e))
+            .collect()
     }
 }

@@ -1,6 +1,7 @@
-//! Finds the topic configs that a hosted service does not leave to its users, by asking it to validate them.
+//! Finds the topic configs that a hosted service does not let its users change.
 //!
-//! A service may accept a config and drop it, or set one on every topic and let nobody change it. Apache Kafka does neither.
+//! A service may accept a config and then drop it, or set a config on every topic and let nobody change it. Apache
+//! Kafka does neither. Both cases are detected with probes: requests with `validate_only`, which change nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,9 +18,9 @@ pub(crate) type TopicsByConfig = BTreeMap<String, BTreeSet<String>>;
 
 #[derive(Debug, Default)]
 pub(crate) struct ManagedConfigs {
-    /// The cluster accepts them, but does not have them.
+    /// The configs that the cluster accepts, but does not store.
     pub dropped: TopicsByConfig,
-    /// The cluster has set them, and refuses even their present values.
+    /// The configs that the cluster has set itself. It rejects even setting them to their current values.
     pub fixed: TopicsByConfig,
 }
 
@@ -44,24 +45,16 @@ pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterCo
         }
     }
 
+    // Kafka would describe these configs even if they are not set. A cluster that does not, but accepts them, drops
+    // them.
     for (key, probes) in may_be_dropped {
-        managed
-            .dropped
-            .insert(key, topics_where(admin, probes, Result::is_ok).await);
+        let topics = topics_where(admin, probes, Result::is_ok).await;
+        managed.dropped.insert(key, topics);
     }
 
     for (key, probes) in may_be_fixed {
-        // A policy may refuse an old value, but allow its deletion. Or it may refuse every change of the topic.
-        let refused = keep_where(admin, probes, is_refused).await;
-        let deletions = refused
-            .into_iter()
-            .map(|probe| AlterConfigs::new(probe.resource).delete(&key));
-        let refused = keep_where(admin, deletions.collect(), is_refused).await;
-        let empty_changes = refused.into_iter().map(|probe| AlterConfigs::new(probe.resource));
-
-        managed
-            .fixed
-            .insert(key, topics_where(admin, empty_changes.collect(), Result::is_ok).await);
+        let topics = topics_with_fixed_config(admin, &key, probes).await;
+        managed.fixed.insert(key, topics);
     }
 
     for configs in [&mut managed.dropped, &mut managed.fixed] {
@@ -79,11 +72,27 @@ pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterCo
     managed
 }
 
-/// Changes of one config each, by that config. A request can name each topic only once.
+/// Returns the topics on which the config `key` is fixed. `probes` set it to its current value on each topic.
+async fn topics_with_fixed_config(admin: &Admin, key: &str, probes: Vec<AlterConfigs>) -> BTreeSet<String> {
+    let refused = keep_where(admin, probes, is_refused).await;
+
+    // A policy may reject an old value, but allow its deletion. Such a config is not fixed.
+    let deletions = refused
+        .into_iter()
+        .map(|probe| AlterConfigs::new(probe.resource).delete(key));
+    let refused = keep_where(admin, deletions.collect(), is_refused).await;
+
+    // A policy may also reject every change of the topic. Then this config is not the cause.
+    let empty_changes = refused.into_iter().map(|probe| AlterConfigs::new(probe.resource));
+    topics_where(admin, empty_changes.collect(), Result::is_ok).await
+}
+
+/// Changes of a single config, grouped by its key. Each key needs its own request, which can name a topic only once.
 type Probes = BTreeMap<String, Vec<AlterConfigs>>;
 
 type Validation = Result<(), ApiError>;
 
+/// Has the cluster validate the probes, and returns those whose result satisfies `is_kept`.
 async fn keep_where(admin: &Admin, probes: Vec<AlterConfigs>, is_kept: fn(&Validation) -> bool) -> Vec<AlterConfigs> {
     let results = AlterConfigs::alter(admin, &probes, true).await;
 
@@ -100,8 +109,8 @@ async fn topics_where(admin: &Admin, probes: Vec<AlterConfigs>, is_kept: fn(&Val
     kept.into_iter().map(|probe| probe.resource.name).collect()
 }
 
-/// Whether it belongs to a family of configs that Kafka describes for every topic. Internal configs, and those of
-/// vendors, may show only once they are set.
+/// Whether a key belongs to a family of configs that Kafka describes for every topic. Internal configs and those of
+/// vendors may appear only once they are set.
 fn is_always_described(key: &str) -> bool {
     const FAMILIES: [&str; 13] = [
         "cleanup",
@@ -128,7 +137,8 @@ fn is_refused<T>(result: &Result<T, ApiError>) -> bool {
     result.as_ref().is_err_and(|e| codes.contains(&e.code))
 }
 
-/// Removes the configs that keep deleted topics from being created again.
+/// Removes the configs that prevent deleted topics from being created again. For each topic that the cluster rejects,
+/// the configs are validated one at a time.
 pub(super) async fn remove_from_new_topics(admin: &Admin, topics: &mut [NewTopic]) -> TopicsByConfig {
     let mut removed = TopicsByConfig::new();
     if topics.iter().all(|topic| topic.configs.is_empty()) {

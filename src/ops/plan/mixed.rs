@@ -1,4 +1,6 @@
-//! Plans of several kinds, one after the other.
+//! [`Plans`] holds plans with different kinds of changes, and applies them in order.
+//!
+//! These plans are declarative: a change whose resource is already in the requested state is skipped.
 
 use std::fmt::Debug;
 
@@ -7,24 +9,25 @@ use indexmap::IndexSet;
 use kt_client::admin::Admin;
 use kt_formats::boxed;
 
-use super::{Change, Edit, Outcome, Plan, stale};
+use super::{Change, Edit, Outcome, Plan, stages, stale};
 use crate::identity::Identity;
 
 #[derive(Debug, Default)]
 pub struct Plans(Vec<Box<dyn AnyPlan>>);
 
+/// A [`Plan`] without its type parameter, so that plans of different kinds fit into one list.
 trait AnyPlan: Debug + Send + Sync {
     fn read<'a>(&'a mut self, admin: &'a Admin) -> BoxFuture<'a, ()>;
     fn all_edits(&self) -> Vec<Edit>;
     fn identity(&self) -> Option<&Identity>;
     fn differences<'a>(&'a self, admin: &'a Admin) -> BoxFuture<'a, Vec<String>>;
-    fn run<'a>(&'a self, admin: &'a Admin, is_rehearsal: bool) -> BoxFuture<'a, Vec<Outcome>>;
+    fn run<'a>(&'a self, admin: &'a Admin, is_dry_run: bool) -> BoxFuture<'a, Vec<Outcome>>;
 }
 
 impl<C: Change> AnyPlan for Plan<C> {
     fn read<'a>(&'a mut self, admin: &'a Admin) -> BoxFuture<'a, ()> {
         self.identity = None;
-        self.look(admin).boxed()
+        self.read_present(admin).boxed()
     }
 
     fn all_edits(&self) -> Vec<Edit> {
@@ -37,23 +40,25 @@ impl<C: Change> AnyPlan for Plan<C> {
 
     fn differences<'a>(&'a self, admin: &'a Admin) -> BoxFuture<'a, Vec<String>> {
         async move {
-            let plan = self.without_idle_changes();
-            match plan.changes.is_empty() {
-                true => Vec::new(),
-                false => plan.differences(admin).await,
+            let plan = self.without_no_ops();
+            if plan.changes.is_empty() {
+                return Vec::new();
             }
+            plan.differences(admin).await
         }
         .boxed()
     }
 
-    fn run<'a>(&'a self, admin: &'a Admin, is_rehearsal: bool) -> BoxFuture<'a, Vec<Outcome>> {
+    fn run<'a>(&'a self, admin: &'a Admin, is_dry_run: bool) -> BoxFuture<'a, Vec<Outcome>> {
         async move {
-            let plan = self.without_idle_changes();
-            let done = match is_rehearsal && !plan.changes.is_empty() {
-                true => C::dry_run(admin, &plan.changes, &plan.present).await,
-                false => plan.answers(admin).await,
+            let plan = self.without_no_ops();
+            let responses = if is_dry_run && !plan.changes.is_empty() {
+                C::dry_run(admin, &plan.changes, &plan.present).await
+            } else {
+                plan.execute(admin).await
             };
-            let mut outcomes = plan.outcomes(&done);
+
+            let mut outcomes = plan.outcomes(&responses);
             outcomes.retain(|outcome| outcome.edit.is_change());
             outcomes
         }
@@ -62,12 +67,17 @@ impl<C: Change> AnyPlan for Plan<C> {
 }
 
 impl<C: Change> Plan<C> {
-    /// Leaves out what is so already. A cluster refuses to delete what it does not have.
-    fn without_idle_changes(&self) -> Self {
-        let busy = Vec::from_iter((0..self.changes.len()).filter(|n| self.edits_of(*n).iter().any(Edit::is_change)));
+    /// Drops the changes that would change nothing. The cluster would reject some, such as deleting a missing topic.
+    fn without_no_ops(&self) -> Self {
+        let effective: Vec<usize> = (0..self.changes.len())
+            .filter(|index| self.edits_of(*index).iter().any(Edit::is_change))
+            .collect();
         Self {
-            changes: busy.iter().map(|n| self.changes[*n].clone()).collect(),
-            present: busy.iter().filter_map(|n| self.present.get(*n).cloned()).collect(),
+            changes: effective.iter().map(|index| self.changes[*index].clone()).collect(),
+            present: effective
+                .iter()
+                .filter_map(|index| self.present.get(*index).cloned())
+                .collect(),
             identity: self.identity.clone(),
             is_declared: true,
         }
@@ -86,7 +96,7 @@ impl Plans {
         self.0.extend(later.0);
     }
 
-    /// Reads what is there. Changes nothing.
+    /// Reads the current state of the resources. Changes nothing.
     #[boxed]
     pub async fn read(&mut self, admin: &Admin) {
         join_all(self.0.iter_mut().map(|plan| plan.read(admin))).await;
@@ -100,45 +110,48 @@ impl Plans {
     /// What would change, and what the cluster would refuse. Call [`Plans::read`] first.
     #[boxed]
     pub async fn dry_run(&self, admin: &Admin) -> Vec<Outcome> {
-        let all = join_all(self.0.iter().map(|plan| plan.run(admin, true))).await;
-        all.into_iter().flatten().collect()
+        let per_plan = join_all(self.0.iter().map(|plan| plan.run(admin, true))).await;
+        per_plan.into_iter().flatten().collect()
     }
 
-    /// The cluster and the topics as [`Plans::read`] has seen them.
+    /// The cluster id and the topic ids that [`Plans::read`] has found.
     pub(crate) fn identity(&self) -> Option<Identity> {
-        let mut all = self.0.iter().filter_map(|plan| plan.identity().cloned());
-        let mut whole = all.next()?;
-        all.for_each(|part| whole.update(part));
-        Some(whole)
+        let mut identities = self.0.iter().filter_map(|plan| plan.identity().cloned());
+        let mut merged = identities.next()?;
+        for identity in identities {
+            merged.update(identity);
+        }
+        Some(merged)
     }
 
     /// What has changed since [`Plans::read`], in a sentence each.
     #[doc(hidden)]
     #[boxed]
     pub async fn differences(&self, admin: &Admin) -> Vec<String> {
-        let all = join_all(self.0.iter().map(|plan| plan.differences(admin))).await;
-        all.into_iter().flatten().collect::<IndexSet<_>>().into_iter().collect()
+        let per_plan = join_all(self.0.iter().map(|plan| plan.differences(admin))).await;
+        let distinct: IndexSet<_> = per_plan.into_iter().flatten().collect();
+        distinct.into_iter().collect()
     }
 
-    /// Makes the changes, or none if any is out of date. After a plan with a failure, the later ones are left out: they may
-    /// depend on it.
+    /// Applies the plans in order, or none if any is out of date. After a plan with a failure, the later plans are
+    /// skipped, because they may depend on it.
     #[boxed]
     pub async fn apply(&self, admin: &Admin) -> Vec<Outcome> {
-        // Each plan checks itself when its turn comes, but by then the first would be made.
-        let differences = match self.0.len() {
-            0 | 1 => Vec::new(),
-            _ => self.differences(admin).await,
-        };
-        if !differences.is_empty() {
-            return stale::refused(self.edits(), &differences);
+        // Each plan checks itself when its turn comes, but by then the earlier plans have been applied.
+        if self.0.len() > 1 {
+            let differences = self.differences(admin).await;
+            if !differences.is_empty() {
+                return stale::refused(self.edits(), &differences);
+            }
         }
-        let mut all = Vec::new();
+
+        let mut outcomes = Vec::new();
         for plan in &self.0 {
-            all.extend(plan.run(admin, false).await);
-            if all.iter().any(|outcome: &Outcome| outcome.error.is_some()) {
+            outcomes.extend(plan.run(admin, false).await);
+            if stages::has_failed(&outcomes) {
                 break;
             }
         }
-        all
+        outcomes
     }
 }

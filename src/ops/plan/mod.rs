@@ -1,4 +1,4 @@
-//! Changes to a cluster as plans: what is there, what will be, and how to go back.
+//! Describes changes to a cluster as plans, so that they can be previewed, journaled, confirmed and undone.
 //!
 //! ```no_run
 //! # use kt_client::admin::{Admin, ConfigResource, ResourceType};
@@ -12,9 +12,23 @@
 //! # Ok(()) }
 //! ```
 //!
-//! Looking at the present is a step of its own. It takes permissions that the change may not need, and Kafka's scripts
-//! do without it. A client that has a [`Gate`] looks anyway, for the journal or for a dry run. A plan that has looked is
-//! sent only if the cluster, its topics and the values that it replaces are still the same.
+//! A [`Change`] knows how to read, send and dry-run one kind of change. It describes its effect as [`Edit`]s: each is a
+//! [`Resource`] with its state before and after. A [`Plan`] holds changes of one kind, and [`Plans`] holds several
+//! plans.
+//!
+//! "The present" is the current state of the resources that a plan touches. Reading it is a separate step, because it
+//! needs permissions that the change may not need, and Kafka's scripts do without it. If the client has a [`Gate`] with
+//! a journal or for a dry run, the gate reads the present anyway.
+//!
+//! Applying a plan takes these steps, each in its own module. Read `edit` first, and then these in order:
+//!
+//! 1. `stale`: a plan that has read the present is refused if the cluster id, a topic id or an old value has changed.
+//! 2. `gate`: a dry run ends here. Otherwise the gate writes the edits to the journal before they are sent.
+//! 3. `losses` and `review`: before that write, the gate reports the records that would be deleted as a side effect.
+//! 4. `propagation` and `confirmation`: after it is sent, each change is read back until the brokers show it.
+//!
+//! [`undo`] turns edits back into plans. Most other modules, such as [`topics`], [`configs`] and [`acls`], implement
+//! [`Change`] for one kind of resource.
 
 pub mod acls;
 pub mod actions;
@@ -48,6 +62,7 @@ pub mod undo;
 pub(crate) mod ways;
 pub mod wording;
 
+use std::collections::HashMap;
 use std::fmt::Debug;
 
 use kt_client::ApiError;
@@ -69,25 +84,27 @@ pub use mixed::Plans;
 /// One result for each change, in their order.
 pub type Each<T> = Vec<Result<T, ApiError>>;
 
-/// From this many changes on, one request for all things of their kind is faster than a request for each.
+/// From this many changes on, one request that lists all resources of a kind is faster than one request per change.
 const MANY: usize = 8;
-/// KRaft's controller refuses a request that takes more than 10,000 records.
+/// The most metadata records that one request may cause. The KRaft controller rejects more than 10,000.
 const MAX_RECORDS: usize = 5_000;
-/// A broker handles the requests of a connection one at a time, so the last of more could time out while it waits.
+/// A broker handles a connection's requests one at a time. With more in flight, the last could time out in the queue.
 const MAX_IN_FLIGHT: usize = 2_000;
 
-/// What will be, for one thing in a cluster. Changes of one kind are read and sent together.
+/// One requested change to a cluster. Changes of the same type are read and sent in batches.
 pub trait Change: Clone + Debug + Send + Sync {
-    /// What is there, as far as the change touches it.
+    /// The current state of the resources that the change touches.
     type Present: Clone + Debug + Send + Sync;
-    /// What the cluster answers.
+    /// The cluster's response to the change.
     type Done: Send + Sync;
 
+    /// Reads the present of each change. Changes nothing.
     fn read(admin: &Admin, changes: &[Self]) -> impl Future<Output = Each<Self::Present>> + Send;
 
+    /// Sends the changes to the cluster, without any of the checks of [`Plan::apply`].
     fn send(admin: &Admin, changes: &[Self]) -> impl Future<Output = Each<Self::Done>> + Send;
 
-    /// What [`Change::send`] would answer, as far as that can be known. Changes nothing.
+    /// Predicts what [`Change::send`] would return, as far as that can be known. Changes nothing.
     fn dry_run(
         admin: &Admin,
         changes: &[Self],
@@ -106,41 +123,44 @@ pub trait Change: Clone + Debug + Send + Sync {
         Self::dry_run(admin, changes, present)
     }
 
-    /// Each thing that it touches, before and after. `present` is `None` if it could not be read.
+    /// Lists the resources that the change touches, before and after. `present` is `None` if it could not be read.
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit>;
 
-    /// The things that the cluster has refused within its answer.
+    /// Lists the resources that the cluster has rejected individually, in an otherwise successful response.
     fn refusals(&self, _done: &Self::Done) -> Vec<(Resource, ApiError)> {
         Vec::new()
     }
 
-    /// What stands for the answer if an error only says that the change is made already. A request is sent again if its
-    /// answer is lost, as it is when the controller changes, and the cluster then refuses it.
+    /// Returns a substitute response if the error only means that the change has been made already.
+    ///
+    /// The client retries a request whose response was lost, as happens when the controller changes. The cluster then
+    /// rejects the retry, for example because the topic exists.
     #[doc(hidden)]
     fn made_already(&self, _admin: &Admin, _error: &ApiError) -> impl Future<Output = Option<Self::Done>> + Send {
         async { None }
     }
 
-    /// Adds to the answer of a repeated request what the first one has done, judging by what was there before both.
+    /// Adds the effect of the first attempt to the response of a retry. `present` was read before both attempts.
     #[doc(hidden)]
-    fn credit_lost_request(&self, _present: &Self::Present, _answer: &mut Result<Self::Done, ApiError>) {}
+    fn credit_lost_request(&self, _present: &Self::Present, _response: &mut Result<Self::Done, ApiError>) {}
 
-    /// The name and id of the topic that it has created.
+    /// Returns the name and id of the topic that the change has created, if any.
     #[doc(hidden)]
     fn created_topic(&self, _done: &Self::Done) -> Option<(&str, Uuid)> {
         None
     }
 }
 
-/// Changes of one kind.
+/// A batch of changes of one kind, optionally with the state that they replace.
 #[derive(Clone, Debug)]
 pub struct Plan<C: Change> {
     changes: Vec<C>,
     /// Empty until the present has been read.
     present: Each<C::Present>,
-    /// The cluster and the topics that the present is of.
+    /// The cluster id and the topic ids at the time when the present was read.
     identity: Option<Identity>,
-    /// Whether only the resulting state counts, and not who has brought it about.
+    /// Whether only the resulting state matters, as in `kt apply` and `kt undo`. If so, a change that has been made
+    /// already counts as a success.
     is_declared: bool,
 }
 
@@ -154,20 +174,24 @@ impl<C: Change> Plan<C> {
         }
     }
 
-    /// Reads what is there. Changes nothing.
+    /// Reads the current state of the resources. Changes nothing.
     pub async fn with_present(mut self, admin: &Admin) -> Self {
-        self.look(admin).await;
+        self.read_present(admin).await;
         self
     }
 
-    async fn look(&mut self, admin: &Admin) {
+    async fn read_present(&mut self, admin: &Admin) {
         if self.changes.is_empty() {
             return;
         }
         self.present = C::read(admin, &self.changes).await;
-        // A cluster that has not answered would take as long again.
-        let has_answered = |present: &Result<_, ApiError>| !present.as_ref().is_err_and(is_silence);
-        if self.identity.is_none() && self.present.iter().any(has_answered) {
+
+        // If the cluster has not responded at all, reading its identity would only wait for another timeout.
+        let has_responded = self
+            .present
+            .iter()
+            .any(|present| !present.as_ref().is_err_and(is_silence));
+        if self.identity.is_none() && has_responded {
             self.identity = Identity::read(admin, stale::topics_of(&self.edits())).await.ok();
         }
     }
@@ -176,157 +200,174 @@ impl<C: Change> Plan<C> {
         &self.changes
     }
 
-    /// What is there for each change, or why that cannot be read. Empty before [`Plan::with_present`].
+    /// The current state for each change, or the error from reading it. Empty before [`Plan::with_present`].
     pub fn present(&self) -> &[Result<C::Present, ApiError>] {
         &self.present
     }
 
-    /// Each thing that it touches, before and after. That includes those that stay as they are.
+    /// Lists the resources that the plan touches, before and after, including those that stay as they are.
     pub fn edits(&self) -> Vec<Edit> {
-        (0..self.changes.len()).flat_map(|n| self.edits_of(n)).collect()
+        (0..self.changes.len()).flat_map(|index| self.edits_of(index)).collect()
     }
 
-    fn edits_of(&self, n: usize) -> Vec<Edit> {
-        self.changes[n].edits(self.present.get(n).and_then(|present| present.as_ref().ok()))
+    fn edits_of(&self, index: usize) -> Vec<Edit> {
+        let present = self.present.get(index).and_then(|present| present.as_ref().ok());
+        self.changes[index].edits(present)
     }
 
-    /// What becomes of each of [`Plan::edits`], by the cluster's answers.
-    fn outcomes(&self, done: &[Result<C::Done, ApiError>]) -> Vec<Outcome> {
-        let mut all = Vec::new();
-        for (n, (change, done)) in self.changes.iter().zip(done).enumerate() {
-            let refusals = done.iter().flat_map(|done| change.refusals(done));
-            let mut refusals: std::collections::HashMap<_, _> = refusals.collect();
-            all.extend(self.edits_of(n).into_iter().map(|edit| Outcome {
-                error: done.as_ref().err().cloned().or_else(|| refusals.remove(&edit.thing)),
-                edit,
-            }));
+    /// Pairs each of [`Plan::edits`] with the error that the cluster has returned for it, if any.
+    fn outcomes(&self, responses: &[Result<C::Done, ApiError>]) -> Vec<Outcome> {
+        let mut outcomes = Vec::new();
+
+        for (index, (change, response)) in self.changes.iter().zip(responses).enumerate() {
+            let mut refusals: HashMap<_, _> = response.iter().flat_map(|done| change.refusals(done)).collect();
+
+            for edit in self.edits_of(index) {
+                let error = match response {
+                    Ok(_) => refusals.remove(&edit.thing),
+                    Err(e) => Some(e.clone()),
+                };
+                outcomes.push(Outcome { edit, error });
+            }
         }
-        all
+        outcomes
     }
 
-    async fn answers(&self, admin: &Admin) -> Each<C::Done> {
+    /// Refuses the plan if it is out of date. Otherwise sends it, through the client's gate if there is one.
+    async fn execute(&self, admin: &Admin) -> Each<C::Done> {
         if self.changes.is_empty() {
             return Vec::new();
         }
+
         let differences = self.differences(admin).await;
         if !differences.is_empty() {
             let error = stale::error(&differences);
             return self.changes.iter().map(|_| Err(error.clone())).collect();
         }
+
         match admin.attachment::<Gate>() {
             Some(gate) => gate.pass(admin, self).await,
-            None => self.send_and_settle(admin).await,
+            None => self.send_and_confirm(admin).await,
         }
     }
 
-    async fn send_and_settle(&self, admin: &Admin) -> Each<C::Done> {
-        let mut answers = self.send(admin).await;
+    async fn send_and_confirm(&self, admin: &Admin) -> Each<C::Done> {
+        let mut responses = self.send(admin).await;
 
-        let confirmations = propagation::confirm(admin, self, &answers).await;
-        confirmation::fail_mismatches(&mut answers, &confirmations);
-        answers
+        let confirmations = propagation::confirm(admin, self, &responses).await;
+        confirmation::fail_mismatches(&mut responses, &confirmations);
+        responses
     }
 
     async fn send(&self, admin: &Admin) -> Each<C::Done> {
-        let mut answers = C::send(admin, &self.changes).await;
+        let mut responses = C::send(admin, &self.changes).await;
         if self.is_declared {
-            for (change, answer) in self.changes.iter().zip(&mut answers) {
-                if let Err(e) = answer
+            for (change, response) in self.changes.iter().zip(&mut responses) {
+                if let Err(e) = response
                     && let Some(done) = change.made_already(admin, e).await
                 {
-                    *answer = Ok(done);
+                    *response = Ok(done);
                 }
             }
         }
-        answers
+        responses
     }
 
     /// Makes the changes, through the client's [`Gate`] if it has one. One that fails does not stop the others.
     ///
-    /// It then reads topics, configs, ACLs, quotas, credentials and offsets back, for about four seconds at most. A change
-    /// that provably does not hold is an error. The gate collects those that are not confirmed.
+    /// Topics, configs, ACLs, quotas, credentials and offsets are then read back, for about four seconds at most. A
+    /// change that provably has not taken effect becomes an error. The gate collects warnings about changes that could
+    /// not be confirmed.
     pub async fn apply(&self, admin: &Admin) -> Items<C, C::Done> {
-        let done = self.answers(admin).await;
+        let done = self.execute(admin).await;
         self.changes.iter().cloned().zip(done).collect()
     }
 
     /// Like [`Plan::apply`].
     ///
     /// # Errors
-    /// That of the first change that failed.
+    /// Returns the error of the first change that failed.
     pub async fn apply_all(&self, admin: &Admin) -> Result<Vec<C::Done>, ApiError> {
-        self.answers(admin).await.into_iter().collect()
+        self.execute(admin).await.into_iter().collect()
     }
 }
 
 /// Makes one change, like [`Plan::apply`].
 ///
 /// # Errors
-/// The cluster refuses it, or does not answer.
+/// The cluster rejects the change, or does not respond.
 pub async fn apply<C: Change>(admin: &Admin, change: C) -> Result<C::Done, ApiError> {
-    let done = Plan::of([change]).answers(admin).await.pop();
+    let done = Plan::of([change]).execute(admin).await.pop();
     done.unwrap_or_else(|| Err(ApiError::kafka("The response had no result")))
 }
 
-/// Whether an error is no answer at all.
+/// Whether the error is a timeout or a disconnect, rather than a response.
 fn is_silence(error: &ApiError) -> bool {
     error.code == ErrorCode::REQUEST_TIMED_OUT || error.is_disconnect()
 }
 
+/// Drops the keys of per-item results.
 fn results<K, V>(items: Items<K, V>) -> Each<V> {
     items.into_iter().map(|(_, result)| result).collect()
 }
 
-/// The failure of a whole request is that of each of its `count` changes.
-fn results_of_request<K, V>(answer: Result<Items<K, V>, ApiError>, count: usize) -> Each<V> {
-    match answer {
+/// Like [`results`]. If the whole request has failed, each of its `count` changes gets that error.
+fn results_of_request<K, V>(response: Result<Items<K, V>, ApiError>, count: usize) -> Each<V> {
+    match response {
         Ok(items) => results(items),
         Err(e) => (0..count).map(|_| Err(e.clone())).collect(),
     }
 }
 
-/// A result for each change, from an answer about all of them.
-fn from_all<C, A, T>(changes: &[C], all: &Result<A, ApiError>, pick: impl Fn(&C, &A) -> T) -> Each<T> {
-    let one = |change| all.as_ref().map(|all| pick(change, all)).map_err(Clone::clone);
-    changes.iter().map(one).collect()
-}
-
-/// A rehearsal that needs only the present.
-fn by_present<C, P, D>(
-    changes: &[C],
-    present: &[Result<P, ApiError>],
-    expect: impl Fn(&C, &P) -> Result<D, ApiError>,
-) -> Each<D> {
-    let both = changes.iter().zip(present);
-    both.map(|(change, present)| expect(change, present.as_ref().map_err(Clone::clone)?))
+/// Picks each change's result from one listing of all resources. If the listing has failed, each change gets its error.
+fn pick_from_listing<C, A, T>(changes: &[C], listing: &Result<A, ApiError>, pick: impl Fn(&C, &A) -> T) -> Each<T> {
+    changes
+        .iter()
+        .map(|change| match listing {
+            Ok(listing) => Ok(pick(change, listing)),
+            Err(e) => Err(e.clone()),
+        })
         .collect()
 }
 
-/// For changes that take a request each, and whose order may matter.
-async fn one_by_one<'a, C, F: Future>(changes: &'a [C], call: impl Fn(&'a C) -> F) -> Vec<F::Output> {
-    let mut all = Vec::with_capacity(changes.len());
-    for change in changes {
-        all.push(call(change).await);
-    }
-    all
+/// Implements a dry run without a request: `predict` derives each result from the present.
+fn predict_from_present<C, P, D>(
+    changes: &[C],
+    present: &[Result<P, ApiError>],
+    predict: impl Fn(&C, &P) -> Result<D, ApiError>,
+) -> Each<D> {
+    changes
+        .iter()
+        .zip(present)
+        .map(|(change, present)| predict(change, present.as_ref().map_err(Clone::clone)?))
+        .collect()
 }
 
-/// For changes that take a request each and do not depend on each other. The requests are pipelined, so the number of
-/// round trips does not grow with them.
-async fn side_by_side<'a, C, F>(changes: &'a [C], call: impl Fn(&'a C) -> F) -> Vec<F::Output>
+/// Sends one request per change, sequentially. Use it where the order may matter.
+async fn one_by_one<'a, C, F: Future>(changes: &'a [C], call: impl Fn(&'a C) -> F) -> Vec<F::Output> {
+    let mut outputs = Vec::with_capacity(changes.len());
+    for change in changes {
+        outputs.push(call(change).await);
+    }
+    outputs
+}
+
+/// Sends one request per change, concurrently. Use it for changes that do not depend on each other. The requests are
+/// pipelined, so more changes do not cost more round trips.
+async fn concurrently<'a, C, F>(changes: &'a [C], call: impl Fn(&'a C) -> F) -> Vec<F::Output>
 where
     F: Future<Output: Send + 'a> + Send + 'a,
 {
-    let mut all = Vec::with_capacity(changes.len());
-    for some in changes.chunks(MAX_IN_FLIGHT) {
-        let calls: Vec<F> = some.iter().map(&call).collect();
-        all.extend(kt_formats::join_all(calls).await);
+    let mut outputs = Vec::with_capacity(changes.len());
+    for chunk in changes.chunks(MAX_IN_FLIGHT) {
+        let calls: Vec<F> = chunk.iter().map(&call).collect();
+        outputs.extend(kt_formats::join_all(calls).await);
     }
-    all
+    outputs
 }
 
-/// Splits changes into requests that the controller accepts, by the number of records that each takes.
-fn in_requests<C>(mut changes: &[C], records: impl Fn(&C) -> usize) -> Vec<&[C]> {
+/// Splits changes into batches of at most [`MAX_RECORDS`] metadata records. `records` estimates those of one change.
+fn split_into_requests<C>(mut changes: &[C], records: impl Fn(&C) -> usize) -> Vec<&[C]> {
     let mut requests = Vec::new();
     while !changes.is_empty() {
         let mut sum = 0;
@@ -334,6 +375,8 @@ fn in_requests<C>(mut changes: &[C], records: impl Fn(&C) -> usize) -> Vec<&[C]>
             sum += records(change);
             sum <= MAX_RECORDS
         });
+
+        // A change that exceeds the limit by itself gets a request of its own.
         let (request, rest) = changes.split_at(fitting.count().max(1));
         requests.push(request);
         changes = rest;

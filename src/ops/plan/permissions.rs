@@ -1,4 +1,6 @@
-//! Kafka cannot validate a deletion without making it. A dry run asks for the user's permissions instead (KIP-430).
+//! Predicts in a dry run whether the user is authorized to delete topics or records.
+//!
+//! Kafka cannot validate a deletion without making it, so this module reads the user's authorized operations (KIP-430).
 
 use std::collections::BTreeSet;
 
@@ -18,8 +20,8 @@ pub(super) async fn refuse_forbidden<C: Change>(admin: &Admin, plan: &Plan<C>, r
     }
 
     for (change, result) in plan.changes.iter().zip(results) {
-        if change
-            .edits(None)
+        let edits = change.edits(None);
+        if edits
             .iter()
             .filter_map(deletes_from)
             .any(|topic| forbidden.contains(topic))
@@ -32,6 +34,7 @@ pub(super) async fn refuse_forbidden<C: Change>(admin: &Admin, plan: &Plan<C>, r
     }
 }
 
+/// Returns the topic that the edit deletes, or deletes records from.
 fn deletes_from(edit: &Edit) -> Option<&String> {
     match (&edit.thing, &edit.after) {
         (Resource::Records { topic, .. }, _) | (Resource::Topic { topic }, State::Absent) => Some(topic),
@@ -39,7 +42,8 @@ fn deletes_from(edit: &Edit) -> Option<&String> {
     }
 }
 
-/// Only those that are certain. Brokers before Kafka 2.3 report no permissions, not even Describe.
+/// Returns the topics on which the user certainly lacks the Delete permission. Brokers before Kafka 2.3 report no
+/// permissions at all, so a topic counts only if Describe is reported.
 #[boxed]
 async fn forbidden_topics(admin: &Admin, edits: &[Edit]) -> BTreeSet<String> {
     let names: Vec<_> = edits.iter().filter_map(deletes_from).cloned().collect();

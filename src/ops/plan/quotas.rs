@@ -1,4 +1,4 @@
-//! Quotas of users, clients and IP addresses.
+//! Implements [`Change`] for the quotas of users, clients and IP addresses.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,9 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, QuotaAlteration, QuotaEntity, QuotaFilter, QuotaMatch};
 use serde_json::Value;
 
-use super::{Change, Each, Edit, MANY, Resource, State, from_all, in_requests, one_by_one, results_of_request};
+use super::{
+    Change, Each, Edit, MANY, Resource, State, one_by_one, pick_from_listing, results_of_request, split_into_requests,
+};
 
 fn filters(entity: &QuotaEntity) -> Vec<QuotaFilter> {
     let filter = |(entity_type, name): &(String, Option<String>)| QuotaFilter {
@@ -16,7 +18,7 @@ fn filters(entity: &QuotaEntity) -> Vec<QuotaFilter> {
     entity.0.iter().map(filter).collect()
 }
 
-/// The entity with its types in one order, to compare it.
+/// Puts the parts of an entity into a fixed order, so that entities can be compared.
 pub fn sorted(mut entity: QuotaEntity) -> QuotaEntity {
     entity.0.sort_by(|a, b| b.0.cmp(&a.0));
     entity
@@ -25,17 +27,18 @@ pub fn sorted(mut entity: QuotaEntity) -> QuotaEntity {
 /// All quotas of a cluster, by their [`sorted`] entities.
 ///
 /// # Errors
-/// They cannot be described.
+/// The cluster does not describe them.
 pub async fn all_quotas(admin: &Admin) -> Result<BTreeMap<QuotaEntity, Vec<(String, f64)>>, ApiError> {
-    let all = admin.describe_client_quotas(&[], false).await?.into_iter();
-    Ok(all.map(|(entity, quotas)| (sorted(entity), quotas)).collect())
+    let quotas = admin.describe_client_quotas(&[], false).await?.into_iter();
+    Ok(quotas.map(|(entity, quotas)| (sorted(entity), quotas)).collect())
 }
 
-/// A quota as people write it: without `.0`.
+/// Converts a quota to JSON. A whole number has no `.0`.
 pub(crate) fn number(quota: f64) -> Value {
-    match quota.fract() == 0.0 && quota.abs() < 1e15 {
-        true => Value::from(quota as i64),
-        false => Value::from(quota),
+    if quota.fract() == 0.0 && quota.abs() < 1e15 {
+        Value::from(quota as i64)
+    } else {
+        Value::from(quota)
     }
 }
 
@@ -45,9 +48,9 @@ fn state(quota: Option<f64>) -> State {
 
 async fn alter(admin: &Admin, changes: &[QuotaAlteration], validate_only: bool) -> Each<()> {
     let mut done = Vec::new();
-    for request in in_requests(changes, |change| change.ops.len()) {
-        let answer = admin.alter_client_quotas(request, validate_only).await;
-        done.extend(results_of_request(answer, request.len()));
+    for request in split_into_requests(changes, |change| change.ops.len()) {
+        let response = admin.alter_client_quotas(request, validate_only).await;
+        done.extend(results_of_request(response, request.len()));
     }
     done
 }
@@ -59,8 +62,8 @@ impl Change for QuotaAlteration {
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
         if changes.len() >= MANY {
-            return from_all(changes, &all_quotas(admin).await, |change, all| {
-                all.get(&sorted(change.entity.clone())).cloned().unwrap_or_default()
+            return pick_from_listing(changes, &all_quotas(admin).await, |change, quotas| {
+                quotas.get(&sorted(change.entity.clone())).cloned().unwrap_or_default()
             });
         }
         one_by_one(changes, |change| async {
@@ -80,8 +83,9 @@ impl Change for QuotaAlteration {
 
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
         let edit = |(key, quota): &(String, Option<f64>)| {
-            let before = present.map(|all| state(all.iter().find(|(name, _)| name == key).map(|(_, old)| *old)));
-            let (entity, key) = (sorted(self.entity.clone()), key.clone());
+            let before = present.map(|quotas| state(quotas.iter().find(|(name, _)| name == key).map(|(_, old)| *old)));
+            let entity = sorted(self.entity.clone());
+            let key = key.clone();
             Edit::new(Resource::Quota { entity, key }, before, state(*quota))
         };
         self.ops.iter().map(edit).collect()

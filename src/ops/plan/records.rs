@@ -1,4 +1,4 @@
-//! Deletes the first records of partitions.
+//! The change that deletes the oldest records of a partition, by advancing its log start offset.
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
@@ -7,7 +7,7 @@ use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
 
-use super::{Change, Each, Edit, Resource, State, by_present, results};
+use super::{Change, Each, Edit, Resource, State, predict_from_present, results};
 
 #[derive(Clone, Debug)]
 pub struct DeleteRecords {
@@ -20,29 +20,35 @@ pub struct DeleteRecords {
 pub type Extent = std::ops::Range<i64>;
 
 impl DeleteRecords {
-    /// Deletes the records before the first one at or after a time. Records that arrive from now on stay.
+    /// Returns the changes that delete the records before the first one at or after `time_ms`. Records that are
+    /// produced after this call are kept.
     #[boxed]
     pub async fn before_time(admin: &Admin, partitions: &[TopicPartition], time_ms: i64) -> Each<Self> {
-        // The ends come first. The request's -1 would also delete what is produced in the meantime.
+        // If no record is that new, everything up to the end offset is deleted. The ends are read first, and are used
+        // instead of -1, so that records which are produced in the meantime survive.
         let ends = offsets(admin, partitions.iter(), OffsetSpec::Latest).await;
         let found = offsets(admin, partitions.iter(), OffsetSpec::Timestamp(time_ms)).await;
-        let all = partitions.iter().zip(ends).zip(found);
-        all.map(|((partition, end), found)| {
-            let (end, found) = (end?, found?);
-            Ok(Self {
-                partition: partition.clone(),
-                before: if found < 0 { end } else { found },
-            })
-        })
-        .collect()
+
+        let mut changes = Vec::new();
+        for ((partition, end), found) in partitions.iter().zip(ends).zip(found) {
+            changes.push(match (end, found) {
+                (Ok(end), Ok(found)) => Ok(Self {
+                    partition: partition.clone(),
+                    before: if found < 0 { end } else { found },
+                }),
+                (Err(e), _) | (_, Err(e)) => Err(e),
+            });
+        }
+        changes
     }
 
-    /// The start that the partition will have.
+    /// Returns the log start offset that the partition will have.
     ///
     /// # Errors
     /// The offset is after the end, which the broker will refuse.
     pub fn new_start(&self, present: &Extent) -> Result<i64, ApiError> {
-        let (offset, end) = (self.before, present.end);
+        let offset = self.before;
+        let end = present.end;
         match offset {
             -1 => Ok(end),
             _ if (0..=end).contains(&offset) => Ok(offset.max(present.start)),
@@ -55,14 +61,14 @@ impl DeleteRecords {
 }
 
 async fn offsets(admin: &Admin, partitions: impl Iterator<Item = &TopicPartition>, spec: OffsetSpec) -> Each<i64> {
-    let lookups: Vec<_> = partitions.map(|tp| (tp.clone(), spec)).collect();
+    let lookups: Vec<_> = partitions.map(|partition| (partition.clone(), spec)).collect();
     let found = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
     found.into_iter().map(|(_, found)| Ok(found?.offset)).collect()
 }
 
 impl Change for DeleteRecords {
     type Present = Extent;
-    /// The new start.
+    /// The new log start offset.
     type Done = i64;
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Extent> {
@@ -79,8 +85,11 @@ impl Change for DeleteRecords {
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<i64> {
-        let all: Vec<_> = changes.iter().map(|c| (c.partition.clone(), c.before)).collect();
-        results(admin.delete_records(&all).await)
+        let deletions: Vec<_> = changes
+            .iter()
+            .map(|change| (change.partition.clone(), change.before))
+            .collect();
+        results(admin.delete_records(&deletions).await)
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], present: &[Result<Extent, ApiError>]) -> Each<i64> {
@@ -92,11 +101,12 @@ impl Change for DeleteRecords {
             return vec![Err(error); changes.len()];
         }
 
-        by_present(changes, present, Self::new_start)
+        predict_from_present(changes, present, Self::new_start)
     }
 
     fn edits(&self, present: Option<&Extent>) -> Vec<Edit> {
-        let (topic, partition) = (self.partition.topic.to_string(), Some(self.partition.partition));
+        let topic = self.partition.topic.to_string();
+        let partition = Some(self.partition.partition);
         let start = present.and_then(|present| self.new_start(present).ok());
         let before = present.map(|present| State::Is(present.start.into()));
         let after = start.map_or(State::Unknown, |start| State::Is(start.into()));

@@ -1,14 +1,17 @@
-//! Moves partitions between brokers.
+//! The changes that move partitions between brokers, and replicas between the log directories of a broker.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
 
 use kt_client::ApiError;
-use kt_client::admin::{Admin, PartitionReassignment, TopicPartitionReplica};
+use kt_client::admin::{Admin, PartitionReassignment, TopicDescription, TopicPartitionReplica};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, Resource, State, by_present, in_requests, results, results_of_request};
+use super::{
+    Change, Each, Edit, Resource, State, predict_from_present, results, results_of_request, split_into_requests,
+};
 
 /// The brokers of each partition, the preferred leader first.
 pub type Assignment = BTreeMap<TopicPartition, Vec<i32>>;
@@ -18,7 +21,7 @@ pub struct Reassign {
     pub partition: TopicPartition,
     /// `None` cancels a move.
     pub replicas: Option<Vec<i32>>,
-    /// If any change of a plan forbids another replication factor, all do.
+    /// Whether the replication factor may change. If one change of a plan forbids that, it is forbidden for all.
     pub may_change_factor: bool,
 }
 
@@ -28,16 +31,17 @@ pub struct Reassign {
 /// A topic cannot be described.
 #[boxed]
 pub async fn assignment(admin: &Admin, topics: &[String]) -> Result<Assignment, ApiError> {
-    let mut all = Assignment::new();
+    let mut assignment = Assignment::new();
     for (name, description) in admin.describe_topics(topics, false).await {
         let description = description.map_err(|e| not_found(&name, e))?;
-        let first = TopicPartition::new(name, 0);
-        for p in description.partitions {
-            let partition = TopicPartition::new(first.topic.clone(), p.partition);
-            all.insert(partition, p.replicas.iter().map(|n| n.id).collect());
+        let topic: Arc<str> = name.into();
+
+        for partition in description.partitions {
+            let replicas = partition.replicas.iter().map(|node| node.id).collect();
+            assignment.insert(TopicPartition::new(topic.clone(), partition.partition), replicas);
         }
     }
-    Ok(all)
+    Ok(assignment)
 }
 
 fn not_found(topic: &str, e: ApiError) -> ApiError {
@@ -47,8 +51,8 @@ fn not_found(topic: &str, e: ApiError) -> ApiError {
     }
 }
 
-/// The log directories of the replicas on `live` brokers, by broker and partition, as far as they are known. Asking a
-/// dead broker would take until the timeout.
+/// Returns the known log directories of the replicas, by broker and partition. Only `live` brokers are queried, because
+/// a request to a dead broker would wait for the timeout.
 #[boxed]
 pub async fn log_dirs(
     admin: &Admin,
@@ -57,19 +61,21 @@ pub async fn log_dirs(
 ) -> BTreeMap<(i32, TopicPartition), String> {
     let mut replicas = Vec::new();
     for (partition, brokers) in assignment {
-        replicas.extend(
-            brokers
-                .iter()
-                .filter(|id| live.contains(id))
-                .map(|id| TopicPartitionReplica {
-                    partition: partition.clone(),
-                    broker_id: *id,
-                }),
-        );
+        for &broker_id in brokers.iter().filter(|id| live.contains(id)) {
+            replicas.push(TopicPartitionReplica {
+                partition: partition.clone(),
+                broker_id,
+            });
+        }
     }
-    let found = admin.describe_replica_log_dirs(&replicas).await.into_iter();
-    let known = found.filter_map(|(r, info)| Some(((r.broker_id, r.partition), info.ok()?.current_log_dir?)));
-    known.collect()
+
+    let mut dirs = BTreeMap::new();
+    for (replica, info) in admin.describe_replica_log_dirs(&replicas).await {
+        if let Some(dir) = info.ok().and_then(|info| info.current_log_dir) {
+            dirs.insert((replica.broker_id, replica.partition), dir);
+        }
+    }
+    dirs
 }
 
 impl Reassign {
@@ -82,7 +88,7 @@ impl Reassign {
     }
 }
 
-/// Where a partition is, and where it is going.
+/// The replicas of a partition. `source` and `target` differ only during a move.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Placement {
     /// During a move, the replicas that it is moving to.
@@ -99,13 +105,37 @@ impl Placement {
         }
     }
 
-    pub fn during(r: &PartitionReassignment) -> Self {
-        let without = |ids: &[i32]| r.replicas.iter().copied().filter(|id| !ids.contains(id)).collect();
+    pub fn during(reassignment: &PartitionReassignment) -> Self {
+        let without = |ids: &[i32]| {
+            reassignment
+                .replicas
+                .iter()
+                .copied()
+                .filter(|id| !ids.contains(id))
+                .collect()
+        };
         Self {
-            target: without(&r.removing_replicas),
-            source: without(&r.adding_replicas),
+            target: without(&reassignment.removing_replicas),
+            source: without(&reassignment.adding_replicas),
         }
     }
+}
+
+/// Returns the placement of a partition that is not moving.
+fn resting_placement(
+    partition: &TopicPartition,
+    topic: &Result<TopicDescription, ApiError>,
+) -> Result<Placement, ApiError> {
+    let topic = topic.as_ref().map_err(|e| not_found(&partition.topic, e.clone()))?;
+    let Ok(index) = topic
+        .partitions
+        .binary_search_by_key(&partition.partition, |info| info.partition)
+    else {
+        return Err(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into());
+    };
+
+    let replicas = topic.partitions[index].replicas.iter().map(|node| node.id).collect();
+    Ok(Placement::at(replicas))
 }
 
 impl Change for Reassign {
@@ -113,44 +143,55 @@ impl Change for Reassign {
     type Done = ();
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Placement> {
-        let topics: BTreeSet<String> = changes.iter().map(|c| c.partition.topic.to_string()).collect();
-        // The moves come first. One that ends in between would leave its old and new replicas as the assignment.
-        let moving = match admin.list_partition_reassignments(None).await {
-            Ok(moving) => HashMap::<_, _>::from_iter(moving),
+        let topics: BTreeSet<String> = changes
+            .iter()
+            .map(|change| change.partition.topic.to_string())
+            .collect();
+        let topics: Vec<String> = topics.into_iter().collect();
+
+        // The moves are listed before the topics are described. In the other order, a move that ends in between
+        // would make its old and new replicas together look like the assignment.
+        let moving: HashMap<_, _> = match admin.list_partition_reassignments(None).await {
+            Ok(moving) => moving.into_iter().collect(),
             Err(e) => return vec![Err(e); changes.len()],
         };
-        let described = HashMap::<_, _>::from_iter(admin.describe_topics(&Vec::from_iter(topics), false).await);
-        let placement = |Self { partition, .. }: &Self| {
-            if let Some(reassignment) = moving.get(partition) {
-                return Ok(Placement::during(reassignment));
-            }
-            let topic = described[&*partition.topic].as_ref();
-            let all = &topic.map_err(|e| not_found(&partition.topic, e.clone()))?.partitions;
-            let at = all.binary_search_by_key(&partition.partition, |p| p.partition);
-            let at = at.map_err(|_| ApiError::from(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION))?;
-            Ok(Placement::at(all[at].replicas.iter().map(|node| node.id).collect()))
-        };
-        changes.iter().map(placement).collect()
+        let described: HashMap<_, _> = admin.describe_topics(&topics, false).await.into_iter().collect();
+
+        changes
+            .iter()
+            .map(|Self { partition, .. }| match moving.get(partition) {
+                Some(reassignment) => Ok(Placement::during(reassignment)),
+                None => resting_placement(partition, &described[&*partition.topic]),
+            })
+            .collect()
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
         let may_change_factor = changes.iter().all(|change| change.may_change_factor);
         let mut done = Vec::new();
-        for request in in_requests(changes, |_| 1) {
-            let targets = Vec::from_iter(request.iter().map(|c| (c.partition.clone(), c.replicas.clone())));
-            let answer = admin.alter_partition_reassignments_with(&targets, may_change_factor);
-            done.extend(results_of_request(answer.await, request.len()));
+        for request in split_into_requests(changes, |_| 1) {
+            let targets: Vec<_> = request
+                .iter()
+                .map(|change| (change.partition.clone(), change.replicas.clone()))
+                .collect();
+            let response = admin
+                .alter_partition_reassignments_with(&targets, may_change_factor)
+                .await;
+            done.extend(results_of_request(response, request.len()));
         }
         done
     }
 
     async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Placement, ApiError>]) -> Each<()> {
-        by_present(changes, present, |_, _| Ok(()))
+        predict_from_present(changes, present, |_, _| Ok(()))
     }
 
     fn edits(&self, present: Option<&Placement>) -> Vec<Edit> {
-        let (topic, partition) = (self.partition.topic.to_string(), self.partition.partition);
+        let topic = self.partition.topic.to_string();
+        let partition = self.partition.partition;
         let state = |replicas: &Vec<i32>| State::Is(replicas.as_slice().into());
+
+        // Cancelling a move returns the partition to its source replicas.
         let after = self.replicas.as_ref().or(present.map(|present| &present.source));
         let before = present.map(|present| state(&present.target));
         vec![Edit::new(
@@ -185,16 +226,20 @@ impl Change for MoveToDir {
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
-        let moves: Vec<_> = changes.iter().map(|c| (c.replica.clone(), c.log_dir.clone())).collect();
+        let moves: Vec<_> = changes
+            .iter()
+            .map(|change| (change.replica.clone(), change.log_dir.clone()))
+            .collect();
         results(admin.alter_replica_log_dirs(&moves).await)
     }
 
     async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Option<String>, ApiError>]) -> Each<()> {
-        by_present(changes, present, |_, _| Ok(()))
+        predict_from_present(changes, present, |_, _| Ok(()))
     }
 
     fn edits(&self, present: Option<&Option<String>>) -> Vec<Edit> {
-        let (before, after) = (present.cloned().map(State::of), State::Is(self.log_dir.as_str().into()));
+        let before = present.cloned().map(State::of);
+        let after = State::Is(self.log_dir.as_str().into());
         vec![Edit::new(
             Resource::other("log directory", &self.replica),
             before,

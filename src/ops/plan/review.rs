@@ -10,24 +10,29 @@ use parking_lot::Mutex;
 use super::losses::{self, Loss};
 use super::{Change, Edit, Plan, Resource, stale};
 
-/// Returns whether to continue.
+/// Shows losses to the user, and returns whether to continue.
 pub(super) type Reviewer = Arc<dyn Fn(&[Loss]) -> bool + Send + Sync>;
 
 #[derive(Default)]
 pub(super) struct Review {
     pub reviewer: Mutex<Option<Reviewer>>,
-    /// The things whose next change the user has seen in a larger plan.
+    /// The resources whose next change needs no review, because the user has seen it as part of a larger plan.
     pub accepted: Mutex<HashSet<Resource>>,
 }
 
 impl Review {
+    /// Fails if the plan destroys records as a side effect and the reviewer declines, or if the plan has become out of
+    /// date during the review.
     pub async fn check<C: Change>(&self, admin: &Admin, plan: &Plan<C>) -> Result<(), ApiError> {
         let Some(reviewer) = self.reviewer.lock().clone() else {
             return Ok(());
         };
 
         let mut edits: Vec<Edit> = plan.edits();
-        edits.retain(|edit| !self.accepted.lock().remove(&edit.thing) && losses::may_destroy_indirectly(edit));
+        edits.retain(|edit| {
+            let was_accepted = self.accepted.lock().remove(&edit.thing);
+            !was_accepted && losses::may_destroy_indirectly(edit)
+        });
 
         let losses = losses::of(admin, &edits).await;
         if losses.is_empty() {
@@ -37,7 +42,7 @@ impl Review {
             return Err(ApiError::kafka("nothing was changed"));
         }
 
-        // The question may have been open for long.
+        // The user may have taken a long time to reply, so the plan is checked again.
         match &plan.differences(admin).await[..] {
             [] => Ok(()),
             differences => Err(stale::error(differences)),

@@ -1,4 +1,6 @@
-//! SCRAM credentials. Brokers never show one, so only a new one can be taken back.
+//! The change that sets and deletes SCRAM credentials.
+//!
+//! Brokers never reveal a credential. So an undo can delete a new credential, but cannot restore an old one.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +8,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, ScramAlteration, ScramMechanism};
 use kt_formats::wire::ErrorCode;
 
-use super::{Change, Each, Edit, MANY, Resource, State, by_present, from_all, one_by_one, results};
+use super::{Change, Each, Edit, MANY, Resource, State, one_by_one, pick_from_listing, predict_from_present, results};
 
 #[derive(Clone, Debug)]
 pub struct AlterCredentials {
@@ -17,10 +19,10 @@ pub struct AlterCredentials {
 /// The mechanisms and iterations of all users that have a password.
 ///
 /// # Errors
-/// They cannot be described.
+/// The cluster does not describe them.
 pub async fn all_credentials(admin: &Admin) -> Result<BTreeMap<String, Vec<(ScramMechanism, i32)>>, ApiError> {
-    let all = admin.describe_user_scram_credentials(None).await?.into_iter();
-    all.map(|(user, found)| Ok((user, found?))).collect()
+    let users = admin.describe_user_scram_credentials(None).await?.into_iter();
+    users.map(|(user, found)| Ok((user, found?))).collect()
 }
 
 impl Change for AlterCredentials {
@@ -30,8 +32,9 @@ impl Change for AlterCredentials {
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
         if changes.len() >= MANY {
-            return from_all(changes, &all_credentials(admin).await, |change, all| {
-                all.get(&change.user)
+            return pick_from_listing(changes, &all_credentials(admin).await, |change, users| {
+                users
+                    .get(&change.user)
                     .into_iter()
                     .flatten()
                     .map(|(mechanism, _)| *mechanism)
@@ -58,12 +61,15 @@ impl Change for AlterCredentials {
     }
 
     async fn dry_run(_: &Admin, changes: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<()> {
-        by_present(changes, present, |change, present| {
-            let lacks = |a: &ScramAlteration| matches!(a, ScramAlteration::Delete { mechanism, .. } if !present.contains(mechanism));
-            match change.alterations.iter().any(lacks) {
-                true => Err(ErrorCode::RESOURCE_NOT_FOUND.into()),
-                false => Ok(()),
+        predict_from_present(changes, present, |change, present| {
+            for alteration in &change.alterations {
+                if let ScramAlteration::Delete { mechanism, .. } = alteration
+                    && !present.contains(mechanism)
+                {
+                    return Err(ErrorCode::RESOURCE_NOT_FOUND.into());
+                }
             }
+            Ok(())
         })
     }
 
@@ -76,16 +82,13 @@ impl Change for AlterCredentials {
         let state = |is_set| if is_set { State::Secret } else { State::Absent };
         let edit = |alteration: &ScramAlteration| {
             let (ScramAlteration::Upsert { mechanism, .. } | ScramAlteration::Delete { mechanism, .. }) = alteration;
-            let thing = Resource::Credential {
+            let credential = Resource::Credential {
                 user: self.user.clone(),
                 mechanism: mechanism.name().to_owned(),
             };
             let before = present.map(|present| state(present.contains(mechanism)));
-            Edit::new(
-                thing,
-                before,
-                state(matches!(alteration, ScramAlteration::Upsert { .. })),
-            )
+            let after = state(matches!(alteration, ScramAlteration::Upsert { .. }));
+            Edit::new(credential, before, after)
         };
         self.alterations.iter().map(edit).collect()
     }

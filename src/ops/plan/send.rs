@@ -1,4 +1,4 @@
-//! Writes one record.
+//! Produces a single record as an [`Action`], so that the write is journaled and honors a dry run.
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
@@ -11,7 +11,7 @@ use kt_formats::wire::ErrorCode;
 use super::Resource;
 use super::actions::Action;
 
-/// It gets the time at which it is sent.
+/// A record to produce. Its timestamp is the time at which it is sent.
 #[derive(Clone, Debug)]
 pub struct SendRecord {
     pub partition: TopicPartition,
@@ -20,7 +20,7 @@ pub struct SendRecord {
     pub headers: Vec<(String, Option<Vec<u8>>)>,
 }
 
-/// The partition that is `wanted`, or else that of the key as Java's producer chooses it, or else any.
+/// Returns the `requested` partition. Without one, hashes the key as Java's producer does, or picks a random partition.
 ///
 /// # Errors
 /// The topic or the partition does not exist.
@@ -28,23 +28,22 @@ pub struct SendRecord {
 pub async fn choose_partition(
     admin: &Admin,
     topic: &str,
-    wanted: Option<i32>,
+    requested: Option<i32>,
     key: Option<&[u8]>,
 ) -> Result<TopicPartition, ApiError> {
     let names = [topic.to_owned()];
-    let count = admin
-        .describe_topics(&names, false)
-        .await
-        .remove(0)
-        .1?
-        .partitions
-        .len()
-        .max(1);
-    let chosen = key.map_or_else(|| rand::random_range(0..count), |key| partition_of(key, count));
-    let partition = wanted.unwrap_or(chosen as i32);
-    if usize::try_from(partition).is_ok_and(|n| n < count) {
+    let (_, description) = admin.describe_topics(&names, false).await.remove(0);
+    let count = description?.partitions.len().max(1);
+
+    let default_partition = match key {
+        Some(key) => partition_of(key, count),
+        None => rand::random_range(0..count),
+    };
+    let partition = requested.unwrap_or(default_partition as i32);
+    if usize::try_from(partition).is_ok_and(|index| index < count) {
         return Ok(TopicPartition::new(topic, partition));
     }
+
     let text = format!(
         "topic {topic} has no partition {partition}; its last one is {}",
         count - 1
@@ -53,24 +52,26 @@ pub async fn choose_partition(
 }
 
 impl Action for SendRecord {
-    /// Its offset.
+    /// The offset of the written record.
     type Answer = i64;
 
     async fn act(&self, admin: &Admin) -> Result<i64, ApiError> {
-        let headers = Vec::from_iter(
-            self.headers
-                .iter()
-                .map(|(name, value)| (name.as_str(), value.as_deref())),
-        );
+        let headers: Vec<_> = self
+            .headers
+            .iter()
+            .map(|(name, value)| (name.as_str(), value.as_deref()))
+            .collect();
         let record = Outgoing {
             partition: Some(self.partition.partition),
             headers: &headers,
             ..Outgoing::new(self.key.as_deref(), self.value.as_deref())
         };
+
         let mut producer = Producer::start(admin.clone(), Options::default()).await?;
         let destination = producer.destination(&self.partition.topic, record.partition).await?;
         let mut outbox = producer.outbox();
         outbox.add(&destination, &record)?;
+
         let receipt = producer.write(outbox, OnRefusal::Stop, None).await.remove(0);
         Ok(receipt.result?.offset)
     }

@@ -1,4 +1,7 @@
-//! The order of a change to both a cluster and its connectors, which need their topics and users as long as they exist.
+//! Orders a change that affects both a cluster and its connectors.
+//!
+//! A connector needs its topics and users as long as it exists. So connectors are deleted before the cluster is
+//! changed, and are created or updated afterwards.
 
 use super::Outcome;
 use crate::connect::Step;
@@ -11,12 +14,14 @@ pub enum Stage {
 }
 
 impl Stage {
+    /// Whether a connector step belongs to this stage.
     pub fn has(self, step: &Step) -> bool {
-        self == if step.is_deletion() {
+        let stage = if step.is_deletion() {
             Self::DeleteConnectors
         } else {
             Self::OtherConnectors
-        }
+        };
+        self == stage
     }
 }
 
@@ -24,10 +29,10 @@ pub fn has_failed(outcomes: &[Outcome]) -> bool {
     outcomes.iter().any(|outcome| outcome.error.is_some())
 }
 
-/// Has `make` make the changes of each stage, until one of them has failed.
+/// Calls `make` for each stage in order. Once a change has failed, the later stages are skipped.
 ///
 /// # Errors
-/// Those of `make`.
+/// Returns the first error of `make`.
 pub async fn in_order<E>(mut make: impl AsyncFnMut(Stage) -> Result<Vec<Outcome>, E>) -> Result<Vec<Outcome>, E> {
     let mut done = Vec::new();
     for stage in [Stage::DeleteConnectors, Stage::Cluster, Stage::OtherConnectors] {

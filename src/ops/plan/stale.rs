@@ -1,4 +1,8 @@
-//! Whether what a plan saw still holds. No plan that has looked is sent without this check.
+//! Refuses a plan if the cluster has changed since the plan read the present.
+//!
+//! A name does not identify a cluster or a topic, because either can be created again. So a plan records the cluster
+//! id, the topic ids and the old values, and reads them again just before it is sent. Kafka has no compare-and-set, so
+//! another client can still make a change between this check and the update.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -37,27 +41,29 @@ pub fn topics_of<'a>(edits: impl IntoIterator<Item = &'a Edit>) -> BTreeSet<Stri
     names.into_iter().map(str::to_owned).collect()
 }
 
-/// Says of each thing in `now` that is not as it was in `then` what has become of it. That includes one that somebody
-/// else has brought to where it is going: the journal would claim that change, and an undo take it back.
+/// Returns a sentence for each resource whose `before` state in `now` differs from that in `then`.
+///
+/// It is a difference even if somebody else has already made the planned change. Otherwise the journal would claim that
+/// change, and an undo would revert it.
 pub fn differences(then: &[Edit], now: &[Edit]) -> Vec<String> {
     let seen: HashMap<&Resource, &State> = then.iter().map(|edit| (&edit.thing, &edit.before)).collect();
-    let mut all = Vec::new();
+    let mut differences = Vec::new();
     for Edit { thing, before, .. } in now {
         match seen.get(thing) {
-            // Retention moves the start of a log all the time.
+            // Retention advances the log start offset all the time, so that is not a difference.
             _ if matches!(thing, Resource::Records { .. }) => {}
             Some(State::Unknown) => {}
             Some(seen) if *seen == before || seen.equals(before) => {}
-            Some(_) if *before == State::Unknown => all.push(format!("{thing} cannot be read, or is gone")),
-            Some(seen) => all.push(format!("{thing} was {seen}, but is {before} now")),
-            None => all.push(format!("{thing} would change, too")),
+            Some(_) if *before == State::Unknown => differences.push(format!("{thing} cannot be read, or is gone")),
+            Some(seen) => differences.push(format!("{thing} was {seen}, but is {before} now")),
+            None => differences.push(format!("{thing} would change, too")),
         }
     }
-    all
+    differences
 }
 
 impl<C: Change> Plan<C> {
-    /// Says which cluster and topics the caller has seen when it made up the changes.
+    /// Sets the cluster id and the topic ids on which the caller has based the changes.
     #[doc(hidden)]
     #[must_use]
     pub fn as_seen(mut self, identity: Option<&Identity>) -> Self {
@@ -67,31 +73,37 @@ impl<C: Change> Plan<C> {
         self
     }
 
-    /// What has changed since the plan looked, in a sentence each.
+    /// Returns a sentence for each change in the cluster since the plan read the present.
     pub(super) async fn differences(&self, admin: &Admin) -> Vec<String> {
-        let then = self.edits();
-        let mut all = Vec::new();
-        if let Some(seen) = &self.identity {
-            match seen.read_again(admin).await {
-                Ok(now) => all = seen.differences(&now, &topics_of(&then)),
-                Err(e) => all.push(format!(
+        let planned_edits = self.edits();
+
+        if let Some(identity) = &self.identity {
+            let identity_differences = match identity.read_again(admin).await {
+                Ok(now) => identity.differences(&now, &topics_of(&planned_edits)),
+                Err(e) => vec![format!(
                     "the cluster does not report its current state: {}",
                     obstacle(&e)
-                )),
+                )],
+            };
+            if !identity_differences.is_empty() {
+                return identity_differences;
             }
         }
-        // What could not be read then may take long again, and shows no difference.
-        let was_read = |n: &usize| self.present.get(*n).is_some_and(Result::is_ok);
-        let mut again = Plan::of(
-            (0..self.changes.len())
-                .filter(was_read)
-                .map(|n| self.changes[n].clone()),
-        );
-        if all.is_empty() && !again.changes.is_empty() {
-            again.present = C::read(admin, &again.changes).await;
-            all = differences(&then, &again.edits());
+
+        // A change whose present could not be read is skipped: there is nothing to compare with, and reading it
+        // again may wait for another timeout.
+        let readable = self
+            .changes
+            .iter()
+            .zip(&self.present)
+            .filter(|(_, present)| present.is_ok());
+        let mut reread = Plan::of(readable.map(|(change, _)| change.clone()));
+        if reread.changes.is_empty() {
+            return Vec::new();
         }
-        all
+
+        reread.present = C::read(admin, &reread.changes).await;
+        differences(&planned_edits, &reread.edits())
     }
 }
 

@@ -1,4 +1,7 @@
-//! Replication throttles: set when moves start, removed when all are complete (KIP-73, KIP-113).
+//! Builds the plans that set and remove replication throttles (KIP-73, KIP-113).
+//!
+//! A throttle has two parts: a rate on each broker, and lists of throttled replicas on each topic, called "marks" here.
+//! Both are set when moves start, and removed when all moves are complete.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +17,7 @@ const DIR_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 pub(crate) const LEADERS: &str = "leader.replication.throttled.replicas";
 pub(crate) const FOLLOWERS: &str = "follower.replication.throttled.replicas";
 
-/// Whether a broker's key is one of the limits.
+/// Whether a broker config is one of the throttle rates.
 pub fn is_rate(key: &str) -> bool {
     [LEADER_RATE, FOLLOWER_RATE, DIR_RATE].contains(&key)
 }
@@ -24,13 +27,12 @@ pub fn is_mark(key: &str) -> bool {
     [LEADERS, FOLLOWERS].contains(&key)
 }
 
-/// The id of a broker's own configs.
+/// Returns the broker id of a config resource. `None` for other types, and for the cluster-wide defaults.
 pub(crate) fn broker_id(resource: &ConfigResource) -> Option<i32> {
-    resource
-        .name
-        .parse()
-        .ok()
-        .filter(|_| resource.resource_type == ResourceType::Broker)
+    if resource.resource_type != ResourceType::Broker {
+        return None;
+    }
+    resource.name.parse().ok()
 }
 
 /// The brokers that a partition moves from and to.
@@ -40,48 +42,55 @@ pub struct Move {
     pub destinations: BTreeSet<i32>,
 }
 
-/// Combines the ongoing moves and the new ones (Kafka: `calculateProposedMoveMap`).
+/// Combines the `current` reassignments and the `proposed` ones, like Kafka's `calculateProposedMoveMap`. `now` has the
+/// replicas of the partitions that are not moving yet.
 pub fn moves(
     current: &[(TopicPartition, PartitionReassignment)],
     proposed: &[(TopicPartition, Vec<i32>)],
     now: &BTreeMap<TopicPartition, Vec<i32>>,
 ) -> BTreeMap<TopicPartition, Move> {
-    let mut all: BTreeMap<TopicPartition, Move> = BTreeMap::new();
-    for (tp, r) in current {
-        let destinations: BTreeSet<i32> = r.adding_replicas.iter().copied().collect();
-        let sources = r
+    let mut moves: BTreeMap<TopicPartition, Move> = BTreeMap::new();
+    for (partition, reassignment) in current {
+        let destinations: BTreeSet<i32> = reassignment.adding_replicas.iter().copied().collect();
+        let sources = reassignment
             .replicas
             .iter()
             .copied()
-            .filter(|b| !destinations.contains(b))
+            .filter(|broker| !destinations.contains(broker))
             .collect();
-        all.insert(tp.clone(), Move { sources, destinations });
+        moves.insert(partition.clone(), Move { sources, destinations });
     }
-    for (tp, replicas) in proposed {
-        let sources: BTreeSet<i32> = match all.get(tp) {
-            Some(m) => m.sources.clone(),
-            None => now.get(tp).into_iter().flatten().copied().collect(),
+
+    for (partition, replicas) in proposed {
+        let sources: BTreeSet<i32> = match moves.get(partition) {
+            Some(movement) => movement.sources.clone(),
+            None => now.get(partition).into_iter().flatten().copied().collect(),
         };
-        let destinations = replicas.iter().copied().filter(|b| !sources.contains(b)).collect();
-        all.insert(tp.clone(), Move { sources, destinations });
+        let destinations = replicas
+            .iter()
+            .copied()
+            .filter(|broker| !sources.contains(broker))
+            .collect();
+        moves.insert(partition.clone(), Move { sources, destinations });
     }
-    all
+    moves
 }
 
 /// The `leader.replication.throttled.replicas` and `follower.replication.throttled.replicas` of each topic that moves.
 pub fn topic_throttles(moves: &BTreeMap<TopicPartition, Move>) -> BTreeMap<&str, (String, String)> {
-    let mut all: BTreeMap<&str, (BTreeSet<String>, BTreeSet<String>)> = BTreeMap::new();
-    for (tp, m) in moves {
-        let (leaders, followers) = all.entry(&tp.topic).or_default();
-        leaders.extend(m.sources.iter().map(|b| format!("{}:{b}", tp.partition)));
-        followers.extend(
-            m.destinations
-                .difference(&m.sources)
-                .map(|b| format!("{}:{b}", tp.partition)),
-        );
+    let mut by_topic: BTreeMap<&str, (BTreeSet<String>, BTreeSet<String>)> = BTreeMap::new();
+    for (partition, Move { sources, destinations }) in moves {
+        let replica = |broker: &i32| format!("{}:{broker}", partition.partition);
+
+        let (leaders, followers) = by_topic.entry(&partition.topic).or_default();
+        leaders.extend(sources.iter().map(replica));
+        followers.extend(destinations.difference(sources).map(replica));
     }
-    all.into_iter()
-        .map(|(t, (l, f))| (t, (Vec::from_iter(l).join(","), Vec::from_iter(f).join(","))))
+
+    let join = |replicas: BTreeSet<String>| replicas.into_iter().collect::<Vec<_>>().join(",");
+    by_topic
+        .into_iter()
+        .map(|(topic, (leaders, followers))| (topic, (join(leaders), join(followers))))
         .collect()
 }
 
@@ -95,13 +104,15 @@ fn topic(name: &str) -> AlterConfigs {
 
 /// Marks the replicas that move as throttled.
 pub fn on_topics(moves: &BTreeMap<TopicPartition, Move>) -> Plan<AlterConfigs> {
-    let all = topic_throttles(moves).into_iter();
-    Plan::of(all.map(|(name, (leaders, followers))| topic(name).set(LEADERS, leaders).set(FOLLOWERS, followers)))
+    let marks = topic_throttles(moves).into_iter();
+    Plan::of(marks.map(|(name, (leaders, followers))| topic(name).set(LEADERS, leaders).set(FOLLOWERS, followers)))
 }
 
 /// Limits the brokers involved in the moves to `rate` bytes per second.
 pub fn on_brokers(moves: &BTreeMap<TopicPartition, Move>, rate: i64) -> Plan<AlterConfigs> {
-    let ids = moves.values().flat_map(|m| m.sources.union(&m.destinations));
+    let ids = moves
+        .values()
+        .flat_map(|movement| movement.sources.union(&movement.destinations));
 
     rates(&ids.copied().collect(), rate)
 }

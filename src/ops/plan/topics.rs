@@ -1,11 +1,14 @@
-//! Creates, grows and deletes topics.
+//! The changes that create topics, add partitions and delete topics.
+//!
+//! A [`Definition`] is the state of a topic in an edit. It is read before a deletion, so that an undo can create the
+//! topic again, though without its records.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use kt_client::ApiError;
 use kt_client::admin::{
-    Admin, ConfigResource, ConfigSource, CreatedTopic, DescribeConfigsOptions, NewPartitions, NewTopic,
+    Admin, ConfigEntry, ConfigResource, ConfigSource, CreatedTopic, DescribeConfigsOptions, NewPartitions, NewTopic,
     PartitionReassignment, ResourceType, TopicDescription,
 };
 use kt_formats::TopicPartition;
@@ -16,7 +19,7 @@ use uuid::Uuid;
 use super::creation::create;
 use super::propagation::shows_soon;
 use super::replicas::Placement;
-use super::{Change, Each, Edit, Resource, State, in_requests, results};
+use super::{Change, Each, Edit, Resource, State, results, split_into_requests};
 use crate::health::answer_limit;
 
 #[doc(hidden)]
@@ -31,7 +34,7 @@ pub struct AddPartitions {
 #[derive(Clone, Debug)]
 pub struct DeleteTopic(pub String);
 
-/// What it takes to create a topic. What is missing is the broker's choice.
+/// Everything that is needed to create a topic. The broker's defaults apply to whatever is not set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Definition {
@@ -58,34 +61,34 @@ impl Definition {
         }
     }
 
-    /// Of a topic that exists.
+    /// The number of partitions, from `partitions` or else from the replica assignment.
     #[doc(hidden)]
     pub fn partition_count(&self) -> usize {
-        let told = self.partitions.and_then(|count| usize::try_from(count).ok());
-        told.unwrap_or(self.replicas.len())
+        let explicit = self.partitions.and_then(|count| usize::try_from(count).ok());
+        explicit.unwrap_or(self.replicas.len())
     }
 
-    /// What a topic that exists lacks of all that a new one is asked to have: `partitions: 3, not 6`.
+    /// Lists how this existing topic differs from the `desired` one, such as `partitions: 3, not 6`.
     #[doc(hidden)]
-    pub fn differences(&self, wanted: &NewTopic) -> Vec<String> {
+    pub fn differences(&self, desired: &NewTopic) -> Vec<String> {
         let mut differences = Vec::new();
 
         // A negative number leaves the choice to the broker.
-        if let Some(Ok(count)) = wanted.partitions.map(usize::try_from)
+        if let Some(Ok(count)) = desired.partitions.map(usize::try_from)
             && count != self.partition_count()
         {
             differences.push(format!("partitions: {}, not {count}", self.partition_count()));
         }
-        if let Some(Ok(factor)) = wanted.replication_factor.map(usize::try_from)
+        if let Some(Ok(factor)) = desired.replication_factor.map(usize::try_from)
             && let Some(other) = self.replicas.iter().find(|replicas| replicas.len() != factor)
         {
             differences.push(format!("replication factor: {}, not {factor}", other.len()));
         }
-        if !wanted.assignments.is_empty() && !wanted.assignments.values().eq(&self.replicas) {
+        if !desired.assignments.is_empty() && !desired.assignments.values().eq(&self.replicas) {
             differences.push("another replica assignment".to_owned());
         }
 
-        for (key, value) in &wanted.configs {
+        for (key, value) in &desired.configs {
             match self.configs.get(key) {
                 Some(present) if super::configs::mean_the_same(present, value) => {}
                 Some(present) => differences.push(format!("{key}: {present}, not {value}")),
@@ -106,7 +109,7 @@ impl Definition {
     }
 }
 
-/// `None` for a topic that does not exist.
+/// Describes topics. The result is `None` for a topic that does not exist.
 pub(super) async fn describe(admin: &Admin, names: &[String]) -> Each<Option<TopicDescription>> {
     let if_exists = |topic: Result<TopicDescription, ApiError>| match topic {
         Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Ok(None),
@@ -118,7 +121,7 @@ pub(super) async fn describe(admin: &Admin, names: &[String]) -> Each<Option<Top
         .collect()
 }
 
-/// The topics, and those of their partitions that are moving.
+/// Describes topics, and returns the running reassignments if any of their partitions may be moving.
 async fn describe_with_moves(
     admin: &Admin,
     names: &[String],
@@ -127,51 +130,76 @@ async fn describe_with_moves(
     HashMap<TopicPartition, PartitionReassignment>,
 ) {
     let topics = describe(admin, names).await;
-    // A move ends as soon as its new replicas are in sync. Other clusters need not ask the controller.
+
+    // A move ends as soon as its new replicas are in sync. So if all replicas are in sync, nothing is moving, and the
+    // request to the controller is unnecessary.
     let mut partitions = topics.iter().flatten().flatten().flat_map(|topic| &topic.partitions);
-    if partitions.all(|p| p.isr.len() >= p.replicas.len()) {
+    if partitions.all(|partition| partition.isr.len() >= partition.replicas.len()) {
         return (topics, HashMap::new());
     }
-    let prompt = admin.with_timeout(admin.timeout().min(answer_limit(admin)));
-    let moving = prompt.list_partition_reassignments(None).await.unwrap_or_default();
-    // Again, because a move that has ended meanwhile would leave its old and new replicas.
+
+    let with_short_timeout = admin.with_timeout(admin.timeout().min(answer_limit(admin)));
+    let moving = with_short_timeout
+        .list_partition_reassignments(None)
+        .await
+        .unwrap_or_default();
+
+    // The topics are described again. If a move has ended meanwhile, the first description has both its old and its
+    // new replicas, and no reassignment would explain them.
     (describe(admin, names).await, moving.into_iter().collect())
 }
 
-/// The replicas and own configs of topics. `None` for one that does not exist. A partition that is moving counts as being
-/// where it is going. Of a cluster that names no replicas, as Azure Event Hubs does, there is the number of partitions.
+/// Reads the replicas and the config overrides of topics. The result is `None` for a topic that does not exist.
+///
+/// A partition that is moving gets its target replicas. If the cluster does not report replicas, like Azure Event Hubs,
+/// the definition has only the number of partitions.
 pub async fn definitions(admin: &Admin, names: &[String]) -> Each<Option<Definition>> {
-    let resources = Vec::from_iter(names.iter().map(|name| ConfigResource::new(ResourceType::Topic, name)));
+    let resources: Vec<_> = names
+        .iter()
+        .map(|name| ConfigResource::new(ResourceType::Topic, name))
+        .collect();
     let ((topics, moving), configs) = tokio::join!(
         describe_with_moves(admin, names),
         admin.describe_configs(&resources, DescribeConfigsOptions::default())
     );
-    let both = topics.into_iter().zip(results(configs));
-    both.map(|(topic, configs)| {
-        let Some(topic) = topic? else { return Ok(None) };
-        let own = configs?
-            .into_iter()
-            .filter(|c| c.source == ConfigSource::DynamicTopicConfig);
-        let mut definition = Definition {
-            configs: own.filter_map(|c| Some((c.name, c.value?))).collect(),
-            ..Definition::default()
+
+    topics
+        .into_iter()
+        .zip(results(configs))
+        .map(|(topic, configs)| match topic? {
+            Some(topic) => Ok(Some(definition_of(topic, configs?, &moving))),
+            None => Ok(None),
+        })
+        .collect()
+}
+
+fn definition_of(
+    topic: TopicDescription,
+    configs: Vec<ConfigEntry>,
+    moving: &HashMap<TopicPartition, PartitionReassignment>,
+) -> Definition {
+    let overrides = configs
+        .into_iter()
+        .filter(|entry| entry.source == ConfigSource::DynamicTopicConfig);
+    let mut definition = Definition {
+        configs: overrides.filter_map(|entry| Some((entry.name, entry.value?))).collect(),
+        ..Definition::default()
+    };
+
+    let name: Arc<str> = topic.name.into();
+    for partition in &topic.partitions {
+        let replicas = match moving.get(&TopicPartition::new(name.clone(), partition.partition)) {
+            Some(reassignment) => Placement::during(reassignment).target,
+            None => partition.replicas.iter().map(|node| node.id).collect(),
         };
-        let name: Arc<str> = topic.name.into();
-        for p in &topic.partitions {
-            definition
-                .replicas
-                .push(match moving.get(&TopicPartition::new(name.clone(), p.partition)) {
-                    Some(reassignment) => Placement::during(reassignment).target,
-                    None => p.replicas.iter().map(|node| node.id).collect(),
-                });
-        }
-        if definition.replicas.iter().any(Vec::is_empty) {
-            definition.partitions = i32::try_from(definition.replicas.len()).ok();
-            definition.replicas.clear();
-        }
-        Ok(Some(definition))
-    })
-    .collect()
+        definition.replicas.push(replicas);
+    }
+
+    if definition.replicas.iter().any(Vec::is_empty) {
+        definition.partitions = i32::try_from(definition.replicas.len()).ok();
+        definition.replicas.clear();
+    }
+    definition
 }
 
 impl Change for NewTopic {
@@ -197,16 +225,18 @@ impl Change for NewTopic {
     }
 
     async fn made_already(&self, admin: &Admin, error: &ApiError) -> Option<CreatedTopic> {
-        let is_as_wanted = || async {
+        if error.code != ErrorCode::TOPIC_ALREADY_EXISTS || is_being_deleted(error) {
+            return None;
+        }
+
+        let is_as_requested = || async {
             match definitions(admin, std::slice::from_ref(&self.name)).await.pop() {
                 Some(Ok(Some(found))) => found.differences(self).is_empty(),
                 _ => false,
             }
         };
-        (error.code == ErrorCode::TOPIC_ALREADY_EXISTS
-            && !is_being_deleted(error)
-            && shows_soon(admin, is_as_wanted).await)
-            .then(CreatedTopic::default)
+
+        shows_soon(admin, is_as_requested).await.then(CreatedTopic::default)
     }
 
     fn created_topic(&self, done: &CreatedTopic) -> Option<(&str, Uuid)> {
@@ -220,7 +250,8 @@ impl Change for NewTopic {
             replicas: self.assignments.values().cloned().collect(),
             configs: self.configs.iter().cloned().collect(),
         };
-        let (topic, before) = (self.name.clone(), exists.map(|exists| State::there_if(*exists)));
+        let topic = self.name.clone();
+        let before = exists.map(|exists| State::there_if(*exists));
         vec![Edit::new(Resource::Topic { topic }, before, definition.state())]
     }
 }
@@ -228,9 +259,14 @@ impl Change for NewTopic {
 impl AddPartitions {
     async fn create(admin: &Admin, changes: &[Self], validate_only: bool) -> Each<()> {
         let mut done = Vec::new();
-        for request in in_requests(changes, |c| usize::try_from(c.partitions.total_count).unwrap_or(0)) {
-            let all = Vec::from_iter(request.iter().map(|c| (c.topic.clone(), c.partitions.clone())));
-            done.extend(results(admin.create_partitions(&all, validate_only).await));
+        for request in split_into_requests(changes, |change| {
+            usize::try_from(change.partitions.total_count).unwrap_or(0)
+        }) {
+            let increases: Vec<_> = request
+                .iter()
+                .map(|change| (change.topic.clone(), change.partitions.clone()))
+                .collect();
+            done.extend(results(admin.create_partitions(&increases, validate_only).await));
         }
         done
     }
@@ -256,15 +292,20 @@ impl Change for AddPartitions {
     }
 
     async fn made_already(&self, admin: &Admin, error: &ApiError) -> Option<()> {
-        let has_them = || async {
+        if error.code != ErrorCode::INVALID_PARTITIONS {
+            return None;
+        }
+
+        let has_requested_count = || async {
             let count = Self::read(admin, std::slice::from_ref(self)).await.pop();
             matches!(count, Some(Ok(count)) if i32::try_from(count) == Ok(self.partitions.total_count))
         };
-        (error.code == ErrorCode::INVALID_PARTITIONS && shows_soon(admin, has_them).await).then_some(())
+        shows_soon(admin, has_requested_count).await.then_some(())
     }
 
     fn edits(&self, present: Option<&usize>) -> Vec<Edit> {
-        let (topic, before) = (self.topic.clone(), present.map(|count| State::Is((*count).into())));
+        let topic = self.topic.clone();
+        let before = present.map(|count| State::Is((*count).into()));
         let after = State::Is(self.partitions.total_count.into());
         vec![Edit::new(Resource::Partitions { topic }, before, after)]
     }
@@ -276,12 +317,13 @@ impl Change for DeleteTopic {
     type Done = ();
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
-        definitions(admin, &Vec::from_iter(changes.iter().map(|change| change.0.clone()))).await
+        let names: Vec<String> = changes.iter().map(|change| change.0.clone()).collect();
+        definitions(admin, &names).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
         let mut done = Vec::new();
-        for request in in_requests(changes, |_| 1) {
+        for request in split_into_requests(changes, |_| 1) {
             let names: Vec<String> = request.iter().map(|change| change.0.clone()).collect();
             done.extend(results(admin.delete_topics(&names).await));
         }

@@ -1,4 +1,7 @@
-//! The way back from edits that were made.
+//! Plans the changes that revert a list of edits.
+//!
+//! The edits are first merged into their [`net`] effect. Each resource is then set back to its `before` state. What
+//! cannot be restored is listed in [`Undo::lost`], and what somebody has changed since in [`Undo::conflicts`].
 
 use std::collections::{HashMap, HashSet};
 
@@ -12,82 +15,93 @@ use kt_formats::boxed;
 use super::records::DeleteRecords;
 use super::replicas::{Assignment, Reassign};
 use super::topics::{Definition, DeleteTopic};
-use super::ways::{Ways, value};
+use super::ways::{ChangeSet, value};
 use super::{Edit, Plan, Plans, Resource, State, managed_configs, throttles};
 use crate::journal::{Journal, Recorded};
 
 #[derive(Debug, Default)]
 pub struct Undo {
-    /// With their present.
+    /// The plans that revert the edits. Their present has been read.
     pub plans: Plans,
-    /// Where partitions go back to. That takes time: see [`crate::reassign::mover`].
+    /// The replicas that partitions move back to. Moves take time, so [`crate::reassign::mover`] runs them.
     pub moves: Assignment,
     /// What the moves will change.
     pub move_edits: Vec<Edit>,
-    /// What does not come back: `the deleted records of orders-0`.
+    /// What cannot be restored, such as `the deleted records of orders-0`.
     pub lost: Vec<String>,
-    /// What has changed since, in a sentence each. Applying the plans would overwrite it.
+    /// One sentence for each change that somebody has made since. Applying the plans would overwrite those changes.
     pub conflicts: Vec<String>,
 }
 
 impl Undo {
-    /// Like [`Undo::plan`], for an entry of the journal. Another cluster or topic of the same name is a conflict. Also
-    /// returns what cannot be checked, in a sentence each.
+    /// Like [`Undo::plan`], for a journal entry. It is also a conflict if the cluster or a topic has been replaced by
+    /// another of the same name. The second result has a sentence for each identity that could not be checked.
     ///
     /// # Errors
-    /// No broker answers.
+    /// No broker responds.
     #[doc(hidden)]
     #[boxed]
     pub async fn of(admin: &Admin, journal: &Journal, recorded: &Recorded) -> Result<(Self, Vec<String>), ApiError> {
         let mut undo = Self::plan(admin, recorded.entry.edits.clone()).await;
-        // After the plans have looked, which notice by themselves what changes from then on.
+        // The identity is compared after the plans have read the present. The plans detect any later replacement.
         let comparison = journal.compare(recorded, &recorded.read_identity(admin).await?);
         undo.conflicts.splice(0..0, comparison.conflicts);
         Ok((undo, comparison.unchecked))
     }
 
-    /// Plans the way back from `edits`, which are in the order in which they were made. Only reads. Connectors have
-    /// [their own](crate::connect::undo).
+    /// Plans the undo of `edits`, which must be in the order in which they were made. Changes nothing. Edits of
+    /// connectors are undone by [`crate::connect::undo`].
     #[boxed]
     pub async fn plan(admin: &Admin, edits: Vec<Edit>) -> Self {
-        let (mut edits, lost): (Vec<_>, Vec<_>) = net(edits).into_iter().partition(|edit| edit.loss().is_none());
-        let mut lost: Vec<_> = lost.iter().filter_map(Edit::loss).collect();
+        let (mut edits, irreversible): (Vec<_>, Vec<_>) =
+            net(edits).into_iter().partition(|edit| edit.loss().is_none());
+        let mut lost: Vec<_> = irreversible.iter().filter_map(Edit::loss).collect();
 
-        // A move's throttle may have been adjusted since, and one on a dead broker must not keep it from being cancelled.
         let has_moves = edits.iter().any(|edit| matches!(edit.thing, Resource::Replicas { .. }));
-        if has_moves && let Ok(cluster) = admin.cluster().await {
-            let unreachable = edits.extract_if(.., |edit| {
-                throttled_broker(edit).is_some_and(|id| !cluster.nodes.contains_key(&id))
-            });
-            lost.extend(unreachable.map(|edit| format!("{}, which is down", edit.thing)));
-        }
-
         if has_moves {
-            lost.extend(spare_shared_throttles(admin, &mut edits).await);
+            lost.extend(skip_throttles_of_dead_brokers(admin, &mut edits).await);
+            lost.extend(skip_shared_throttles(admin, &mut edits).await);
         }
 
         edits.sort_by_key(|edit| edit.thing.owner());
-        let mut ways = Ways::default();
-        edits.iter().for_each(|edit| ways.add(&edit.thing, &edit.before));
+        let mut changes = ChangeSet::default();
+        for edit in &edits {
+            changes.add(&edit.thing, &edit.before);
+        }
 
-        for (key, topics) in managed_configs::remove_from_new_topics(admin, &mut ways.new_topics).await {
-            let topics = list("topic", &Vec::from_iter(topics));
+        for (key, topics) in managed_configs::remove_from_new_topics(admin, &mut changes.new_topics).await {
+            let topics: Vec<_> = topics.into_iter().collect();
+            let topics = list("topic", &topics);
             lost.push(format!(
                 "config {key} of {topics}, which the cluster does not let users set"
             ));
         }
 
-        let mut conflicts = topics_with_records(admin, &ways.deleted_topics).await;
-        let moves = std::mem::take(&mut ways.moves);
-        let reassign =
-            |(partition, replicas): (&TopicPartition, &Vec<i32>)| Reassign::to(partition.clone(), replicas.clone());
-        let mut move_edits = Plan::of(moves.iter().map(reassign)).with_present(admin).await.edits();
-        let mut plans = ways.into_plans();
+        let mut conflicts = topics_with_records(admin, &changes.deleted_topics).await;
+
+        let moves = std::mem::take(&mut changes.moves);
+        let reassignments = moves
+            .iter()
+            .map(|(partition, replicas)| Reassign::to(partition.clone(), replicas.clone()));
+        let mut move_edits = Plan::of(reassignments).with_present(admin).await.edits();
+
+        let mut plans = changes.into_plans();
         plans.read(admin).await;
-        let now = plans.edits().into_iter().chain(move_edits.iter().cloned());
-        let now: HashMap<Resource, State> = now.map(|edit| (edit.thing, edit.before)).collect();
-        edits.retain(|edit| !has_moves || !is_throttle(edit));
-        conflicts.extend(edits.iter().filter_map(|edit| conflict(edit, now.get(&edit.thing)?)));
+
+        // The `before` states of the undo's own edits are the current states.
+        let undo_edits = plans.edits().into_iter().chain(move_edits.iter().cloned());
+        let current: HashMap<Resource, State> = undo_edits.map(|edit| (edit.thing, edit.before)).collect();
+
+        // The throttle of a move may have been adjusted since. That is not a conflict.
+        if has_moves {
+            edits.retain(|edit| !is_throttle(edit));
+        }
+        conflicts.extend(
+            edits
+                .iter()
+                .filter_map(|edit| conflict(edit, current.get(&edit.thing)?)),
+        );
+
         move_edits.retain(Edit::is_change);
         Self {
             plans,
@@ -99,8 +113,23 @@ impl Undo {
     }
 }
 
-/// Takes out the throttles that other running moves rely on, and names them.
-async fn spare_shared_throttles(admin: &Admin, edits: &mut Vec<Edit>) -> Option<String> {
+/// Removes the edits of throttles on brokers that are down, and describes them. Such a broker must not prevent a move
+/// from being cancelled.
+async fn skip_throttles_of_dead_brokers(admin: &Admin, edits: &mut Vec<Edit>) -> Vec<String> {
+    let Ok(cluster) = admin.cluster().await else {
+        return Vec::new();
+    };
+
+    let unreachable = edits.extract_if(.., |edit| {
+        throttled_broker(edit).is_some_and(|id| !cluster.nodes.contains_key(&id))
+    });
+    unreachable
+        .map(|edit| format!("{}, which is down", edit.thing))
+        .collect()
+}
+
+/// Removes the edits of throttles that other running moves rely on. Returns a description if there were any.
+async fn skip_shared_throttles(admin: &Admin, edits: &mut Vec<Edit>) -> Option<String> {
     let running = admin.list_partition_reassignments(None).await.unwrap_or_default();
     let mut others: HashMap<_, _> = running.into_iter().collect();
     for edit in edits.iter() {
@@ -116,7 +145,8 @@ async fn spare_shared_throttles(admin: &Admin, edits: &mut Vec<Edit>) -> Option<
         }
         _ => false,
     };
-    (edits.extract_if(.., is_needed).count() > 0).then(|| "the throttles that other running moves need".to_owned())
+    let skipped = edits.extract_if(.., is_needed).count();
+    (skipped > 0).then(|| "the throttles that other running moves need".to_owned())
 }
 
 fn is_throttle(edit: &Edit) -> bool {
@@ -130,44 +160,57 @@ fn throttled_broker(edit: &Edit) -> Option<i32> {
     }
 }
 
-/// One edit for each thing: from its first state to its last.
+/// Merges the edits of each resource into one, from its first state to its last. Drops edits that cancel out.
 pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
-    let mut by_thing: IndexMap<Resource, Edit> = IndexMap::new();
+    let mut by_resource: IndexMap<Resource, Edit> = IndexMap::new();
     for edit in edits {
-        match by_thing.get_mut(&edit.thing) {
+        match by_resource.get_mut(&edit.thing) {
             Some(first) => first.after = edit.after,
-            None => drop(by_thing.insert(edit.thing.clone(), edit)),
-        }
-    }
-    // The parts of a topic that was created or deleted come and go with it.
-    let (mut topics, mut others) = (IndexMap::new(), Vec::new());
-    for edit in by_thing.into_values() {
-        match &edit.thing {
-            Resource::Topic { topic } => drop(topics.insert(topic.clone(), edit)),
-            _ => others.push(edit),
-        }
-    }
-    others.retain(
-        |edit| match edit.thing.within_topic().and_then(|name| topics.get_mut(name)) {
-            Some(topic) => {
-                rewind(&mut topic.before, edit);
-                topic.before != State::Absent && matches!(edit.thing, Resource::Records { partition: None, .. })
+            None => {
+                by_resource.insert(edit.thing.clone(), edit);
             }
-            None => true,
-        },
-    );
-    topics.into_values().chain(others).filter(Edit::is_change).collect()
+        }
+    }
+
+    let mut topic_edits = IndexMap::new();
+    let mut other_edits = Vec::new();
+    for edit in by_resource.into_values() {
+        if let Resource::Topic { topic } = &edit.thing {
+            topic_edits.insert(topic.clone(), edit);
+        } else {
+            other_edits.push(edit);
+        }
+    }
+
+    // If a topic was created or deleted, its configs, partitions and offsets come and go with it, so their edits are
+    // folded into the topic's. Only the loss of an existing topic's records remains a separate edit.
+    other_edits.retain(|edit| {
+        let Some(topic_edit) = edit.thing.within_topic().and_then(|name| topic_edits.get_mut(name)) else {
+            return true;
+        };
+
+        rewind(&mut topic_edit.before, edit);
+        topic_edit.before != State::Absent && matches!(edit.thing, Resource::Records { partition: None, .. })
+    });
+
+    topic_edits
+        .into_values()
+        .chain(other_edits)
+        .filter(Edit::is_change)
+        .collect()
 }
 
-/// Takes an edit out of the definition that its topic had when it was deleted.
+/// Reverts an edit in the definition that its topic had when it was deleted, so that an undo recreates the original.
 fn rewind(topic: &mut State, edit: &Edit) {
     let Some(mut definition) = Definition::in_state(topic) else {
         return;
     };
     match (&edit.thing, &edit.before) {
-        (Resource::Config { key, .. }, State::Absent) => drop(definition.configs.remove(key)),
+        (Resource::Config { key, .. }, State::Absent) => {
+            definition.configs.remove(key);
+        }
         (Resource::Config { key, .. }, old @ State::Is(_)) => {
-            drop(definition.configs.insert(key.clone(), old.to_string()))
+            definition.configs.insert(key.clone(), old.to_string());
         }
         (Resource::Partitions { .. }, old) => {
             definition.replicas.truncate(value(old).unwrap_or(usize::MAX));
@@ -176,7 +219,7 @@ fn rewind(topic: &mut State, edit: &Edit) {
         (Resource::Replicas { partition, .. }, old) => {
             let replicas = usize::try_from(*partition)
                 .ok()
-                .and_then(|n| definition.replicas.get_mut(n));
+                .and_then(|index| definition.replicas.get_mut(index));
             if let (Some(replicas), Some(old)) = (replicas, value(old)) {
                 *replicas = old;
             }
@@ -186,9 +229,10 @@ fn rewind(topic: &mut State, edit: &Edit) {
     *topic = definition.state();
 }
 
-/// Says what has happened to a thing, unless it is as the edit left it or as it was before.
+/// Describes what has happened to a resource since the edit, unless it is in the edit's `before` or `after` state.
 fn conflict(edit: &Edit, now: &State) -> Option<String> {
-    let (thing, after) = (&edit.thing, &edit.after);
+    let thing = &edit.thing;
+    let after = &edit.after;
     match (thing, now) {
         (_, State::Unknown) => Some(format!("{thing} cannot be read, or is gone")),
         (Resource::Topic { .. }, State::Is(_)) if *after == State::Absent => Some(format!("{thing} was created again")),
@@ -198,30 +242,38 @@ fn conflict(edit: &Edit, now: &State) -> Option<String> {
     }
 }
 
+/// Returns a conflict for each topic that the undo would delete although it has, or may have, records.
 async fn topics_with_records(admin: &Admin, topics: &[DeleteTopic]) -> Vec<String> {
     let names: Vec<String> = topics.iter().map(|topic| topic.0.clone()).collect();
-    let mut everything = Vec::new();
-    for (name, topic) in admin.describe_topics(&names, false).await {
-        // Whether the topic is there is found out with its plan.
-        everything.extend(topic.iter().flat_map(|topic| &topic.partitions).map(|p| DeleteRecords {
-            partition: TopicPartition::new(name.as_str(), p.partition),
-            before: -1,
-        }));
+
+    // These deletions are never sent. Reading their present returns the offset range of each partition.
+    let mut deletions = Vec::new();
+    for (name, description) in admin.describe_topics(&names, false).await {
+        // A topic that cannot be described is reported by the plan that deletes it.
+        let Ok(description) = description else { continue };
+
+        for partition in &description.partitions {
+            deletions.push(DeleteRecords {
+                partition: TopicPartition::new(name.as_str(), partition.partition),
+                before: -1,
+            });
+        }
     }
-    let extents = Plan::of(everything).with_present(admin).await;
-    let mut seen = HashSet::new();
-    let used = extents.changes().iter().zip(extents.present());
-    used.filter(|(_, extent)| !extent.as_ref().is_ok_and(|extent| extent.is_empty()))
-        .filter(|(change, _)| seen.insert(&change.partition.topic))
-        .map(|(change, extent)| match extent {
-            Ok(_) => format!(
-                "topic {} has records now, which would be deleted with it",
-                change.partition.topic
-            ),
-            Err(_) => format!(
-                "topic {} may have records; {} does not respond",
-                change.partition.topic, change.partition
-            ),
-        })
-        .collect()
+    let plan = Plan::of(deletions).with_present(admin).await;
+
+    let mut conflicts = Vec::new();
+    let mut reported_topics = HashSet::new();
+    for (DeleteRecords { partition, .. }, offsets) in plan.changes().iter().zip(plan.present()) {
+        let topic = &partition.topic;
+        let is_empty = offsets.as_ref().is_ok_and(|offsets| offsets.is_empty());
+        if is_empty || !reported_topics.insert(topic) {
+            continue;
+        }
+
+        conflicts.push(match offsets {
+            Ok(_) => format!("topic {topic} has records now, which would be deleted with it"),
+            Err(_) => format!("topic {topic} may have records; {partition} does not respond"),
+        });
+    }
+    conflicts
 }

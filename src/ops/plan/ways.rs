@@ -1,4 +1,6 @@
-//! The changes that bring things into given states: back for an undo, or forwards for a saved plan.
+//! Builds the changes that bring resources into given states.
+//!
+//! An undo adds the `before` state of each edit, and a saved plan adds the `after` state.
 
 use indexmap::IndexMap;
 use kt_client::admin::{
@@ -16,6 +18,7 @@ use super::topics::{AddPartitions, Definition, DeleteTopic};
 use super::{Plans, Resource, State};
 use crate::groups::Kind;
 
+/// Deserializes the value of a state. `None` if the state has no value, or one of another type.
 pub(crate) fn value<T: for<'a> Deserialize<'a>>(state: &State) -> Option<T> {
     match state {
         State::Is(value) => T::deserialize(value).ok(),
@@ -23,9 +26,9 @@ pub(crate) fn value<T: for<'a> Deserialize<'a>>(state: &State) -> Option<T> {
     }
 }
 
-/// By their kind.
+/// Collects changes by their kind, so that each kind becomes one plan.
 #[derive(Default)]
-pub(crate) struct Ways {
+pub(crate) struct ChangeSet {
     pub new_topics: Vec<NewTopic>,
     configs: IndexMap<ConfigResource, AlterConfigs>,
     pub grown: Vec<AddPartitions>,
@@ -39,15 +42,18 @@ pub(crate) struct Ways {
     pub deleted_topics: Vec<DeleteTopic>,
 }
 
-impl Ways {
-    /// A password can only be removed in this way.
-    pub fn add(&mut self, thing: &Resource, state: &State) {
-        let is_to_go = *state == State::Absent;
-        match thing.clone() {
-            Resource::Topic { topic } if is_to_go => self.deleted_topics.push(DeleteTopic(topic)),
-            Resource::Topic { topic } => self
-                .new_topics
-                .extend(Definition::in_state(state).map(|d| d.new_topic(&topic))),
+impl ChangeSet {
+    /// Adds the change that brings `resource` into `state`. A SCRAM credential is always deleted, because edits never
+    /// contain passwords.
+    pub fn add(&mut self, resource: &Resource, state: &State) {
+        let is_removal = *state == State::Absent;
+        match resource.clone() {
+            Resource::Topic { topic } if is_removal => self.deleted_topics.push(DeleteTopic(topic)),
+            Resource::Topic { topic } => {
+                if let Some(definition) = Definition::in_state(state) {
+                    self.new_topics.push(definition.new_topic(&topic));
+                }
+            }
             Resource::Config { resource, key } => {
                 let change = self
                     .configs
@@ -59,14 +65,15 @@ impl Ways {
                 });
             }
             Resource::Quota { entity, key } => self.quotas.entry(entity).or_default().push((key, value(state))),
-            Resource::Acl { acl } if is_to_go => self.removed_acls.push(acl),
+            Resource::Acl { acl } if is_removal => self.removed_acls.push(acl),
             Resource::Acl { acl } => self.added_acls.push(acl),
             Resource::Credential { user, mechanism } => {
-                self.credentials
-                    .extend(ScramMechanism::by_name(&mechanism).map(|mechanism| AlterCredentials {
+                if let Some(mechanism) = ScramMechanism::by_name(&mechanism) {
+                    self.credentials.push(AlterCredentials {
                         user: user.clone(),
                         alterations: vec![ScramAlteration::Delete { user, mechanism }],
-                    }));
+                    });
+                }
             }
             Resource::Offset {
                 group_kind,
@@ -85,8 +92,9 @@ impl Ways {
                 }
             }
             Resource::Replicas { topic, partition } => {
-                self.moves
-                    .extend(value(state).map(|replicas| (TopicPartition::new(topic, partition), replicas)));
+                if let Some(replicas) = value(state) {
+                    self.moves.insert(TopicPartition::new(topic, partition), replicas);
+                }
             }
             Resource::Partitions { .. }
             | Resource::Records { .. }
@@ -95,6 +103,7 @@ impl Ways {
         }
     }
 
+    /// Returns the plans in the order in which they must be applied. `moves` are left to the caller.
     pub fn into_plans(self) -> Plans {
         let mut plans = Plans::default();
         plans.push(self.new_topics);
@@ -117,7 +126,7 @@ impl Ways {
                 .map(|(group, partitions)| DeleteOffsets { group, partitions }),
         );
         plans.push(self.deleted_topics);
-        // These come last, because they may take away the right to make the others.
+        // Credentials and ACL removals come last, because they may take away the access that the other changes need.
         plans.push(self.credentials);
         plans.push(RemoveAcls::exactly(self.removed_acls));
         plans

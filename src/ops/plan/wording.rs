@@ -1,4 +1,4 @@
-//! Edits in words.
+//! Formats edits for people: the lines that dry runs, `kt apply` and `kt log` print.
 
 use kt_formats::printable;
 use serde_json::Value;
@@ -7,7 +7,7 @@ use super::topics::Definition;
 use super::{Edit, Resource, State};
 use crate::words::count;
 
-/// `create` and `+`, and so on.
+/// Returns the verb and the sign of an edit: `create` and `+`, `delete` and `-`, or `change` and `~`.
 pub fn action(edit: &Edit) -> (&'static str, char) {
     match (&edit.before, &edit.after) {
         (State::Absent, _) => ("create", '+'),
@@ -16,33 +16,51 @@ pub fn action(edit: &Edit) -> (&'static str, char) {
     }
 }
 
-/// `None` for a thing that is just there or not.
-pub fn shown(thing: &Resource, state: &State) -> Option<String> {
-    if let (Resource::Topic { .. }, Some(topic)) = (thing, Definition::in_state(state)) {
-        let partitions = topic
-            .partitions
-            .and_then(|n| usize::try_from(n).ok())
-            .unwrap_or(topic.replicas.len());
-        let replicas = topic.replication_factor.and_then(|n| usize::try_from(n).ok());
-        let replicas = replicas.or(topic.replicas.first().map(Vec::len)).unwrap_or(0);
-        let numbers = [(partitions, "partition"), (replicas, "replica")]
-            .into_iter()
-            .filter(|(n, _)| *n > 0);
-        let configs = topic.configs.iter().map(|(key, value)| format!("{key}={value}"));
-        let parts = Vec::from_iter(numbers.map(|(n, what)| count(n, what)).chain(configs));
-        return (!parts.is_empty()).then(|| parts.join(", "));
+/// Formats a state. Returns `None` if there is no value to show, as for an ACL, which only exists or does not.
+pub fn shown(resource: &Resource, state: &State) -> Option<String> {
+    if let (Resource::Topic { .. }, Some(topic)) = (resource, Definition::in_state(state)) {
+        return describe_topic(&topic);
     }
-    (!matches!(state, State::Absent | State::Is(Value::Bool(true)))).then(|| state.to_string())
+
+    match state {
+        State::Absent | State::Is(Value::Bool(true)) => None,
+        _ => Some(state.to_string()),
+    }
 }
 
-/// `~ config retention.ms of topic orders: 5 -> 7`
+/// Formats a definition as `3 partitions, 2 replicas, retention.ms=5`. What is left to the broker is omitted.
+fn describe_topic(topic: &Definition) -> Option<String> {
+    let partitions = topic.partition_count();
+    let replicas = match topic.replication_factor.map(usize::try_from) {
+        Some(Ok(factor)) => factor,
+        _ => topic.replicas.first().map_or(0, Vec::len),
+    };
+
+    let mut parts = Vec::new();
+    if partitions > 0 {
+        parts.push(count(partitions, "partition"));
+    }
+    if replicas > 0 {
+        parts.push(count(replicas, "replica"));
+    }
+    parts.extend(topic.configs.iter().map(|(key, value)| format!("{key}={value}")));
+
+    (!parts.is_empty()).then(|| parts.join(", "))
+}
+
+/// Formats an edit as one line, such as `~ config retention.ms of topic orders: 5 -> 7`.
 pub fn line(edit: &Edit) -> String {
-    let (thing, sign) = (&edit.thing, action(edit).1);
-    let before = shown(thing, &edit.before).filter(|_| edit.before != State::Unknown);
-    let text = match (before, shown(thing, &edit.after)) {
-        (Some(before), Some(after)) => format!("{sign} {thing}: {before} -> {after}"),
-        (Some(only), None) | (None, Some(only)) => format!("{sign} {thing}: {only}"),
-        (None, None) => format!("{sign} {thing}"),
+    let resource = &edit.thing;
+    let (_, sign) = action(edit);
+    let before = match &edit.before {
+        State::Unknown => None,
+        state => shown(resource, state),
+    };
+
+    let text = match (before, shown(resource, &edit.after)) {
+        (Some(before), Some(after)) => format!("{sign} {resource}: {before} -> {after}"),
+        (Some(only), None) | (None, Some(only)) => format!("{sign} {resource}: {only}"),
+        (None, None) => format!("{sign} {resource}"),
     };
     printable::line(&text).into_owned()
 }

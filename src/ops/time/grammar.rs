@@ -1,12 +1,16 @@
-//! The times that `kt TOOL` understands. Text that can mean two times is refused.
+//! Parses the times that `kt TOOL` accepts on its command line.
+//!
+//! A plain number is interpreted by its length: `20261121` is a date, ten digits are epoch seconds, thirteen are epoch
+//! milliseconds, and so on. Text that could mean two different times is rejected rather than guessed.
 
 use chrono::{DateTime, Datelike, Days, NaiveDate, NaiveDateTime, NaiveTime, Utc};
 
 use super::parse_duration;
 
-/// 1990. Milliseconds with twelve digits that are earlier than this are more likely a date with a short year.
+/// The start of 1990. A number of twelve digits below this is more likely a date with a two-digit year than epoch
+/// milliseconds.
 const OLDEST_MS: i64 = 631_152_000_000;
-/// Five years. A count of seconds that is further ahead is more likely a date.
+/// Five years. An epoch time that is further in the future is more likely a date.
 const HORIZON_MS: i64 = 5 * 365 * 86_400_000;
 
 /// Parses a time on the command line of `kt TOOL` to milliseconds since 1970, or 0 if it is earlier. Accepts ISO-8601
@@ -17,7 +21,7 @@ const HORIZON_MS: i64 = 5 * 365 * 86_400_000;
 /// The text has another format, or is ambiguous. The message lists the valid ones.
 pub fn parse_time(text: &str, now: DateTime<Utc>) -> Result<i64, String> {
     let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    // Kafka's requests take negative times for "the latest" and "the earliest".
+    // The result is never negative, because ListOffsets uses negative timestamps for "latest" and "earliest".
     parse(&words, now).map(|ms| ms.max(0)).map_err(|why| {
         format!(
             "'{words}' is not a time{why}: use 2026-11-21T09:00:00Z, '2h ago', yesterday, now, or seconds or \
@@ -26,23 +30,25 @@ pub fn parse_time(text: &str, now: DateTime<Utc>) -> Result<i64, String> {
     })
 }
 
-/// Reads the number that somebody wrote as a record's timestamp. A record may have any, so it counts milliseconds
-/// unless it has the size or the shape of another way to write a time of our days.
+/// Interprets a number that a user has given as a record's timestamp, and returns epoch milliseconds.
+///
+/// A record may have any timestamp. So the number counts as milliseconds, unless it looks like a compact date, or like
+/// a plausible epoch time in seconds, microseconds or nanoseconds.
 ///
 /// # Errors
 /// The number is ambiguous.
 pub fn record_timestamp(number: u64, now: DateTime<Utc>) -> Result<i64, String> {
-    match by_shape(&number.to_string(), now.timestamp_millis()) {
+    match parse_by_length(&number.to_string(), now.timestamp_millis()) {
         Ok(Some(ms)) => Ok(ms),
         Ok(None) => i64::try_from(number).map_err(|_| format!("{number} is too large")),
         Err(why) => Err(format!("{number} is not a time{why}")),
     }
 }
 
-/// What continues "is not a time".
-type Why = String;
+/// The part of an error message that follows "is not a time", such as " without a unit". It may be empty.
+type Reason = String;
 
-fn parse(text: &str, now: DateTime<Utc>) -> Result<i64, Why> {
+fn parse(text: &str, now: DateTime<Utc>) -> Result<i64, Reason> {
     let now_ms = now.timestamp_millis();
     let lower = text.to_ascii_lowercase();
     if lower == "now" {
@@ -51,18 +57,20 @@ fn parse(text: &str, now: DateTime<Utc>) -> Result<i64, Why> {
     if let Some(age) = lower.strip_suffix("ago") {
         return age_ms(text[..age.len()].trim()).map(|age| now_ms.saturating_sub(age));
     }
+
     let count = lower.strip_prefix('@').unwrap_or(&lower);
     if is_digits(count) {
-        return number(count, now_ms);
+        return parse_number(count, now_ms);
     }
     if let Some((seconds, fraction)) = count.split_once('.')
         && (seconds.len() == 10 && is_digits(seconds) && is_digits(fraction))
     {
-        return Ok(number(seconds, now_ms)? + i64::from(millis(fraction).unwrap_or(0)));
+        return Ok(parse_number(seconds, now_ms)? + i64::from(millis(fraction).unwrap_or(0)));
     }
+
     match DateTime::parse_from_rfc2822(text) {
         Ok(time) => Ok(time.timestamp_millis()),
-        Err(_) => calendar(&lower, now.date_naive()),
+        Err(_) => parse_calendar(&lower, now.date_naive()),
     }
 }
 
@@ -70,46 +78,57 @@ fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit())
 }
 
-fn age_ms(text: &str) -> Result<i64, Why> {
+/// Parses the duration in `2h ago` or `an hour ago`.
+fn age_ms(text: &str) -> Result<i64, Reason> {
     if is_digits(text) {
         return Err(" without a unit".into());
     }
-    let one = text.strip_prefix("an ").or(text.strip_prefix("a "));
-    let age = parse_duration(&one.map_or_else(|| text.to_owned(), |unit| format!("1{unit}")));
-    let age = age.map_err(|_| match text.ends_with('M') {
-        true => ", because M can mean minutes (min) or months",
-        false => "",
-    })?;
+
+    let duration = match text.strip_prefix("an ").or(text.strip_prefix("a ")) {
+        Some(unit) => format!("1{unit}"),
+        None => text.to_owned(),
+    };
+    let age = match parse_duration(&duration) {
+        Ok(age) => age,
+        Err(_) if text.ends_with('M') => return Err(", because M can mean minutes (min) or months".into()),
+        Err(_) => return Err(Reason::new()),
+    };
     Ok(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))
 }
 
-/// Tells the meaning of digits by how many they are.
-fn number(digits: &str, now_ms: i64) -> Result<i64, Why> {
-    if let Some(ms) = by_shape(digits, now_ms)? {
+/// Parses digits as a date or an epoch time. Other numbers are milliseconds, if they are small or plausible.
+fn parse_number(digits: &str, now_ms: i64) -> Result<i64, Reason> {
+    if let Some(ms) = parse_by_length(digits, now_ms)? {
         return Ok(ms);
     }
     match (digits.len(), digits.parse::<i64>()) {
         (4, Ok(2001..=2099)) => Err(", but perhaps a year".into()),
-        (6, Ok(n @ 200_101..=209_912)) if (1..=12).contains(&(n % 100)) => Err(", but perhaps a month".into()),
+        (6, Ok(year_month @ 200_101..=209_912)) if (1..=12).contains(&(year_month % 100)) => {
+            Err(", but perhaps a month".into())
+        }
         (..=7, Ok(ms)) | (12 | 13, Ok(ms @ OLDEST_MS..)) | (_, Ok(ms @ i64::MAX)) => Ok(ms),
         _ => Err(", neither as a date nor as a count since 1970".into()),
     }
 }
 
-/// The time of digits that are a date, or that count something else than milliseconds.
-fn by_shape(digits: &str, now_ms: i64) -> Result<Option<i64>, Why> {
+/// Interprets digits by their length, as a compact date or as an epoch time in one of four units. Returns `None` if
+/// they are neither.
+fn parse_by_length(digits: &str, now_ms: i64) -> Result<Option<i64>, Reason> {
     let per_second = match digits.len() {
-        8 | 12 | 14 | 17 => return Ok(compact(digits).map(|time| time.and_utc().timestamp_millis())),
+        8 | 12 | 14 | 17 => return Ok(parse_compact(digits).map(|time| time.and_utc().timestamp_millis())),
         10 => 1,
         13 => 1_000,
         16 => 1_000_000,
         19 => 1_000_000_000,
         _ => return Ok(None),
     };
+
     let ms = digits.parse::<i128>().ok().map(|count| count * 1000 / per_second);
     let ms = ms.and_then(|ms| i64::try_from(ms).ok());
     let ms = ms.filter(|ms| *ms <= now_ms.saturating_add(HORIZON_MS));
-    match compact(&digits[..10]) {
+
+    // The epoch time is too far in the future, but the digits start with a valid date and hour.
+    match parse_compact(&digits[..10]) {
         Some(date) if ms.is_none() && date.year() >= 2000 => Err(format!(
             ", because it can be a date on {} or a count since 1970",
             date.date()
@@ -118,53 +137,62 @@ fn by_shape(digits: &str, now_ms: i64) -> Result<Option<i64>, Why> {
     }
 }
 
-/// `20261121`, followed by hours, minutes, seconds and milliseconds as far as they go.
-fn compact(digits: &str) -> Option<NaiveDateTime> {
+/// Parses `20261121`, optionally followed by the digits of hours, minutes, seconds and milliseconds.
+fn parse_compact(digits: &str) -> Option<NaiveDateTime> {
     let (date, rest) = digits.split_at_checked(8)?;
     let (time, fraction) = rest.split_at_checked(6).unwrap_or((rest, ""));
-    let date = day(date).filter(|date| (1970..2200).contains(&date.year()))?;
-    Some(date.and_time(clock(&format!("{time:0<6}.{fraction:0<3}"))?))
+    let date = parse_date(date).filter(|date| (1970..2200).contains(&date.year()))?;
+    Some(date.and_time(parse_clock(&format!("{time:0<6}.{fraction:0<3}"))?))
 }
 
-/// A day, and optionally a time of day and a zone, in lower case.
-fn calendar(text: &str, today: NaiveDate) -> Result<i64, Why> {
-    let named = [
+/// Parses a day, optionally followed by a time of day and a zone. `text` must be in lower case.
+fn parse_calendar(text: &str, today: NaiveDate) -> Result<i64, Reason> {
+    let (date, rest) = split_date(text, today)?;
+
+    let rest = rest.strip_prefix(['t', ' ', '_']).unwrap_or(rest);
+    let time_end = rest.find(|c: char| !matches!(c, '0'..='9' | ':' | '.' | ','));
+    let (time, zone) = rest.split_at(time_end.unwrap_or(rest.len()));
+    let time = match time {
+        // An offset needs a time of day.
+        "" if zone.starts_with(['+', '-']) => None,
+        "" => Some(NaiveTime::MIN),
+        _ => parse_clock(time),
+    };
+
+    let local_ms = date.and_time(time.ok_or("")?).and_utc().timestamp_millis();
+    let offset_minutes = zone_minutes(zone.trim()).ok_or(" with a zone such as Z, UTC or +01:00")?;
+    Ok(local_ms - offset_minutes * 60_000)
+}
+
+/// Parses the date or the name of a day at the start of `text`, and returns it with the rest of the text.
+fn split_date(text: &str, today: NaiveDate) -> Result<(NaiveDate, &str), Reason> {
+    let named_days = [
         ("today", Some(today)),
         ("yesterday", today.checked_sub_days(Days::new(1))),
         ("tomorrow", today.checked_add_days(Days::new(1))),
     ];
-    let named = named
-        .iter()
-        .find_map(|(name, day)| Some(((*day)?, text.strip_prefix(name)?)));
-    let (date, rest) = match named {
-        Some(found) => found,
-        None => {
-            let (date, rest) = text.split_at(text.find(['t', ' ', '_', 'z']).unwrap_or(text.len()));
-            let has_year_last = date
-                .rsplit_once(['/', '.', '-'])
-                .is_some_and(|(_, last)| last.len() == 4);
-            let why = if has_year_last { " unless the year is first" } else { "" };
-            (day(date).ok_or(why)?, rest)
+    for (name, date) in named_days {
+        if let (Some(date), Some(rest)) = (date, text.strip_prefix(name)) {
+            return Ok((date, rest));
         }
-    };
-    let rest = rest.strip_prefix(['t', ' ', '_']).unwrap_or(rest);
-    let end = rest.find(|c: char| !matches!(c, '0'..='9' | ':' | '.' | ','));
-    let (time, zone) = rest.split_at(end.unwrap_or(rest.len()));
-    let time = match time {
-        "" if zone.starts_with(['+', '-']) => None,
-        "" => Some(NaiveTime::MIN),
-        _ => clock(time),
-    };
-    let local = date.and_time(time.ok_or("")?).and_utc().timestamp_millis();
-    let east = zone_minutes(zone.trim()).ok_or(" with a zone such as Z, UTC or +01:00")?;
-    Ok(local - east * 60_000)
+    }
+
+    let date_end = text.find(['t', ' ', '_', 'z']).unwrap_or(text.len());
+    let (date, rest) = text.split_at(date_end);
+
+    let has_year_last = date
+        .rsplit_once(['/', '.', '-'])
+        .is_some_and(|(_, last)| last.len() == 4);
+    let reason = if has_year_last { " unless the year is first" } else { "" };
+    Ok((parse_date(date).ok_or(reason)?, rest))
 }
 
 /// `2026-11-21`, `2026/11/21` or `20261121`.
-fn day(text: &str) -> Option<NaiveDate> {
-    let parts: Vec<&str> = match is_digits(text) && text.len() == 8 {
-        true => vec![&text[..4], &text[4..6], &text[6..]],
-        false => text.split(['-', '/', '.']).collect(),
+fn parse_date(text: &str) -> Option<NaiveDate> {
+    let parts: Vec<&str> = if is_digits(text) && text.len() == 8 {
+        vec![&text[..4], &text[4..6], &text[6..]]
+    } else {
+        text.split(['-', '/', '.']).collect()
     };
     match parts[..] {
         [year, month, day] if year.len() == 4 && parts.iter().all(|part| is_digits(part)) => {
@@ -175,7 +203,7 @@ fn day(text: &str) -> Option<NaiveDate> {
 }
 
 /// `09:00`, `09:00:13,926` or `090013.926`.
-fn clock(text: &str) -> Option<NaiveTime> {
+fn parse_clock(text: &str) -> Option<NaiveTime> {
     let (whole, fraction) = match text.split_once(['.', ',']) {
         Some((whole, fraction)) => (whole, Some(millis(fraction)?)),
         None => (text, None),
@@ -195,19 +223,30 @@ fn clock(text: &str) -> Option<NaiveTime> {
 
 /// The whole milliseconds in the digits after a decimal point.
 fn millis(fraction: &str) -> Option<u32> {
-    is_digits(fraction).then(|| format!("{fraction:0<3.3}"))?.parse().ok()
+    if !is_digits(fraction) {
+        return None;
+    }
+
+    // The format pads or cuts the fraction to three digits.
+    format!("{fraction:0<3.3}").parse().ok()
 }
 
-/// How far a zone is east of UTC: `z`, `utc`, `+01`, `+01:00`, `gmt+0100`, or `+0000 utc` as Go prints it.
+/// Parses a zone to its minutes east of UTC: `z`, `utc`, `+01`, `+01:00`, `gmt+0100`, or `+0000 utc` as Go prints it.
 fn zone_minutes(text: &str) -> Option<i64> {
     let is_utc = |name: &str| matches!(name.trim(), "" | "z" | "utc" | "gmt");
-    let Some(at) = text.find(['+', '-']) else {
+    let Some(sign_index) = text.find(['+', '-']) else {
         return is_utc(text).then_some(0);
     };
-    let (offset, name) = text[at + 1..].split_once(' ').unwrap_or((&text[at + 1..], ""));
-    let offset = clock(offset).filter(|_| is_utc(&text[..at]) && name.chars().all(char::is_alphabetic))?;
-    let minutes = (offset - NaiveTime::MIN).num_minutes();
-    Some(if text[at..].starts_with('-') { -minutes } else { minutes })
+
+    let (prefix, signed) = text.split_at(sign_index);
+    let unsigned = &signed[1..];
+    let (offset, name) = unsigned.split_once(' ').unwrap_or((unsigned, ""));
+    if !is_utc(prefix) || !name.chars().all(char::is_alphabetic) {
+        return None;
+    }
+
+    let minutes = (parse_clock(offset)? - NaiveTime::MIN).num_minutes();
+    Some(if signed.starts_with('-') { -minutes } else { minutes })
 }
 
 #[cfg(test)]

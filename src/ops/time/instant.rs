@@ -1,10 +1,11 @@
-//! Timestamps as applications write them into records.
+//! Parses the ISO 8601 timestamps that applications write into records.
 
 use chrono::{DateTime, NaiveDate, NaiveTime, TimeDelta, Utc};
 
 /// Parses an ISO 8601 date or timestamp, which is in UTC unless it has an offset. Also accepts a space in place of the
 /// `T`, and the name of a zone after the offset, as Java writes it.
 pub fn parse_instant(text: &str) -> Option<DateTime<Utc>> {
+    // This cheap test rejects most text that does not start with a year and a dash.
     if !matches!(text.as_bytes(), [b'0'..=b'9', b'0'..=b'9', b'0'..=b'9', _, b'-', ..]) {
         return None;
     }
@@ -32,6 +33,7 @@ pub fn parse_instant(text: &str) -> Option<DateTime<Utc>> {
     Some(midnight + since_midnight - offset_of(zone)?)
 }
 
+/// Parses what follows the time of day: nothing, `Z`, `UTC`, `+02`, `+0200`, `+02:00` or `+02:00[Europe/Athens]`.
 fn offset_of(zone: &str) -> Option<TimeDelta> {
     let offset: chrono::FixedOffset = match zone.split('[').next()?.trim_start() {
         "" if zone.is_empty() => return Some(TimeDelta::zero()),

@@ -1,4 +1,7 @@
-//! Times and durations as people write and read them.
+//! Parses and formats times and durations.
+//!
+//! `grammar` parses the many ways to write a time on the command line. `instant` parses the ISO 8601 timestamps that
+//! applications write into records.
 
 mod grammar;
 mod instant;

@@ -1,4 +1,7 @@
-//! How a cluster differs from the files, as plans.
+//! Compares a cluster with the desired state, and returns the plans that make it match.
+//!
+//! This file runs the comparisons in the order in which their plans must be applied. `topics` compares topics, and
+//! `users` compares quotas, passwords and ACLs.
 
 mod topics;
 mod users;
@@ -19,19 +22,21 @@ use crate::reassign::survey;
 
 #[derive(Debug, Default)]
 pub struct Drift {
-    /// With their present.
+    /// The plans, whose present has been read.
     pub plans: Plans,
-    /// The replication factors that rise, by topic. They come before the plans, which may ask for more replicas in sync.
+    /// The replication factors that rise, by topic. These moves come before the plans, which may raise
+    /// `min.insync.replicas`.
     pub rising: Factors,
-    /// Those that fall come after the plans.
+    /// The replication factors that fall. These moves come after the plans.
     pub falling: Factors,
-    /// What the files want, but no cluster can do, or `kt` will not.
+    /// What the files demand, but is impossible or is refused by a guard.
     pub faults: Vec<Fault>,
     pub notes: Vec<String>,
     /// Why the cluster does not match the files even after the plans, or may not, in a sentence each.
     #[doc(hidden)]
     pub remains: Vec<String>,
-    /// New partitions of topics whose factor falls. They come after that, and so get the new factor.
+    /// The new partitions of topics whose factor falls. They are added after the moves, so that they get the new
+    /// factor.
     #[doc(hidden)]
     pub growth: Plans,
 }
@@ -40,24 +45,24 @@ pub type Factors = BTreeMap<String, usize>;
 
 #[derive(Debug, Default)]
 pub struct Options {
-    /// Where what the files lack is deleted.
+    /// The scope in which resources that the files lack are deleted.
     pub prune: Scope,
-    /// Brokers never show a password, so one that is there is otherwise left as it is.
+    /// Whether to set existing passwords again. Brokers never reveal a password, so it cannot be compared.
     pub resets_passwords: bool,
 }
 
-/// Only reads.
+/// Finds the drift between a cluster and the files. Changes nothing.
 ///
 /// # Errors
-/// The cluster does not answer, or refuses to show what the files are about.
+/// The cluster does not respond, or refuses to show what the files are about.
 #[boxed]
-pub async fn find(admin: &Admin, wanted: &DesiredState, options: &Options) -> Result<Drift, ApiError> {
-    let mut drift = find_guarded(admin, wanted, options, &Guards::default()).await?;
+pub async fn find(admin: &Admin, desired: &DesiredState, options: &Options) -> Result<Drift, ApiError> {
+    let mut drift = find_guarded(admin, desired, options, &Guards::default()).await?;
     drift.plans.append(std::mem::take(&mut drift.growth));
     Ok(drift)
 }
 
-/// Like [`find`], with what the user has said beside the scopes.
+/// Like [`find`], but with guards, and with `growth` as a separate plan.
 ///
 /// # Errors
 /// See [`find`].
@@ -65,83 +70,96 @@ pub async fn find(admin: &Admin, wanted: &DesiredState, options: &Options) -> Re
 #[boxed]
 pub async fn find_guarded(
     admin: &Admin,
-    wanted: &DesiredState,
+    desired: &DesiredState,
     options: &Options,
     guards: &Guards,
 ) -> Result<Drift, ApiError> {
     let mut finder = Finder {
         admin,
-        wanted,
+        desired,
         options,
         guards,
         drift: Drift::default(),
         spared_users: BTreeSet::new(),
     };
-    if let Some((place, id)) = &wanted.cluster_id {
-        let own = admin.cluster().await?.cluster_id.clone().unwrap_or_default();
-        if own != *id {
-            let fault = place.fault(format!("the files are for cluster {id}, but this is {own}"));
+
+    if let Some((place, id)) = &desired.cluster_id {
+        let actual = admin.cluster().await?.cluster_id.clone().unwrap_or_default();
+        if actual != *id {
+            let fault = place.fault(format!("the files are for cluster {id}, but this is {actual}"));
             finder.drift.faults.push(fault);
             return Ok(finder.drift);
         }
     }
+
     let existing: BTreeSet<String> = admin
         .list_topics(true)
         .await?
         .into_iter()
         .map(|topic| topic.name)
         .collect();
+
     finder.topics(&existing).await?;
     finder.quotas().await?;
     let pruned = finder.pruned_topics(&existing).await?;
     finder.drift.plans.push(pruned.iter().cloned().map(DeleteTopic));
-    // These come last, because they may take away the right to make the others.
+
+    // Credentials and ACLs come last, because they may take away the access that the other changes need.
     finder.credentials().await?;
     finder
-        .acls(existing.difference(&pruned).chain(wanted.topics.keys()).collect())
+        .acls(existing.difference(&pruned).chain(desired.topics.keys()).collect())
         .await?;
     finder.note_spared_users();
+
     let mut drift = finder.drift;
     drift.plans.read(admin).await;
     drift.growth.read(admin).await;
-    drift.faults.extend(guards.objections(wanted, &drift.plans.edits()));
+    drift.faults.extend(guards.objections(desired, &drift.plans.edits()));
     Ok(drift)
 }
 
+/// The state of one comparison.
 struct Finder<'a> {
     admin: &'a Admin,
-    wanted: &'a DesiredState,
+    desired: &'a DesiredState,
     options: &'a Options,
     guards: &'a Guards,
     drift: Drift,
-    /// Those of whom something would have been pruned, if it were not the way in.
+    /// The users whose credentials or ACLs were not pruned, because `kt` needs them to connect.
     spared_users: BTreeSet<String>,
 }
 
-/// The moves that give topics their replication factors.
+/// Plans the replica moves that give topics their new replication factors.
 ///
 /// # Errors
-/// The cluster does not answer, or the planner refuses.
+/// The cluster does not respond, or the planner refuses.
 #[boxed]
 pub async fn moves(admin: &Admin, factors: &Factors) -> Result<Vec<Move>, ApiError> {
     if factors.is_empty() {
         return Ok(Vec::new());
     }
-    let (mut snapshot, mut moves) = (survey::snapshot(admin, &BTreeSet::new()).await?, Vec::new());
+
+    let mut snapshot = survey::snapshot(admin, &BTreeSet::new()).await?;
     let cordoned = survey::cordoned(admin).await?;
-    for factor in BTreeSet::from_iter(factors.values()) {
-        let is_chosen = |topic: &str| factors.get(topic) == Some(factor);
-        let proposal = planner::plan_excluding(&snapshot, &Goal::ReplicationFactor(*factor), &is_chosen, &cordoned)
-            .map_err(|refusal| {
-                let topics = Vec::from_iter(factors.keys().filter(|topic| is_chosen(topic)));
-                ApiError::kafka(format!("{}: {refusal}", kt_client::wording::brief(&topics)))
-            })?;
-        for m in &proposal.moves {
-            if let Ok(n) = snapshot
+    let distinct_factors: BTreeSet<_> = factors.values().collect();
+
+    let mut moves = Vec::new();
+    for factor in distinct_factors {
+        let has_factor = |topic: &str| factors.get(topic) == Some(factor);
+        let goal = Goal::ReplicationFactor(*factor);
+        let proposal = planner::plan_excluding(&snapshot, &goal, &has_factor, &cordoned).map_err(|refusal| {
+            let topics: Vec<_> = factors.keys().filter(|topic| has_factor(topic)).collect();
+            ApiError::kafka(format!("{}: {refusal}", kt_client::wording::brief(&topics)))
+        })?;
+
+        // The plan for the next factor must see the replicas where these moves put them.
+        for planned in &proposal.moves {
+            let key = (&planned.topic, planned.partition);
+            if let Ok(index) = snapshot
                 .partitions
-                .binary_search_by(|p| (&p.topic, p.partition).cmp(&(&m.topic, m.partition)))
+                .binary_search_by(|partition| (&partition.topic, partition.partition).cmp(&key))
             {
-                snapshot.partitions[n].replicas.clone_from(&m.to);
+                snapshot.partitions[index].replicas.clone_from(&planned.to);
             }
         }
         moves.extend(proposal.moves);

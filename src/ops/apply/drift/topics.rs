@@ -1,4 +1,7 @@
-//! How topics differ from the files, and what can be known to go wrong.
+//! Compares the topics of a cluster with the files.
+//!
+//! It also finds the problems that the cluster's own validation would miss, such as colliding names, or a replication
+//! factor below `min.insync.replicas`.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -15,47 +18,83 @@ use crate::plan::{managed_configs, throttles};
 use crate::reassign::survey::{MIN_ISR, too_few_replicas};
 
 impl Finder<'_> {
+    /// Adds the plans that create topics, change their configs and add partitions.
     pub(super) async fn topics(&mut self, existing: &BTreeSet<String>) -> Result<(), ApiError> {
-        let wanted = self.wanted;
-        let names = Vec::from_iter(wanted.topics.keys().filter(|name| existing.contains(*name)).cloned());
+        let desired_topics = &self.desired.topics;
+        let names: Vec<_> = desired_topics
+            .keys()
+            .filter(|name| existing.contains(*name))
+            .cloned()
+            .collect();
         let mut present: HashMap<_, _> = names.iter().zip(definitions(self.admin, &names).await).collect();
-        let (mut new, mut grown, mut configs) = (Vec::new(), Vec::new(), Vec::new());
-        let mut factors = BTreeMap::new();
-        for (name, (place, wanted)) in &wanted.topics {
-            let Some(now) = present.remove(name).transpose()?.flatten() else {
-                new.push(wanted.new_topic(name));
-                self.check_new_topic(name, place, wanted);
+
+        let mut new_topics = Vec::new();
+        let mut new_partitions = Vec::new();
+        let mut config_changes = Vec::new();
+        let mut min_isr_checks = BTreeMap::new();
+
+        for (name, (place, desired)) in desired_topics {
+            let Some(current) = present.remove(name).transpose()?.flatten() else {
+                new_topics.push(desired.new_topic(name));
+                self.check_new_topic(name, place, desired);
                 continue;
             };
-            let count = i32::try_from(now.partition_count()).unwrap_or(i32::MAX);
-            match wanted.partitions {
-                Some(fewer) if fewer < count => self.drift.faults.push(place.fault(format!(
-                    "topic {name} has {count} partitions, and Kafka cannot reduce them to {fewer}; write {count}, or use a new topic"
-                ))),
-                Some(total_count) if total_count > count => grown.push(AddPartitions {
-                    topic: name.clone(),
-                    partitions: NewPartitions { total_count, assignments: None },
-                }),
-                _ => {}
-            }
-            let factor = self.factor(name, wanted, &now);
-            let change = self.config_changes(name, wanted, &now);
+
+            new_partitions.extend(self.compare_partitions(name, place, desired, &current));
+            let factor = self.compare_factor(name, desired, &current);
+            let change = self.config_changes(name, desired, &current);
+
             let sets_min_isr = change.ops.iter().any(|op| op.name == MIN_ISR && op.value.is_some());
-            if let Some(factor) = factor.filter(|_| sets_min_isr || self.drift.falling.contains_key(name)) {
-                factors.insert(name.clone(), (factor, change.clone()));
+            if let Some(factor) = factor
+                && (sets_min_isr || self.drift.falling.contains_key(name))
+            {
+                min_isr_checks.insert(name.clone(), (factor, change.clone()));
             }
-            configs.extend((!change.ops.is_empty()).then_some(change));
+            if !change.ops.is_empty() {
+                config_changes.push(change);
+            }
         }
-        self.check_collisions(new.iter().map(|topic| &topic.name));
-        self.check_min_isr(factors).await?;
-        self.skip_managed_configs(&mut configs).await;
-        self.drift.plans.push(new);
-        self.drift.plans.push(configs);
-        let falls = |change: &AddPartitions| self.drift.falling.contains_key(&change.topic);
-        let (later, grown): (Vec<_>, Vec<_>) = grown.into_iter().partition(falls);
-        self.drift.plans.push(grown);
-        self.drift.growth.push(later);
+
+        self.check_collisions(new_topics.iter().map(|topic| &topic.name));
+        self.check_min_isr(min_isr_checks).await?;
+        self.skip_managed_configs(&mut config_changes).await;
+
+        let loses_replicas = |change: &AddPartitions| self.drift.falling.contains_key(&change.topic);
+        let (after_moves, before_moves): (Vec<_>, Vec<_>) = new_partitions.into_iter().partition(loses_replicas);
+        self.drift.plans.push(new_topics);
+        self.drift.plans.push(config_changes);
+        self.drift.plans.push(before_moves);
+        self.drift.growth.push(after_moves);
         Ok(())
+    }
+
+    /// Returns the change that adds missing partitions. Records a fault if the files have fewer than the topic.
+    fn compare_partitions(
+        &mut self,
+        name: &str,
+        place: &Place,
+        desired: &Definition,
+        current: &Definition,
+    ) -> Option<AddPartitions> {
+        let count = i32::try_from(current.partition_count()).unwrap_or(i32::MAX);
+
+        match desired.partitions? {
+            fewer if fewer < count => {
+                self.drift.faults.push(place.fault(format!(
+                    "topic {name} has {count} partitions, and Kafka cannot reduce them to {fewer}; \
+                     write {count}, or use a new topic"
+                )));
+                None
+            }
+            total_count if total_count > count => Some(AddPartitions {
+                topic: name.to_owned(),
+                partitions: NewPartitions {
+                    total_count,
+                    assignments: None,
+                },
+            }),
+            _ => None,
+        }
     }
 
     async fn skip_managed_configs(&mut self, changes: &mut Vec<AlterConfigs>) {
@@ -63,55 +102,66 @@ impl Finder<'_> {
 
         for (key, topics) in managed.dropped {
             self.drift.remains.push(format!(
-                "this cluster does not offer {key}, so it is not set on {}; remove it from the files, or add --keep-config {key}",
-                list("topic", &Vec::from_iter(topics))
+                "this cluster does not offer {key}, so it is not set on {}; \
+                 remove it from the files, or add --keep-config {key}",
+                list("topic", &topics.iter().collect::<Vec<_>>())
             ));
         }
 
         for (key, topics) in managed.fixed {
             self.drift.notes.push(format!(
                 "this cluster lets nobody change {key}, so it stays on {}",
-                list("topic", &Vec::from_iter(topics))
+                list("topic", &topics.iter().collect::<Vec<_>>())
             ));
         }
     }
 
-    /// Notes a new replication factor. Returns the least that a partition will have, if the cluster tells.
-    fn factor(&mut self, name: &str, wanted: &Definition, now: &Definition) -> Option<usize> {
-        let least = now.replicas.iter().map(Vec::len).min();
-        let Some(factor) = wanted
+    /// Records a replication factor that rises or falls. Returns the lowest factor that any partition will have, or
+    /// `None` if the cluster does not report replicas.
+    fn compare_factor(&mut self, name: &str, desired: &Definition, current: &Definition) -> Option<usize> {
+        let lowest_factor = current.replicas.iter().map(Vec::len).min();
+        let Some(factor) = desired
             .replication_factor
             .and_then(|factor| usize::try_from(factor).ok())
         else {
-            return least;
+            return lowest_factor;
         };
-        if least.is_none() {
+
+        if lowest_factor.is_none() {
             let note = "the cluster does not report the replicas of topics, so their number is not compared".to_owned();
-            self.drift
-                .notes
-                .extend((!self.drift.notes.contains(&note)).then_some(note));
+            if !self.drift.notes.contains(&note) {
+                self.drift.notes.push(note);
+            }
             return None;
-        } else if least < Some(factor) {
+        }
+
+        if lowest_factor < Some(factor) {
             self.drift.rising.insert(name.to_owned(), factor);
-        } else if now.replicas.iter().any(|replicas| replicas.len() > factor) {
+        } else if current.replicas.iter().any(|replicas| replicas.len() > factor) {
             self.drift.falling.insert(name.to_owned(), factor);
         }
         Some(factor)
     }
 
-    /// A config that the file lacks goes back to its default. Throttles belong to whoever is moving partitions.
-    fn config_changes(&mut self, name: &str, wanted: &Definition, now: &Definition) -> AlterConfigs {
+    /// Returns the change that makes a topic's configs match its file. A config that the file lacks is reset to its
+    /// default, except for replication throttles, which belong to whoever is moving partitions.
+    fn config_changes(&mut self, name: &str, desired: &Definition, current: &Definition) -> AlterConfigs {
         let mut change = AlterConfigs::new(ConfigResource::new(ResourceType::Topic, name));
-        for (key, value) in wanted.configs.iter().filter(|(key, _)| !self.guards.keeps_config(key)) {
-            if !now.configs.get(key).is_some_and(|now| mean_the_same(now, value)) {
+        for (key, value) in desired.configs.iter().filter(|(key, _)| !self.guards.keeps_config(key)) {
+            if !current
+                .configs
+                .get(key)
+                .is_some_and(|current| mean_the_same(current, value))
+            {
                 change = change.set(key, value);
             }
         }
+
         let is_unlisted = |key: &&String| {
-            !wanted.configs.contains_key(*key) && !throttles::is_mark(key) && !self.guards.keeps_config(key)
+            !desired.configs.contains_key(*key) && !throttles::is_mark(key) && !self.guards.keeps_config(key)
         };
-        let unlisted = Vec::from_iter(now.configs.keys().filter(is_unlisted));
-        if !self.wanted.reach.partial_topics.contains(name) {
+        let unlisted: Vec<_> = current.configs.keys().filter(is_unlisted).collect();
+        if !self.desired.reach.partial_topics.contains(name) {
             return unlisted.into_iter().fold(change, |change, key| change.delete(key));
         }
         if !unlisted.is_empty() {
@@ -123,29 +173,29 @@ impl Finder<'_> {
         change
     }
 
-    /// Kafka creates such a topic, and an export may have one.
-    fn check_new_topic(&mut self, name: &str, place: &Place, wanted: &Definition) {
-        let min_isr = wanted
+    /// Warns if a new topic has fewer replicas than its `min.insync.replicas`. That is not a fault, because Kafka
+    /// allows it, and an export may contain such a topic.
+    fn check_new_topic(&mut self, name: &str, place: &Place, desired: &Definition) {
+        let min_isr = desired
             .configs
             .get(MIN_ISR)
             .and_then(|value| value.trim().parse::<i16>().ok());
-        if let Some((factor, min_isr)) = wanted
-            .replication_factor
-            .zip(min_isr)
-            .filter(|(factor, least)| factor < least)
+        if let (Some(factor), Some(min_isr)) = (desired.replication_factor, min_isr)
+            && factor < min_isr
         {
             self.drift.notes.push(format!(
-                "warning: {place}: topic {name} gets a replication factor of {factor}, which is below its {MIN_ISR} of {min_isr}"
+                "warning: {place}: topic {name} gets a replication factor of {factor}, \
+                 which is below its {MIN_ISR} of {min_isr}"
             ));
         }
     }
 
-    /// The cluster validates each new topic by itself, and so misses that two of them collide.
+    /// Finds new topics whose names collide. The cluster misses this, because it validates each new topic separately.
     fn check_collisions<'n>(&mut self, new: impl Iterator<Item = &'n String>) {
         let mut seen: HashMap<String, &String> = HashMap::new();
         for name in new {
             if let Some(other) = seen.insert(name.replace('.', "_"), name) {
-                let [place, elsewhere] = [name, other].map(|topic| &self.wanted.topics[topic].0);
+                let [place, elsewhere] = [name, other].map(|topic| &self.desired.topics[topic].0);
                 self.drift.faults.push(place.fault(format!(
                     "topic {name} collides with {other} in {elsewhere}, \
                      because Kafka treats '.' and '_' as the same; rename one"
@@ -154,28 +204,32 @@ impl Finder<'_> {
         }
     }
 
-    /// Refuses to leave a topic with fewer replicas than must be in sync. `changed` has what each will have.
+    /// Records a fault for each topic that would have fewer replicas than its `min.insync.replicas`. `changed` has the
+    /// future replication factor and the config change of each topic.
     async fn check_min_isr(&mut self, changed: BTreeMap<String, (usize, AlterConfigs)>) -> Result<(), ApiError> {
         if changed.is_empty() {
             return Ok(());
         }
-        let resources = Vec::from_iter(changed.values().map(|(_, change)| change.resource.clone()));
+
+        let resources: Vec<_> = changed.values().map(|(_, change)| change.resource.clone()).collect();
         let options = DescribeConfigsOptions {
             include_synonyms: true,
             ..DescribeConfigsOptions::default()
         };
         for (resource, entries) in self.admin.describe_configs(&resources, options).await {
-            let (name, (factor, change)) = (&resource.name, &changed[&resource.name]);
+            let name = &resource.name;
+            let (factor, change) = &changed[name];
             let entry = entries?.into_iter().find(|entry| entry.name == MIN_ISR);
             let min_isr = match change.ops.iter().find(|op| op.name == MIN_ISR) {
                 Some(op) if op.value.is_some() => op.value.clone(),
-                // The topic's own value is the first synonym, and the next one takes its place.
+                // The override is being deleted. It is the first synonym, so the second one takes effect.
                 Some(_) => entry.and_then(|entry| entry.synonyms.into_iter().nth(1)?.value),
                 None => entry.and_then(|entry| entry.value),
             };
+
             let min_isr = min_isr.and_then(|value| value.trim().parse::<usize>().ok());
             if let Some(min_isr) = min_isr.filter(|min_isr| min_isr > factor) {
-                let place = &self.wanted.topics[name].0;
+                let place = &self.desired.topics[name].0;
                 self.drift
                     .faults
                     .push(place.fault(too_few_replicas(name, *factor, min_isr)));
@@ -184,24 +238,26 @@ impl Finder<'_> {
         Ok(())
     }
 
-    /// Those in the scope that the files lack, without those that hold the state of Kafka Connect or Kafka Streams.
+    /// Returns the topics in the prune scope that the files lack. The state topics of Kafka Connect and Kafka Streams
+    /// are spared, unless the scope spells out their names.
     pub(super) async fn pruned_topics(&mut self, existing: &BTreeSet<String>) -> Result<BTreeSet<String>, ApiError> {
-        let wanted = self.wanted;
+        let desired = self.desired;
         let is_lacking =
-            |name: &&String| !wanted.topics.contains_key(*name) && !wanted.unmanaged_topics.contains(*name);
+            |name: &&String| !desired.topics.contains_key(*name) && !desired.unmanaged_topics.contains(*name);
         let in_scope = existing.iter().filter(|name| self.options.prune.has_topic(name));
         let mut pruned: BTreeSet<String> = in_scope.filter(is_lacking).cloned().collect();
-        let unnamed = Vec::from_iter(
-            pruned
-                .iter()
-                .filter(|name| !self.guards.names(Kind::Topics, name))
-                .cloned(),
-        );
+
+        let unnamed: Vec<_> = pruned
+            .iter()
+            .filter(|name| !self.guards.names(Kind::Topics, name))
+            .cloned()
+            .collect();
         let mut by_owner: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for (name, owner) in state_topics::among(self.admin, &unnamed).await? {
             pruned.remove(&name);
             by_owner.entry(owner).or_default().push(name);
         }
+
         for (owner, names) in by_owner {
             self.drift.notes.push(format!(
                 "not pruned, as the state of {owner}: {}; --topics deletes such a topic only by its exact name",

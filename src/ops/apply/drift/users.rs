@@ -1,6 +1,6 @@
-//! How quotas, passwords and ACLs differ from the files.
+//! Compares the quotas, SCRAM passwords and ACLs of a cluster with the files.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use kt_client::ApiError;
 use kt_client::admin::{
@@ -18,9 +18,10 @@ use crate::plan::quotas::all_quotas;
 use crate::plan::scram::{AlterCredentials, all_credentials};
 
 impl Finder<'_> {
-    /// Whether what the files lack of a user is deleted. Notes a user who is spared.
+    /// Whether a user's credentials, quotas and ACLs that the files lack are deleted. Records a user whom a guard
+    /// spares.
     fn prunes_user(&mut self, user: &str) -> bool {
-        let is_in_scope = self.options.prune.has_user(user) && !self.wanted.unmanaged_users.contains(user);
+        let is_in_scope = self.options.prune.has_user(user) && !self.desired.unmanaged_users.contains(user);
         if is_in_scope && self.guards.spares_user(user) {
             self.spared_users.insert(user.to_owned());
             return false;
@@ -31,13 +32,15 @@ impl Finder<'_> {
     pub(super) fn note_spared_users(&mut self) {
         if !self.spared_users.is_empty() {
             self.drift.notes.push(format!(
-                "not pruned, because kt itself connects with them: the password or ACLs of {}; --users deletes them only by the exact name",
-                list("user", &Vec::from_iter(&self.spared_users))
+                "not pruned, because kt itself connects with them: the password or ACLs of {}; \
+                 --users deletes them only by the exact name",
+                list("user", &self.spared_users.iter().collect::<Vec<_>>())
             ));
         }
     }
 
-    /// What the cluster has of a kind. Where the files only imply that there is none, a refusal leaves that unchecked.
+    /// Reads the cluster's quotas, passwords or ACLs with `read`, if the files or the prune scope need them. If the
+    /// files only imply that there are none, a missing permission is reported instead of failing.
     async fn present<T: Default>(
         &mut self,
         what: &str,
@@ -54,31 +57,37 @@ impl Finder<'_> {
                     ));
                     Ok(T::default())
                 }
-                answer => answer,
+                response => response,
             },
             Need::Nothing => Ok(T::default()),
         }
     }
 
     pub(super) async fn quotas(&mut self) -> Result<(), ApiError> {
-        let (wanted, reach) = (self.wanted, &self.wanted.reach);
-        let need = Need::of(!wanted.quotas.is_empty(), !reach.strimzi_users.is_empty());
+        let desired = self.desired;
+        let reach = &desired.reach;
+        let need = Need::of(!desired.quotas.is_empty(), !reach.strimzi_users.is_empty());
         let present = self.present("quotas", need, all_quotas(self.admin)).await?;
+
         let mut changes = Vec::new();
-        for (entity, (_, quotas)) in &wanted.quotas {
-            let now = |key: &String| Some(present.get(entity)?.iter().find(|(name, _)| name == key)?.1);
-            let ops = quotas.iter().filter(|(key, value)| now(key) != **value);
+        for (entity, (_, quotas)) in &desired.quotas {
+            let current = |key: &String| Some(present.get(entity)?.iter().find(|(name, _)| name == key)?.1);
+            let ops = quotas.iter().filter(|(key, value)| current(key) != **value);
             changes.push(QuotaAlteration {
                 entity: entity.clone(),
                 ops: ops.map(|(key, value)| (key.clone(), *value)).collect(),
             });
         }
+
+        // The remaining quotas are those of entities that the files do not mention.
         let is_lacking =
-            |entity: &QuotaEntity| !wanted.quotas.contains_key(entity) && !reach.unmanaged_quotas.contains(entity);
+            |entity: &QuotaEntity| !desired.quotas.contains_key(entity) && !reach.unmanaged_quotas.contains(entity);
         for (entity, mut quotas) in present.into_iter().filter(|(entity, _)| is_lacking(entity)) {
             let Some(user) = entity.name("user").flatten() else {
                 continue;
             };
+
+            // A Strimzi user whose file has no quotas loses those that Strimzi can express, even without `--prune`.
             if entity.0.len() == 1 && reach.strimzi_users.contains(user) {
                 quotas.retain(|(key, _)| QUOTAS.iter().any(|(_, known)| known == key));
             } else if !self.prunes_user(user) {
@@ -94,22 +103,24 @@ impl Finder<'_> {
     }
 
     pub(super) async fn credentials(&mut self) -> Result<(), ApiError> {
-        let wanted = self.wanted;
-        let need = Need::of(!wanted.credentials.is_empty(), !wanted.reach.strimzi_users.is_empty());
+        let desired = self.desired;
+        let need = Need::of(!desired.credentials.is_empty(), !desired.reach.strimzi_users.is_empty());
         let present = self.present("passwords", need, all_credentials(self.admin)).await?;
-        // Kafka takes one alteration of a user in a request.
+
+        // Kafka accepts only one alteration per user in a request, so each alteration is a change of its own.
         let change = |alteration: ScramAlteration| AlterCredentials {
             user: alteration.user().to_owned(),
             alterations: vec![alteration],
         };
         let mut changes = Vec::new();
-        for ((user, _), (place, credential)) in &wanted.credentials {
-            let (mechanism, iterations) = (credential.mechanism, credential.iterations);
-            let has_one = present
+        for ((user, _), (place, credential)) in &desired.credentials {
+            let mechanism = credential.mechanism;
+            let iterations = credential.iterations;
+            let has_password = present
                 .get(user)
-                .is_some_and(|all| all.iter().any(|(own, _)| *own == mechanism));
+                .is_some_and(|stored| stored.iter().any(|(existing, _)| *existing == mechanism));
             match credential.password.clone() {
-                _ if has_one && !self.options.resets_passwords => {}
+                _ if has_password && !self.options.resets_passwords => {}
                 Ok(password) if password.is_empty() => {
                     self.drift
                         .faults
@@ -122,7 +133,7 @@ impl Finder<'_> {
                     password,
                     salt: None,
                 })),
-                Err(how) if has_one => self
+                Err(how) if has_password => self
                     .drift
                     .notes
                     .push(format!("{place}: user {user} keeps its password; {how}")),
@@ -132,13 +143,16 @@ impl Finder<'_> {
                     .push(place.fault(format!("user {user} needs a password; {how}"))),
             }
         }
-        for (user, all) in &present {
-            let mechanisms = all.iter().map(|(mechanism, _)| *mechanism);
-            for mechanism in mechanisms.filter(|m| !wanted.credentials.contains_key(&(user.clone(), m.name()))) {
+
+        for (user, stored) in &present {
+            for &(mechanism, _) in stored {
+                if desired.credentials.contains_key(&(user.clone(), mechanism.name())) {
+                    continue;
+                }
                 if self.prunes_user(user) {
                     let user = user.clone();
                     changes.push(change(ScramAlteration::Delete { user, mechanism }));
-                } else if mechanism == ScramMechanism::Sha512 && wanted.reach.strimzi_users.contains(user) {
+                } else if mechanism == ScramMechanism::Sha512 && desired.reach.strimzi_users.contains(user) {
                     let how = "--prune --users REGEX removes it";
                     self.drift
                         .remains
@@ -150,10 +164,10 @@ impl Finder<'_> {
         Ok(())
     }
 
-    /// The ACLs of the files, with Jikkou's patterns matched against the topics that there will be.
-    fn wanted_acls(&mut self, topics: &BTreeSet<&String>) -> BTreeSet<AclBinding> {
-        let mut wanted: BTreeSet<AclBinding> = self.wanted.acls.keys().cloned().collect();
-        for (place, regex, entry) in &self.wanted.matching_acls {
+    /// Returns the ACLs in the files. Jikkou's patterns are expanded against `topics`, the topics that will exist.
+    fn desired_acls(&mut self, topics: &BTreeSet<&String>) -> BTreeSet<AclBinding> {
+        let mut desired: BTreeSet<AclBinding> = self.desired.acls.keys().cloned().collect();
+        for (place, regex, entry) in &self.desired.matching_acls {
             for topic in topics {
                 let pattern = || ResourcePattern {
                     resource_type: AclResourceType::Topic,
@@ -162,62 +176,75 @@ impl Finder<'_> {
                 };
                 match regex.is_match(topic.as_str()) {
                     Ok(false) => {}
-                    Ok(true) => drop(wanted.insert(AclBinding {
-                        pattern: pattern(),
-                        entry: entry.clone(),
-                    })),
+                    Ok(true) => {
+                        desired.insert(AclBinding {
+                            pattern: pattern(),
+                            entry: entry.clone(),
+                        });
+                    }
                     Err(e) => self.drift.faults.push(place.fault(e)),
                 }
             }
         }
-        wanted
+        desired
     }
 
     pub(super) async fn acls(&mut self, topics: BTreeSet<&String>) -> Result<(), ApiError> {
-        let (wanted, whole_users) = (self.wanted_acls(&topics), &self.wanted.reach.whole_users);
-        let need = Need::of(!wanted.is_empty(), !whole_users.is_empty());
+        let desired = self.desired_acls(&topics);
+        let whole_users = &self.desired.reach.whole_users;
+        let need = Need::of(!desired.is_empty(), !whole_users.is_empty());
         let present = self.present("ACLs", need, all_acls(self.admin)).await?;
-        let named: BTreeSet<&str> = wanted.iter().map(user_of).collect();
-        // By whether the files mean to have all ACLs of the user.
-        let mut with_more: BTreeMap<bool, BTreeSet<&str>> = BTreeMap::new();
+        let named: BTreeSet<&str> = desired.iter().map(user_of).collect();
+
         let mut pruned = Vec::new();
-        for acl in present.difference(&wanted) {
+        // The users who keep ACLs that the files lack, split by whether the files claim to list all their ACLs.
+        let mut partly_listed_users = BTreeSet::new();
+        let mut fully_listed_users = BTreeSet::new();
+
+        for acl in present.difference(&desired) {
             let user = user_of(acl);
-            let is_pruned = self.prunes_user(user);
-            if is_pruned && !self.guards.spares_acl(acl) {
-                pruned.push(acl.clone());
-                continue;
-            } else if is_pruned {
+            if self.prunes_user(user) {
+                if !self.guards.spares_acl(acl) {
+                    pruned.push(acl.clone());
+                    continue;
+                }
                 self.spared_users.insert(user.to_owned());
             }
-            if whole_users.contains(user) || named.contains(user) {
-                with_more.entry(whole_users.contains(user)).or_default().insert(user);
+
+            if whole_users.contains(user) {
+                fully_listed_users.insert(user);
+            } else if named.contains(user) {
+                partly_listed_users.insert(user);
             }
         }
-        for (is_whole, users) in with_more {
-            let users = brief(&Vec::from_iter(users));
-            let sentences = if is_whole {
-                &mut self.drift.remains
-            } else {
-                &mut self.drift.notes
-            };
-            sentences.push(format!(
-                "the files lack some ACLs of {users}; --prune --users REGEX removes them"
-            ));
-        }
+        self.drift.notes.extend(describe_extra_acls(partly_listed_users));
+        self.drift.remains.extend(describe_extra_acls(fully_listed_users));
+
         self.drift
             .plans
-            .push(AddAcls::all(wanted.difference(&present).cloned()));
+            .push(AddAcls::all(desired.difference(&present).cloned()));
         self.drift.plans.push(RemoveAcls::exactly(pruned));
         Ok(())
     }
 }
 
-/// What the files say of a kind.
+fn describe_extra_acls(users: BTreeSet<&str>) -> Option<String> {
+    if users.is_empty() {
+        return None;
+    }
+
+    let users = brief(&users.into_iter().collect::<Vec<_>>());
+    Some(format!(
+        "the files lack some ACLs of {users}; --prune --users REGEX removes them"
+    ))
+}
+
+/// Why the cluster's quotas, passwords or ACLs have to be read.
 #[derive(Clone, Copy)]
 enum Need {
+    /// The files define some.
     Defined,
-    /// They have users, and none of it for them.
+    /// The files define users without any, which implies that these users have none.
     Implied,
     Nothing,
 }

@@ -1,4 +1,4 @@
-//! What the formats have in common.
+//! The parts that the readers of all formats share: names, configs, quotas, passwords and ACL rules.
 
 use std::collections::BTreeMap;
 
@@ -17,12 +17,12 @@ use crate::plan::{Resource, quotas};
 /// The keys of a Kubernetes resource.
 pub const RESOURCE: &[&str] = &["apiVersion", "kind", "metadata", "spec", "status"];
 
-pub fn add_topic(name: Node<'_>, definition: Definition, wanted: &mut DesiredState) -> Result<(), Fault> {
+pub fn add_topic(name: Node<'_>, definition: Definition, desired: &mut DesiredState) -> Result<(), Fault> {
     let topic = filled_in(name)?;
 
     kt_formats::topic_name::validate(topic).map_err(|why| name.fault(why))?;
     define(
-        &mut wanted.topics,
+        &mut desired.topics,
         &format!("topic {topic}"),
         topic.to_owned(),
         name.place(),
@@ -31,30 +31,36 @@ pub fn add_topic(name: Node<'_>, definition: Definition, wanted: &mut DesiredSta
 }
 
 pub fn configs(node: Node<'_>) -> Result<BTreeMap<String, String>, Fault> {
-    node.entries()?
-        .into_iter()
-        .map(|entry| {
-            entry.text().is_ok().then(|| filled_in(entry)).transpose()?;
-            Ok((entry.name().to_owned(), entry.setting()?))
-        })
-        .collect()
+    let mut configs = BTreeMap::new();
+
+    for entry in node.entries()? {
+        // Floats and lists are not checked for placeholders.
+        if entry.text().is_ok() {
+            filled_in(entry)?;
+        }
+        configs.insert(entry.name().to_owned(), entry.setting()?);
+    }
+    Ok(configs)
 }
 
+/// Adds the quotas of an entity. `fields` maps the format's field names to Kafka's keys.
 pub fn add_quotas(
     node: Node<'_>,
     fields: &[(&str, &str)],
     entity: QuotaEntity,
-    wanted: &mut DesiredState,
+    desired: &mut DesiredState,
 ) -> Result<(), Fault> {
-    node.only(&Vec::from_iter(fields.iter().map(|(field, _)| *field)))?;
-    let mut values = Quotas::from_iter(fields.iter().map(|(_, key)| ((*key).to_owned(), None)));
+    let field_names: Vec<_> = fields.iter().map(|(field, _)| *field).collect();
+    node.only(&field_names)?;
+
+    // A quota that the file omits keeps `None`, and so is removed from the cluster.
+    let mut values: Quotas = fields.iter().map(|(_, key)| ((*key).to_owned(), None)).collect();
     for entry in node.entries()? {
-        let keys = fields.iter().filter(|(field, _)| *field == entry.name());
-        values.extend(
-            keys.map(|(_, key)| Ok(((*key).to_owned(), entry.number(0.0)?)))
-                .collect::<Result<Vec<_>, Fault>>()?,
-        );
+        if let Some((_, key)) = fields.iter().find(|(field, _)| *field == entry.name()) {
+            values.insert((*key).to_owned(), entry.number(0.0)?);
+        }
     }
+
     let entity = quotas::sorted(entity);
     let owner = Resource::Quota {
         entity: entity.clone(),
@@ -62,7 +68,7 @@ pub fn add_quotas(
     }
     .owner();
     define(
-        &mut wanted.quotas,
+        &mut desired.quotas,
         &format!("the quota of {owner}"),
         entity,
         node.place(),
@@ -70,7 +76,7 @@ pub fn add_quotas(
     )
 }
 
-/// Text that is no placeholder.
+/// Returns the text of a node, and fails if it is a placeholder.
 pub fn filled_in(node: Node<'_>) -> Result<&str, Fault> {
     let text = node.text()?;
     match placeholders::find(text, Text::Name) {
@@ -79,7 +85,7 @@ pub fn filled_in(node: Node<'_>) -> Result<&str, Fault> {
     }
 }
 
-/// The password, or what is there instead and how to give one.
+/// Returns the password. If the text is a placeholder, returns advice on how to fill it in.
 pub fn password(text: &str, place: impl std::fmt::Display, kind: Text) -> Result<String, String> {
     match placeholders::find(text, kind) {
         Some(Placeholder { what, example }) => Err(format!("the one in {place} is {what}, as with {example}")),
@@ -87,7 +93,7 @@ pub fn password(text: &str, place: impl std::fmt::Display, kind: Text) -> Result
     }
 }
 
-/// A name that is certainly meant as it is written.
+/// Returns a name. Fails if it is empty or a placeholder, or has curly quotes or invisible characters.
 pub fn name(node: Node<'_>) -> Result<&str, Fault> {
     match filled_in(node)? {
         "" => Err(node.fault(format!("{} is empty", node.name()))),
@@ -111,7 +117,7 @@ pub const PATTERN_TYPES: [(&str, PatternType); 3] = [
     ("prefixed", PatternType::Prefixed),
 ];
 
-/// The fields of a rule, which the formats name differently.
+/// The fields of an ACL rule, which each format names differently. A rule yields one ACL for each operation.
 #[derive(Debug)]
 pub struct Rule<'a> {
     pub resource_type: Node<'a>,
@@ -127,23 +133,24 @@ impl Rule<'_> {
         if self.operations.is_empty() {
             return Err(self.resource_type.fault("the rule has no operations"));
         }
+
         let permissions = [("allow", AclPermission::Allow), ("deny", AclPermission::Deny)];
         let permission = self
             .permission
             .given()
             .map_or(Ok(AclPermission::Allow), |node| node.choice(&permissions))?;
-        let operations = Vec::from_iter(
-            AclOperation::ALL[2..]
-                .iter()
-                .map(|operation| (operation.name(), *operation)),
-        );
+        // The first two operations are `Unknown` and `Any`, which no ACL can have.
+        let operations: Vec<_> = AclOperation::ALL[2..]
+            .iter()
+            .map(|operation| (operation.name(), *operation))
+            .collect();
         let host = self.host.given().map_or(Ok("*"), name)?;
+
         let entry = |node: &Node<'_>| {
-            let (principal, host, operation) = (principal.to_owned(), host.to_owned(), node.choice(&operations)?);
             Ok(AccessControlEntry {
-                principal,
-                host,
-                operation,
+                principal: principal.to_owned(),
+                host: host.to_owned(),
+                operation: node.choice(&operations)?,
                 permission,
             })
         };
@@ -151,28 +158,32 @@ impl Rule<'_> {
     }
 
     pub fn resource_type(&self) -> Result<AclResourceType, Fault> {
-        self.resource_type.choice(&Vec::from_iter(
-            AclResourceType::ALL[2..].iter().map(|kind| (kind.name(), *kind)),
-        ))
+        // The first two types are `Unknown` and `Any`, which no ACL can have.
+        let types: Vec<_> = AclResourceType::ALL[2..]
+            .iter()
+            .map(|kind| (kind.name(), *kind))
+            .collect();
+        self.resource_type.choice(&types)
     }
 
-    pub fn add(&self, principal: &str, wanted: &mut DesiredState) -> Result<(), Fault> {
+    pub fn add(&self, principal: &str, desired: &mut DesiredState) -> Result<(), Fault> {
         let resource_type = self.resource_type()?;
+        let resource_name = match resource_type {
+            AclResourceType::Cluster => "kafka-cluster",
+            _ => name(self.name)?,
+        };
+        let pattern_type = match self.pattern_type.given() {
+            Some(node) => node.choice(&PATTERN_TYPES)?,
+            None => PatternType::Literal,
+        };
         let pattern = ResourcePattern {
             resource_type,
-            name: if resource_type == AclResourceType::Cluster {
-                "kafka-cluster"
-            } else {
-                name(self.name)?
-            }
-            .to_owned(),
-            pattern_type: self
-                .pattern_type
-                .given()
-                .map_or(Ok(PatternType::Literal), |node| node.choice(&PATTERN_TYPES))?,
+            name: resource_name.to_owned(),
+            pattern_type,
         };
+
         for entry in self.entries(principal)? {
-            wanted.acls.insert(
+            desired.acls.insert(
                 AclBinding {
                     pattern: pattern.clone(),
                     entry,

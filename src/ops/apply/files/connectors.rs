@@ -1,4 +1,5 @@
-//! Connectors: Strimzi's `KafkaConnector`, the JSON of the REST API, and the properties of a standalone worker.
+//! Reads connectors in three formats: Strimzi's `KafkaConnector`, the JSON of the REST API, and the properties of a
+//! standalone worker.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -23,7 +24,7 @@ pub fn is_rest(node: Node<'_>) -> bool {
     !has("apiVersion") && (has(CLASS) || node.get("config").is_map())
 }
 
-/// The same among other files, many of which have a key `config`.
+/// Like [`is_rest`], but stricter. Use it among unrelated files, many of which have a key `config`.
 pub fn is_connector(node: Node<'_>) -> bool {
     let has = |key| node.get(key).given().is_some() || node.get("config").get(key).given().is_some();
     is_rest(node) && [CLASS, "tasks.max"].into_iter().any(has)
@@ -40,76 +41,97 @@ fn config(node: Node<'_>) -> Result<Config, Fault> {
     node.entries()?.into_iter().map(entry).collect()
 }
 
-/// The name, if the document has one, and the rest.
+/// Reads a connector's document. Returns its name, if it has one, and its spec.
 fn spec(document: Document<'_>) -> Result<(Option<String>, Spec), Fault> {
     let node = document.node;
-    let target = |node: Node<'_>| node.given().map(|node| node.choice(&Target::NAMES)).transpose();
-    let (name, mut config, target) = if document.kind == STRIMZI {
-        let keys = [
-            "class",
-            "tasksMax",
-            "version",
-            "config",
-            "state",
-            "pause",
-            "autoRestart",
-            "listOffsets",
-            "alterOffsets",
-        ];
-        let spec = node.only(RESOURCE)?.get("spec").only(&keys)?;
-        let mut config = config(spec.get("config"))?;
-        config.insert(CLASS.to_owned(), common::name(spec.get("class"))?.to_owned());
-        config.extend(
-            spec.get("tasksMax")
-                .number(1)?
-                .map(|n: i32| ("tasks.max".to_owned(), n.to_string())),
-        );
-        let version = spec.get("version").optional_text()?;
-        config.extend(version.map(|version| ("connector.plugin.version".to_owned(), version.to_owned())));
-        let paused = spec.get("pause").is_true().then_some(Target::Paused);
-        (document.name(), config, target(spec.get("state"))?.or(paused))
+    let (name, mut definition) = if document.kind == STRIMZI {
+        (document.name(), strimzi_definition(node)?)
     } else if node.get("config").is_map() {
-        // The last two are in what a worker returns.
+        // A request to create a connector. `tasks` and `type` are allowed because a worker's response has them.
         node.only(&["name", "config", "initial_state", "tasks", "type"])?;
         let name = node.get("name").given().unwrap_or(node.get("config").get("name"));
-        (name, config(node.get("config"))?, target(node.get("initial_state"))?)
+        let definition = Definition {
+            config: config(node.get("config"))?,
+            target: target(node.get("initial_state"))?.unwrap_or_default(),
+        };
+        (name, definition)
     } else {
-        (node.get("name"), config(node)?, None)
+        // A bare config.
+        let definition = Definition {
+            config: config(node)?,
+            target: Target::default(),
+        };
+        (node.get("name"), definition)
     };
+
     let name = name.given().map(common::name).transpose()?.map(str::trim);
-    if let Some((name, other)) = name
-        .zip(config.remove("name"))
-        .filter(|(name, other)| *name != other.trim())
+    let name_in_config = definition.config.remove("name");
+    if let (Some(name), Some(other)) = (name, name_in_config)
+        && name != other.trim()
     {
         return Err(node.fault(format!(
             "the connector is called both '{name}' and '{other}'; keep one name"
         )));
     }
+
     let spec = Spec {
-        definition: Definition {
-            config,
-            target: target.unwrap_or_default(),
-        },
+        definition,
         sets_target: document.kind == STRIMZI,
     };
     Ok((name.map(str::to_owned), spec))
 }
 
-pub fn read(document: Document<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
+fn strimzi_definition(node: Node<'_>) -> Result<Definition, Fault> {
+    let keys = [
+        "class",
+        "tasksMax",
+        "version",
+        "config",
+        "state",
+        "pause",
+        "autoRestart",
+        "listOffsets",
+        "alterOffsets",
+    ];
+    let spec = node.only(RESOURCE)?.get("spec").only(&keys)?;
+
+    let mut config = config(spec.get("config"))?;
+    config.insert(CLASS.to_owned(), common::name(spec.get("class"))?.to_owned());
+    if let Some(max_tasks) = spec.get("tasksMax").number::<i32>(1)? {
+        config.insert("tasks.max".to_owned(), max_tasks.to_string());
+    }
+    if let Some(version) = spec.get("version").optional_text()? {
+        config.insert("connector.plugin.version".to_owned(), version.to_owned());
+    }
+
+    let target = match target(spec.get("state"))? {
+        Some(target) => target,
+        None if spec.get("pause").is_true() => Target::Paused,
+        None => Target::default(),
+    };
+    Ok(Definition { config, target })
+}
+
+fn target(node: Node<'_>) -> Result<Option<Target>, Fault> {
+    node.given().map(|node| node.choice(&Target::NAMES)).transpose()
+}
+
+pub fn read(document: Document<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
     let (name, spec) = spec(document)?;
     let name = name.ok_or_else(|| document.node.fault("the connector has no name"))?;
     if document.annotation("strimzi.io/pause-reconciliation").is_true() {
-        wanted.unmanaged_connectors.insert(name);
+        desired.unmanaged_connectors.insert(name);
         return Ok(());
     }
+
     for key in ["autoRestart", "listOffsets", "alterOffsets"] {
         let note = format!("skipped, because it needs Strimzi's operator: {key}");
-        if document.node.get("spec").get(key).given().is_some() && !wanted.notes.contains(&note) {
-            wanted.notes.push(note);
+        if document.node.get("spec").get(key).given().is_some() && !desired.notes.contains(&note) {
+            desired.notes.push(note);
         }
     }
     define(
-        &mut wanted.connectors,
+        &mut desired.connectors,
         &format!("connector {name}"),
         name,
         document.node.place(),
@@ -117,63 +139,76 @@ pub fn read(document: Document<'_>, wanted: &mut DesiredState) -> Result<(), Fau
     )
 }
 
-/// Connectors for several Connect clusters must not end up in one. Their label does not name a Kafka cluster, so
-/// among the files of several Kafka clusters it cannot be told whose they are.
+/// Keeps the connectors of the chosen Connect cluster, and fails if a choice is needed but missing.
+///
+/// A connector's label names only its Connect cluster. So if the files are for several Kafka clusters, even a single
+/// Connect cluster must be chosen explicitly: nothing says to which Kafka cluster it belongs.
 pub fn choose_cluster(documents: &mut Vec<Document<'_>>, reading: &Reading) -> Result<(), Fault> {
-    let named = BTreeSet::from_iter(documents.iter().filter_map(|document| document.connect_cluster()));
-    let kafkas = BTreeSet::from_iter(documents.iter().filter_map(|document| document.cluster()));
-    let names = Vec::from_iter(named.iter().copied()).join(", ");
+    let named: BTreeSet<_> = documents
+        .iter()
+        .filter_map(|document| document.connect_cluster())
+        .collect();
+    let kafka_clusters: BTreeSet<_> = documents.iter().filter_map(|document| document.cluster()).collect();
+    let names = named.iter().copied().collect::<Vec<_>>().join(", ");
     match reading.connect_cluster.as_deref() {
         Some(name) if !named.contains(name) => Err(Fault(format!(
             "no file is for Connect cluster '{name}'; they name: {names}"
         ))),
         Some(name) => {
-            documents.retain(|document| document.connect_cluster().is_none_or(|own| own == name));
+            documents.retain(|document| document.connect_cluster().is_none_or(|cluster| cluster == name));
             Ok(())
         }
-        None if named.len() > 1 || (named.len() == 1 && kafkas.len() > 1) => Err(Fault(format!(
+        None if named.len() > 1 || (named.len() == 1 && kafka_clusters.len() > 1) => Err(Fault(format!(
             "the files are for several clusters; choose the connectors ({names}) with --connect-cluster"
         ))),
         None => Ok(()),
     }
 }
 
-/// Reads the text of a file with one connector, in any format. Returns its name, if it has one, and the rest.
+/// Reads a file with exactly one connector, in any of the formats. Returns its name, if it has one, and its spec.
 ///
 /// # Errors
 /// The text is malformed, or has no connector or several.
 pub fn one_connector(path: &Path, text: &str) -> Result<(Option<String>, Spec), Fault> {
-    let whole = Place {
-        file: path.into(),
-        line: 0,
-    };
-    let has_extension = |known: &str| path.extension().is_some_and(|own| own.eq_ignore_ascii_case(known));
+    let has_extension = path
+        .extension()
+        .is_some_and(|extension| extension.eq_ignore_ascii_case("properties"));
     let sets_class = |line: &str| {
         line.trim_start()
             .strip_prefix(CLASS)
             .is_some_and(|rest| rest.trim_start().starts_with('='))
     };
-    if has_extension("properties") || text.lines().any(sets_class) {
-        let mut config = Config::from_iter(kt_java::properties::parse(text).map_err(|e| whole.fault(e))?);
-        for (key, value) in &config {
-            if let Some(placeholder) = placeholders::find(value, Text::ConnectorSetting) {
-                return Err(placeholder.fault(&whole, key));
-            }
+
+    if has_extension || text.lines().any(sets_class) {
+        from_properties(path, text)
+    } else {
+        only_connector(parse(path, text)?)
+    }
+}
+
+fn from_properties(path: &Path, text: &str) -> Result<(Option<String>, Spec), Fault> {
+    let whole_file = Place {
+        file: path.into(),
+        line: 0,
+    };
+    let properties = kt_java::properties::parse(text).map_err(|e| whole_file.fault(e))?;
+    let mut config: Config = properties.into_iter().collect();
+
+    for (key, value) in &config {
+        if let Some(placeholder) = placeholders::find(value, Text::ConnectorSetting) {
+            return Err(placeholder.fault(&whole_file, key));
         }
-        let name = config.remove("name").map(|name| name.trim().to_owned());
-        let definition = Definition {
+    }
+
+    let name = config.remove("name").map(|name| name.trim().to_owned());
+    let spec = Spec {
+        definition: Definition {
             config,
             ..Definition::default()
-        };
-        return Ok((
-            name,
-            Spec {
-                definition,
-                sets_target: false,
-            },
-        ));
-    }
-    only_connector(parse(path, text)?)
+        },
+        sets_target: false,
+    };
+    Ok((name, spec))
 }
 
 /// Like [`one_connector`], for JSON from a form. Its faults name neither a file nor a shell command.
@@ -186,7 +221,7 @@ pub fn pasted_connector(json: &str) -> Result<(Option<String>, Spec), Fault> {
 }
 
 fn only_connector((file, roots): File) -> Result<(Option<String>, Spec), Fault> {
-    let whole = Place {
+    let whole_file = Place {
         file: file.clone(),
         line: 0,
     };
@@ -206,9 +241,9 @@ fn only_connector((file, roots): File) -> Result<(Option<String>, Spec), Fault> 
     }
     documents.retain(|document| [STRIMZI, REST].contains(&document.kind));
     match documents[..] {
-        [one] => one.check_rendered().and_then(|()| spec(one)),
-        [] => Err(whole.fault(format!("it has no connector: a config with {CLASS}, or a {STRIMZI}"))),
-        _ => Err(whole.fault("it has several connectors; use 'kt apply'")),
+        [document] => document.check_rendered().and_then(|()| spec(document)),
+        [] => Err(whole_file.fault(format!("it has no connector: a config with {CLASS}, or a {STRIMZI}"))),
+        _ => Err(whole_file.fault("it has several connectors; use 'kt apply'")),
     }
 }
 

@@ -1,4 +1,7 @@
-//! What `kt` does not read: whether it is about something else, or may define what `kt` would take for absent.
+//! Guesses whether a file or a document that `kt` cannot read may define Kafka resources.
+//!
+//! If it may, the result is a [`Doubt`], which keeps `kt apply` from deleting resources of those kinds. Otherwise the
+//! file is about something else, and is ignored.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -12,7 +15,7 @@ use super::yaml::Node;
 
 pub const NAME_THE_FILES: &str = "or name only the files to apply";
 
-/// The kind of thing that a resource of Strimzi or Jikkou defines.
+/// Returns what a Strimzi or Jikkou kind, such as `KafkaTopic`, defines.
 pub fn kind_of(resource: &str) -> Option<Kind> {
     match resource.strip_suffix("List").unwrap_or(resource) {
         "KafkaTopic" => Some(Kind::Topics),
@@ -28,15 +31,16 @@ static DECLARED: LazyLock<Option<Regex>> =
 
 /// The words after `kind:` in any text.
 pub fn declared_kinds(text: &str) -> Vec<&str> {
-    let all = DECLARED.iter().flat_map(|regex| regex.captures_iter(text));
-    all.filter_map(|found| Some(found.ok()?.get(1)?.as_str())).collect()
+    let matches = DECLARED.iter().flat_map(|regex| regex.captures_iter(text));
+    matches.filter_map(|found| Some(found.ok()?.get(1)?.as_str())).collect()
 }
 
-/// What a text defines by all appearances, though it cannot be parsed.
+/// Guesses what a text defines, without parsing it.
 pub fn kinds_in_text(text: &str) -> BTreeSet<Kind> {
-    let mut kinds = BTreeSet::from_iter(declared_kinds(text).into_iter().filter_map(kind_of));
+    let mut kinds: BTreeSet<_> = declared_kinds(text).into_iter().filter_map(kind_of).collect();
     let is_topicctl = text.contains("meta:") || text.contains("\"meta\"");
-    // Terraform's providers end their names alike.
+
+    // Each mark has a condition under which it counts. Terraform's providers all end their resource types alike.
     let marks = [
         ("replicationFactor", is_topicctl, Kind::Topics),
         ("patternType", is_topicctl, Kind::Users),
@@ -48,12 +52,12 @@ pub fn kinds_in_text(text: &str) -> BTreeSet<Kind> {
     ];
     let found = marks
         .into_iter()
-        .filter(|(mark, counts, _)| *counts && text.contains(mark));
+        .filter(|(mark, applies, _)| *applies && text.contains(mark));
     kinds.extend(found.map(|(.., kind)| kind));
     kinds
 }
 
-/// The kind of thing that a word such as `topics`, `KafkaAcl` or `ServiceUser` is about.
+/// Returns the kind that a word such as `topics`, `KafkaAcl` or `ServiceUser` suggests.
 fn kind_by_word(word: &str) -> Option<Kind> {
     let word = word.to_lowercase();
     let endings = [
@@ -73,64 +77,85 @@ fn kind_by_word(word: &str) -> Option<Kind> {
         .map(|(_, kind)| kind)
 }
 
-/// What the keys of a chart's values, or of another tool's file, hint at.
-fn kinds_by_keys(all: &[Node<'_>]) -> BTreeSet<Kind> {
+/// Guesses from the keys what the values of a Helm chart, or another tool's file, define.
+fn kinds_by_keys(nodes: &[Node<'_>]) -> BTreeSet<Kind> {
     let is_kafka = |text: &str| text.to_lowercase().contains("kafka");
-    let is_about_kafka = all
+    let is_about_kafka = nodes
         .iter()
         .any(|node| is_kafka(node.name()) || node.text().is_ok_and(is_kafka));
-    // A list of mere names says what an application reads.
+
+    // A definition is a map. A list of plain names only says which topics an application uses.
     let holds_definitions = |node: &&Node<'_>| {
         let inner = node.entries().or_else(|_| node.items()).unwrap_or_default();
-        node.name().ends_with('s') && inner.iter().any(|one| one.is_map())
+        node.name().ends_with('s') && inner.iter().any(|item| item.is_map())
     };
-    let hinted = all
+    let hinted = nodes
         .iter()
         .filter(holds_definitions)
         .filter_map(|node| kind_by_word(node.name()));
     hinted.filter(|kind| is_about_kafka || *kind == Kind::Topics).collect()
 }
 
-/// The doubt about a document that no reader takes, if there is any.
+/// Returns the doubt about a document that no reader accepts, if it may define Kafka resources.
 pub fn doubt(document: Document<'_>) -> Option<Doubt> {
-    let (node, all) = (document.node, document.node.descendants());
-    let with = |kinds: BTreeSet<Kind>, is_sure: bool, advice: String| {
-        (!kinds.is_empty()).then(|| Doubt {
-            place: node.place(),
-            kinds,
-            is_sure,
-            advice,
-        })
+    let nodes = document.node.descendants();
+    let doubt = |kinds: BTreeSet<Kind>, is_sure: bool, advice: String| Doubt {
+        place: document.node.place(),
+        kinds,
+        is_sure,
+        advice,
     };
-    let mut inner = BTreeSet::new();
-    for one in &all {
-        let is_resource = one.get("metadata").is_map() || one.get("spec").is_map();
-        inner.extend(one.get("kind").text().ok().filter(|_| is_resource).and_then(kind_of));
-        inner.extend(one.get("connector.class").given().map(|_| Kind::Connectors));
-        let embedded = one.text().ok().filter(|text| text.contains("apiVersion"));
-        inner.extend(embedded.map(kinds_in_text).unwrap_or_default());
+    let unknown_format =
+        || format!("kt does not read its format; write them as Strimzi's or Jikkou's, {NAME_THE_FILES}");
+
+    let nested = nested_kinds(&nodes);
+    if !nested.is_empty() {
+        let advice = match document.kind {
+            "Template" => "kt does not fill in templates; use 'oc process -f FILE | kt apply -'".to_owned(),
+            _ => format!("inside of something that kt does not read; give them a file of their own, {NAME_THE_FILES}"),
+        };
+        return Some(doubt(nested, true, advice));
     }
-    let advice = match document.kind {
-        "Template" => "kt does not fill in templates; use 'oc process -f FILE | kt apply -'".to_owned(),
-        _ => format!("inside of something that kt does not read; give them a file of their own, {NAME_THE_FILES}"),
-    };
-    let is_operators = ["kafka", "redpanda", "confluent", "aiven"]
+
+    let is_of_other_operator = ["kafka", "redpanda", "confluent", "aiven"]
         .iter()
         .any(|word| document.group.contains(word));
-    let of_operator = kind_by_word(document.kind).filter(|_| is_operators);
+    if is_of_other_operator && let Some(kind) = kind_by_word(document.kind) {
+        return Some(doubt([kind].into(), true, unknown_format()));
+    }
+
+    // The values of a chart may define anything. A schema or an API description has similar keys, but defines nothing.
+    let has_values = ["HelmRelease", "Application", "ApplicationSet", super::UNKNOWN].contains(&document.kind);
     let is_schema = ["$schema", "type", "openapi", "asyncapi"]
         .iter()
-        .any(|key| node.get(key).given().is_some());
-    let has_values = ["HelmRelease", "Application", "ApplicationSet", super::UNKNOWN].contains(&document.kind);
-    let hinted = if has_values && !is_schema {
-        kinds_by_keys(&all)
-    } else {
-        BTreeSet::new()
-    };
-    let unread = || format!("kt does not read its format; write them as Strimzi's or Jikkou's, {NAME_THE_FILES}");
-    with(inner, true, advice)
-        .or_else(|| with(of_operator.into_iter().collect(), true, unread()))
-        .or_else(|| with(hinted, false, unread()))
+        .any(|key| document.node.get(key).given().is_some());
+    if !has_values || is_schema {
+        return None;
+    }
+
+    let hinted = kinds_by_keys(&nodes);
+    (!hinted.is_empty()).then(|| doubt(hinted, false, unknown_format()))
+}
+
+/// Finds resources and connector configs that are nested in a document, either as YAML or as embedded text.
+fn nested_kinds(nodes: &[Node<'_>]) -> BTreeSet<Kind> {
+    let mut kinds = BTreeSet::new();
+
+    for node in nodes {
+        let is_resource = node.get("metadata").is_map() || node.get("spec").is_map();
+        if is_resource && let Ok(kind) = node.get("kind").text() {
+            kinds.extend(kind_of(kind));
+        }
+        if node.get("connector.class").given().is_some() {
+            kinds.insert(Kind::Connectors);
+        }
+        if let Ok(text) = node.text()
+            && text.contains("apiVersion")
+        {
+            kinds.extend(kinds_in_text(text));
+        }
+    }
+    kinds
 }
 
 /// The doubt about a file that may define anything.

@@ -1,4 +1,4 @@
-//! Jikkou's topics, ACLs, quotas, users and subjects.
+//! Reads Jikkou's resources: topics, ACLs, quotas, users and schema subjects.
 
 use std::path::Path;
 
@@ -21,37 +21,27 @@ const KINDS: [&str; 5] = [
     "SchemaRegistrySubject",
 ];
 
-pub fn read<'a>(document: Document<'a>, named: &Named<'a>, wanted: &mut DesiredState) -> Result<(), Fault> {
-    let (spec, kind) = (document.node.only(RESOURCE)?.get("spec"), document.kind);
-    let is_ignored = document.annotation("jikkou.io/ignore").is_true();
-    if document.annotation("jikkou.io/delete").is_true() && !is_ignored {
+pub fn read<'a>(document: Document<'a>, named: &Named<'a>, desired: &mut DesiredState) -> Result<(), Fault> {
+    let spec = document.node.only(RESOURCE)?.get("spec");
+    let kind = document.kind;
+    if document.annotation("jikkou.io/ignore").is_true() {
+        return mark_unmanaged(document, spec, desired);
+    }
+    if document.annotation("jikkou.io/delete").is_true() {
         let note = format!(
             "{}: this {kind} is marked for deletion; kt deletes only with --prune",
             document.node.place()
         );
-        wanted.notes.push(note);
+        desired.notes.push(note);
         return Ok(());
     }
+
     match kind {
-        "KafkaTopic" if is_ignored => drop(wanted.unmanaged_topics.insert(document.name().text()?.to_owned())),
-        "KafkaUser" | "KafkaPrincipalAuthorization" if is_ignored => {
-            wanted
-                .unmanaged_users
-                .insert(document.name().text()?.trim_start_matches("User:").to_owned());
-        }
-        "KafkaClientQuota" if is_ignored => drop(wanted.reach.unmanaged_quotas.insert(quotas::sorted(entity(spec)?))),
-        "SchemaRegistrySubject" if is_ignored => {
-            wanted
-                .reach
-                .unmanaged_subjects
-                .insert(document.name().text()?.to_owned());
-        }
-        _ if is_ignored => {}
-        "KafkaTopic" => topic(document.name(), spec, named, wanted)?,
-        "KafkaPrincipalAuthorization" => authorization(common::principal(document.name())?, spec, named, wanted)?,
-        "KafkaClientQuota" => common::add_quotas(spec.get("configs"), &QUOTAS[..3], entity(spec)?, wanted)?,
-        "KafkaUser" => user(common::name(document.name())?, spec, wanted)?,
-        "SchemaRegistrySubject" => subject(document, spec, wanted)?,
+        "KafkaTopic" => topic(document.name(), spec, named, desired)?,
+        "KafkaPrincipalAuthorization" => authorization(common::principal(document.name())?, spec, named, desired)?,
+        "KafkaClientQuota" => common::add_quotas(spec.get("configs"), &QUOTAS[..3], entity(spec)?, desired)?,
+        "KafkaUser" => user(common::name(document.name())?, spec, desired)?,
+        "SchemaRegistrySubject" => subject(document, spec, desired)?,
         _ => {
             return Err(document
                 .node
@@ -62,6 +52,30 @@ pub fn read<'a>(document: Document<'a>, named: &Named<'a>, wanted: &mut DesiredS
     Ok(())
 }
 
+/// Records that the resource of a document must be neither changed nor pruned.
+fn mark_unmanaged(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
+    let name = document.name();
+
+    match document.kind {
+        "KafkaTopic" => {
+            desired.unmanaged_topics.insert(name.text()?.to_owned());
+        }
+        "KafkaUser" | "KafkaPrincipalAuthorization" => {
+            let user = name.text()?.trim_start_matches("User:");
+            desired.unmanaged_users.insert(user.to_owned());
+        }
+        "KafkaClientQuota" => {
+            desired.reach.unmanaged_quotas.insert(quotas::sorted(entity(spec)?));
+        }
+        "SchemaRegistrySubject" => {
+            desired.reach.unmanaged_subjects.insert(name.text()?.to_owned());
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Returns the document of this kind that `name` refers to.
 fn referred<'a>(kind: &'a str, name: Node<'a>, named: &Named<'a>) -> Result<Node<'a>, Fault> {
     let text = name.text()?;
     named
@@ -69,29 +83,32 @@ fn referred<'a>(kind: &'a str, name: Node<'a>, named: &Named<'a>) -> Result<Node
         .ok_or_else(|| name.fault(format!("no file has a {kind} '{text}'")))
 }
 
-fn topic<'a>(name: Node<'a>, spec: Node<'a>, named: &Named<'a>, wanted: &mut DesiredState) -> Result<(), Fault> {
+fn topic<'a>(name: Node<'a>, spec: Node<'a>, named: &Named<'a>, desired: &mut DesiredState) -> Result<(), Fault> {
     spec.only(&["partitions", "replicas", "configs", "configMapRefs"])?;
     let mut configs = common::configs(spec.get("configs"))?;
-    // As in Jikkou, the maps win.
+    // As in Jikkou, the values of ConfigMaps override the topic's own configs.
     for map in spec.get("configMapRefs").items()? {
         configs.extend(common::configs(referred("ConfigMap", map, named)?.get("data"))?);
     }
+
+    // -1 leaves the number to the broker.
     let definition = Definition {
-        partitions: spec.get("partitions").number(-1)?.filter(|n| *n != -1),
-        replication_factor: spec.get("replicas").number(-1)?.filter(|n| *n != -1),
+        partitions: spec.get("partitions").number(-1)?.filter(|count| *count != -1),
+        replication_factor: spec.get("replicas").number(-1)?.filter(|count| *count != -1),
         replicas: Vec::new(),
         configs,
     };
-    common::add_topic(name, definition, wanted)
+    common::add_topic(name, definition, desired)
 }
 
 fn authorization<'a>(
     principal: &str,
     spec: Node<'a>,
     named: &Named<'a>,
-    wanted: &mut DesiredState,
+    desired: &mut DesiredState,
 ) -> Result<(), Fault> {
-    wanted.reach.whole_users.insert(user_name(principal).to_owned());
+    desired.reach.whole_users.insert(user_name(principal).to_owned());
+
     let mut acls = spec.only(&["acls", "roles"])?.get("acls").items()?;
     for role in spec.get("roles").items()? {
         acls.extend(
@@ -102,6 +119,7 @@ fn authorization<'a>(
                 .items()?,
         );
     }
+
     for acl in acls {
         acl.only(&["resource", "type", "operations", "host"])?;
         let resource = acl.get("resource").only(&["type", "pattern", "patternType"])?;
@@ -113,36 +131,46 @@ fn authorization<'a>(
             permission: acl.get("type"),
             operations: acl.get("operations").items()?,
         };
-        if !rule
+
+        let is_regex = rule
             .pattern_type
             .text()
-            .is_ok_and(|text| text.eq_ignore_ascii_case("match"))
-        {
-            rule.add(principal, wanted)?;
-        } else if rule.resource_type()? == AclResourceType::Topic {
-            let regex = fancy_regex::Regex::new(&format!("^(?:{})$", common::filled_in(rule.name)?));
-            let regex = regex.map_err(|e| rule.name.fault(format!("it is not a regular expression: {e}")))?;
-            let entries = rule.entries(principal)?.into_iter();
-            wanted
-                .matching_acls
-                .extend(entries.map(|entry| (rule.name.place(), regex.clone(), entry)));
+            .is_ok_and(|text| text.eq_ignore_ascii_case("match"));
+        if is_regex {
+            add_matching_acls(&rule, principal, desired)?;
         } else {
-            return Err(rule
-                .pattern_type
-                .fault("MATCH is only for topics; use LITERAL or PREFIXED"));
+            rule.add(principal, desired)?;
         }
     }
     Ok(())
 }
 
-/// Whom a quota is for.
+/// Adds a `MATCH` rule, whose name is a regular expression. It is expanded later, when the topics are known.
+fn add_matching_acls(rule: &Rule<'_>, principal: &str, desired: &mut DesiredState) -> Result<(), Fault> {
+    if rule.resource_type()? != AclResourceType::Topic {
+        return Err(rule
+            .pattern_type
+            .fault("MATCH is only for topics; use LITERAL or PREFIXED"));
+    }
+
+    let regex = fancy_regex::Regex::new(&format!("^(?:{})$", common::filled_in(rule.name)?));
+    let regex = regex.map_err(|e| rule.name.fault(format!("it is not a regular expression: {e}")))?;
+    for entry in rule.entries(principal)? {
+        desired.matching_acls.push((rule.name.place(), regex.clone(), entry));
+    }
+    Ok(())
+}
+
+/// Reads the entity that a quota applies to.
 fn entity(spec: Node<'_>) -> Result<QuotaEntity, Fault> {
     let names = spec
         .only(&["type", "entity", "configs"])?
         .get("entity")
         .only(&["user", "clientId"])?;
-    // Each part of the entity, and the field with its name, unless it is the default.
-    let (user, client) = (("user", Some("user")), ("client-id", Some("clientId")));
+
+    // Each part of an entity is Kafka's entity type, and the field that has its name. `None` is the default entity.
+    let user = ("user", Some("user"));
+    let client = ("client-id", Some("clientId"));
     let types: [(&str, &[_]); 6] = [
         ("USER", &[user]),
         ("USERS_DEFAULT", &[("user", None)]),
@@ -151,6 +179,7 @@ fn entity(spec: Node<'_>) -> Result<QuotaEntity, Fault> {
         ("CLIENT", &[client]),
         ("CLIENTS_DEFAULT", &[("client-id", None)]),
     ];
+
     let mut entity = QuotaEntity::default();
     for (kind, field) in spec.get("type").choice(&types)? {
         let name = field.map(|field| common::name(names.get(field))).transpose()?;
@@ -159,95 +188,107 @@ fn entity(spec: Node<'_>) -> Result<QuotaEntity, Fault> {
     Ok(entity)
 }
 
-fn user(name: &str, spec: Node<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
-    for login in spec.only(&["authentications"])?.get("authentications").items()? {
-        login.only(&["type", "password", "iterations", "salt"])?;
-        let mechanism = login
+fn user(name: &str, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
+    for authentication in spec.only(&["authentications"])?.get("authentications").items()? {
+        authentication.only(&["type", "password", "iterations", "salt"])?;
+        let mechanism = authentication
             .get("type")
-            .choice(&[ScramMechanism::Sha256, ScramMechanism::Sha512].map(|m| (m.name(), m)))?;
-        let password = match login.get("password").optional_text()? {
-            Some(text) => common::password(text, login.get("password").place(), Text::Password),
+            .choice(&[ScramMechanism::Sha256, ScramMechanism::Sha512].map(|mechanism| (mechanism.name(), mechanism)))?;
+        let password = match authentication.get("password").optional_text()? {
+            Some(text) => common::password(text, authentication.get("password").place(), Text::Password),
             None => Err("kt does not generate passwords, so give it as 'password'".to_owned()),
         };
         let credential = Credential {
             mechanism,
-            iterations: login.get("iterations").number(4096)?.unwrap_or(8192),
+            iterations: authentication.get("iterations").number(4096)?.unwrap_or(8192),
             password,
         };
         define(
-            &mut wanted.credentials,
+            &mut desired.credentials,
             &format!("user {name}"),
             (name.to_owned(), mechanism.name()),
-            login.place(),
+            authentication.place(),
             credential,
         )?;
     }
     Ok(())
 }
 
-fn subject(document: Document<'_>, spec: Node<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
+const COMPATIBILITY_LEVELS: [&str; 7] = [
+    "NONE",
+    "BACKWARD",
+    "BACKWARD_TRANSITIVE",
+    "FORWARD",
+    "FORWARD_TRANSITIVE",
+    "FULL",
+    "FULL_TRANSITIVE",
+];
+
+fn subject(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
     spec.only(&["schemaType", "schema", "compatibilityLevel", "references"])?;
-    let word = |node: Node<'_>, words: &[&'static str]| {
-        let choices = Vec::from_iter(words.iter().map(|word| (*word, *word)));
-        node.given()
-            .map(|node| node.choice(&choices).map(str::to_owned))
-            .transpose()
-    };
-    let levels = [
-        "NONE",
-        "BACKWARD",
-        "BACKWARD_TRANSITIVE",
-        "FORWARD",
-        "FORWARD_TRANSITIVE",
-        "FULL",
-        "FULL_TRANSITIVE",
-    ];
-    let reference = |node: Node<'_>| {
-        let version = node.only(&["name", "subject", "version"])?.get("version").number(1)?;
-        let version = version.ok_or_else(|| node.fault("version is missing"))?;
-        Ok((
-            node.get("name").text()?.to_owned(),
-            node.get("subject").text()?.to_owned(),
-            version,
-        ))
-    };
     let subject = Subject {
-        kind: word(spec.get("schemaType"), &["AVRO", "JSON", "PROTOBUF"])?.unwrap_or_else(|| "AVRO".to_owned()),
+        kind: keyword(spec.get("schemaType"), &["AVRO", "JSON", "PROTOBUF"])?.unwrap_or_else(|| "AVRO".to_owned()),
         text: schema(spec.get("schema"))?,
         references: spec
             .get("references")
             .items()?
             .into_iter()
-            .map(reference)
+            .map(schema_reference)
             .collect::<Result<_, Fault>>()?,
-        compatibility: word(spec.get("compatibilityLevel"), &levels)?,
+        compatibility: keyword(spec.get("compatibilityLevel"), &COMPATIBILITY_LEVELS)?,
         normalize: document
             .annotation("schemaregistry.jikkou.io/normalize-schema")
             .is_true(),
     };
+
     let name = common::name(document.name())?;
-    let (what, place) = (format!("subject {name}"), document.name().place());
+    let what = format!("subject {name}");
+    let place = document.name().place();
+
+    // A subject may have several numbered versions. All go into `versions`, and the newest also into `subjects`.
     if let Some(version) = document.annotation(VERSION_ANNOTATION).number(1)? {
-        let (versions, key) = (&mut wanted.reach.versions, (name.to_owned(), version));
+        let versions = &mut desired.reach.versions;
         let of_subject = (name.to_owned(), 0)..=(name.to_owned(), i64::MAX);
         let newest = versions.range(of_subject).next_back().map(|((_, newest), _)| *newest);
         define(
             versions,
             &format!("version {version} of {what}"),
-            key,
+            (name.to_owned(), version),
             place.clone(),
             subject.clone(),
         )?;
+
         match newest {
             Some(newest) if newest > version => return Ok(()),
-            Some(_) => drop(wanted.subjects.remove(name)),
+            Some(_) => {
+                desired.subjects.remove(name);
+            }
             None => {}
         }
     }
-    define(&mut wanted.subjects, &what, name.to_owned(), place, subject)
+    define(&mut desired.subjects, &what, name.to_owned(), place, subject)
 }
 
-/// The text, or that of the file in `$ref`, which may be beside this one or below the working directory.
+/// Returns the keyword that a node names, in its canonical spelling. `None` if the value is missing.
+fn keyword(node: Node<'_>, keywords: &[&'static str]) -> Result<Option<String>, Fault> {
+    let Some(node) = node.given() else { return Ok(None) };
+
+    let choices: Vec<_> = keywords.iter().map(|keyword| (*keyword, *keyword)).collect();
+    Ok(Some(node.choice(&choices)?.to_owned()))
+}
+
+/// Reads the name, subject and version of a reference to another schema.
+fn schema_reference(node: Node<'_>) -> Result<(String, String, i64), Fault> {
+    let version = node.only(&["name", "subject", "version"])?.get("version").number(1)?;
+    let version = version.ok_or_else(|| node.fault("version is missing"))?;
+
+    let name = node.get("name").text()?;
+    let subject = node.get("subject").text()?;
+    Ok((name.to_owned(), subject.to_owned(), version))
+}
+
+/// Returns the text of a schema, which is inline or in the file that `$ref` names. That path is tried relative to the
+/// resource's file first, and then relative to the working directory.
 fn schema(node: Node<'_>) -> Result<String, Fault> {
     if !node.is_map() {
         return node.text().map(str::to_owned);

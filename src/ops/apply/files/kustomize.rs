@@ -1,4 +1,7 @@
-//! Kustomizations. `kt` does not follow them, so it has to know when one changes what the files mean.
+//! Checks whether a kustomization makes it unsafe to apply the files as they are.
+//!
+//! `kt` does not run Kustomize. A kustomization that patches or renames Kafka resources is therefore a fault, and one
+//! that adds resources which `kt` has not read is a doubt. Any other kustomization is harmless.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -6,7 +9,7 @@ use std::path::{Path, PathBuf};
 use super::super::Fault;
 use super::super::desired_state::DesiredState;
 use super::foreign::{self, declared_kinds, kind_of};
-use super::load::real;
+use super::load::canonical;
 use super::yaml::Node;
 use super::{Document, KUSTOMIZATION};
 
@@ -30,24 +33,31 @@ fn has_content(node: Node<'_>) -> bool {
         .any(|inner| inner.text().is_ok_and(|text| !text.is_empty()))
 }
 
-/// Whether a patch may be for a resource that `kt` reads. One that names no kind is for all.
-fn may_hit(patch: Node<'_>, dir: &Path) -> bool {
+/// Whether a patch may apply to a resource that `kt` reads. A patch that names no kind applies to all.
+fn may_patch_kafka(patch: Node<'_>, dir: &Path) -> bool {
     let mut kinds = Vec::new();
     for node in patch.descendants() {
         let Ok(text) = node.text() else { continue };
         if node.name() == "kind" {
             kinds.push(text.to_owned());
         }
-        let file = (!text.contains('\n')).then(|| kt_formats::text::read_file(dir.join(text)).ok());
-        let content = file.flatten().unwrap_or_else(|| text.to_owned());
+
+        // A value is either the path of a patch file, or an inline patch.
+        let file = if text.contains('\n') {
+            None
+        } else {
+            kt_formats::text::read_file(dir.join(text)).ok()
+        };
+        let content = file.unwrap_or_else(|| text.to_owned());
         kinds.extend(declared_kinds(&content).into_iter().map(str::to_owned));
     }
+
     let is_pattern = |kind: &str| !kind.chars().all(char::is_alphanumeric);
     kinds.is_empty() || kinds.iter().any(|kind| kind_of(kind).is_some() || is_pattern(kind))
 }
 
-/// The first key that changes what `kt` reads.
-fn change<'a>(node: Node<'a>, dir: &Path) -> Option<Node<'a>> {
+/// Returns the first key of a kustomization that may change the resources which `kt` reads.
+fn modifying_key<'a>(node: Node<'a>, dir: &Path) -> Option<Node<'a>> {
     let rename = RENAMES
         .iter()
         .map(|key| node.get(key))
@@ -57,20 +67,22 @@ fn change<'a>(node: Node<'a>, dir: &Path) -> Option<Node<'a>> {
             .items()
             .unwrap_or_default()
             .iter()
-            .any(|patch| may_hit(*patch, dir))
+            .any(|patch| may_patch_kafka(*patch, dir))
     };
     let annotations = node.get("commonAnnotations").entries().unwrap_or_default();
     let annotation = annotations
         .into_iter()
-        .find(|one| one.name().starts_with("strimzi.io/"));
+        .find(|annotation| annotation.name().starts_with("strimzi.io/"));
     rename
         .or_else(|| PATCHES.iter().map(|key| node.get(key)).find(hits))
         .or(annotation)
 }
 
-/// The files and directories that a kustomization takes its resources from. `None` for one that is not on this machine.
+/// Returns the entries of a kustomization's resources, each with its path. The path is `None` if it is not a local file
+/// or directory.
 fn resources(kustomization: Document<'_>) -> Vec<(Node<'_>, Option<PathBuf>)> {
-    let (node, file) = (kustomization.node, kustomization.node.place().file);
+    let node = kustomization.node;
+    let file = node.place().file;
     let items = ["resources", "bases"]
         .into_iter()
         .flat_map(|key| node.get(key).items().unwrap_or_default());
@@ -78,79 +90,109 @@ fn resources(kustomization: Document<'_>) -> Vec<(Node<'_>, Option<PathBuf>)> {
     items.map(|item| (item, path(item))).collect()
 }
 
-/// Refuses kustomizations that change the resources which `kt` has read, and doubts those that bring others. `files` are
-/// all that were read.
-pub fn check(documents: &[Document<'_>], files: &[&Path], wanted: &mut DesiredState) -> Vec<Fault> {
-    let all = Vec::from_iter(documents.iter().filter(|document| document.kind == KUSTOMIZATION));
-    if all.is_empty() {
+/// Returns a fault for each kustomization that changes resources which `kt` has read. Adds doubts and notes to
+/// `desired`. `files` are all files that were read.
+pub fn check(documents: &[Document<'_>], files: &[&Path], desired: &mut DesiredState) -> Vec<Fault> {
+    let kustomizations: Vec<Document<'_>> = documents
+        .iter()
+        .copied()
+        .filter(|document| document.kind == KUSTOMIZATION)
+        .collect();
+    if kustomizations.is_empty() {
         return Vec::new();
     }
-    let read = BTreeSet::from_iter(files.iter().map(|file| real(file)));
-    let ours = documents.iter().filter(|document| kind_of(document.kind).is_some());
-    let ours = BTreeSet::from_iter(ours.map(|document| real(&document.node.place().file)));
-    let (mut faults, mut listed) = (Vec::new(), Vec::new());
-    for kustomization in &all {
-        let (node, place) = (kustomization.node, kustomization.node.place());
+
+    let read_files: BTreeSet<_> = files.iter().map(|file| canonical(file)).collect();
+    let kafka_files: BTreeSet<_> = documents
+        .iter()
+        .filter(|document| kind_of(document.kind).is_some())
+        .map(file_of)
+        .collect();
+
+    let mut faults = Vec::new();
+    let mut listed_anywhere = Vec::new();
+    for kustomization in &kustomizations {
+        let node = kustomization.node;
+        let place = node.place();
         let dir = place
             .file
             .parent()
             .filter(|dir| !dir.as_os_str().is_empty())
             .unwrap_or(Path::new("."));
         let render = format!("use 'kubectl kustomize {} | kt apply -'", dir.display());
-        let mut paths = Vec::new();
-        for (item, path) in resources(**kustomization) {
-            if !path
+
+        let mut listed = Vec::new();
+        for (item, path) in resources(*kustomization) {
+            let was_read = path
                 .as_ref()
-                .is_some_and(|path| read.iter().any(|file| file.starts_with(path)))
-            {
+                .is_some_and(|path| read_files.iter().any(|file| file.starts_with(path)));
+            if !was_read {
                 let advice = format!("kt has not read this resource of the kustomization; {render}");
-                wanted.reach.doubts.push(foreign::total_doubt(item.place(), advice));
+                desired.reach.doubts.push(foreign::total_doubt(item.place(), advice));
             }
-            paths.extend(path);
+            listed.extend(path);
         }
-        for generator in GENERATORS
-            .iter()
-            .map(|key| node.get(key))
-            .filter(|value| has_content(*value))
+        listed_anywhere.extend(listed.iter().cloned());
+
+        for generator in GENERATORS.map(|key| node.get(key)) {
+            if has_content(generator) {
+                let advice = format!("kt does not run the {} of a kustomization; {render}", generator.name());
+                desired
+                    .reach
+                    .doubts
+                    .push(foreign::total_doubt(generator.place(), advice));
+            }
+        }
+
+        let included = with_nested_resources(listed, &kustomizations);
+        if let Some(key) = modifying_key(node, dir)
+            && kafka_files.iter().any(|file| is_within(file, &included))
         {
-            let advice = format!("kt does not run the {} of a kustomization; {render}", generator.name());
-            wanted
-                .reach
-                .doubts
-                .push(foreign::total_doubt(generator.place(), advice));
-        }
-        listed.extend(paths.iter().cloned());
-        // What it lists may be a kustomization that lists more.
-        for _ in 0..all.len() {
-            let is_listed = |other: &&&Document<'_>| {
-                paths
-                    .iter()
-                    .any(|path| real(&other.node.place().file).starts_with(path))
-            };
-            let more = Vec::from_iter(all.iter().filter(is_listed).flat_map(|other| resources(**other)));
-            paths.extend(more.into_iter().filter_map(|(_, path)| path));
-            paths.sort();
-            paths.dedup();
-        }
-        let has_ours = ours.iter().any(|file| paths.iter().any(|path| file.starts_with(path)));
-        if let Some(key) = change(node, dir).filter(|_| has_ours) {
             let name = key.name();
             faults.push(key.fault(format!(
                 "{name} changes what the files mean, and kt does not follow it; {render}"
             )));
         }
     }
-    let dirs = Vec::from_iter(
-        all.iter()
-            .filter_map(|one| Some(real(&one.node.place().file).parent()?.to_owned())),
-    );
-    for file in ours.iter().filter(|file| dirs.iter().any(|dir| file.starts_with(dir))) {
-        if !listed.iter().any(|path| file.starts_with(path)) {
-            wanted.notes.push(format!(
+
+    let dirs: Vec<_> = kustomizations
+        .iter()
+        .filter_map(|kustomization| Some(file_of(kustomization).parent()?.to_owned()))
+        .collect();
+    for file in &kafka_files {
+        if is_within(file, &dirs) && !is_within(file, &listed_anywhere) {
+            desired.notes.push(format!(
                 "{}: no kustomization lists it, but kt applies it",
                 file.display()
             ));
         }
     }
     faults
+}
+
+/// Adds the resources of the kustomizations within `paths`, transitively.
+fn with_nested_resources(mut paths: Vec<PathBuf>, kustomizations: &[Document<'_>]) -> Vec<PathBuf> {
+    // Each round follows one level, and there cannot be more levels than kustomizations.
+    for _ in 0..kustomizations.len() {
+        let nested: Vec<PathBuf> = kustomizations
+            .iter()
+            .filter(|other| is_within(&file_of(other), &paths))
+            .flat_map(|other| resources(*other))
+            .filter_map(|(_, path)| path)
+            .collect();
+
+        paths.extend(nested);
+        paths.sort();
+        paths.dedup();
+    }
+    paths
+}
+
+fn file_of(document: &Document<'_>) -> PathBuf {
+    canonical(&document.node.place().file)
+}
+
+/// Whether a file is one of `paths`, or is below one of them.
+fn is_within(file: &Path, paths: &[PathBuf]) -> bool {
+    paths.iter().any(|path| file.starts_with(path))
 }

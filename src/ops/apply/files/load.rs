@@ -1,4 +1,7 @@
-//! Finds the files, and parses those that may be meant.
+//! Finds the files below the given paths, and parses the YAML and JSON files among them.
+//!
+//! A file that cannot be parsed is a fault if it evidently defines resources, and a doubt if it may. Files of other
+//! formats are only scanned for signs of definitions.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -17,11 +20,11 @@ pub type File = (Arc<Path>, Vec<Spanned<Yaml>>);
 
 /// Stands for standard input among the paths.
 pub const STDIN: &str = "-";
-/// Files that may quote a definition without being one.
+/// The extensions of files that may quote a definition without being one.
 const PROSE: [&str; 13] = [
     "md", "markdown", "txt", "adoc", "rst", "html", "log", "bak", "orig", "rej", "swp", "patch", "diff",
 ];
-/// Larger files of other formats are not looked into.
+/// Files of other formats are not scanned if they are larger than this.
 const MAX_OTHER_BYTES: usize = 4 << 20;
 
 #[derive(Debug, Default)]
@@ -29,7 +32,7 @@ pub struct Loaded {
     pub files: Vec<File>,
     pub faults: Vec<Fault>,
     pub doubts: Vec<Doubt>,
-    /// Why files that seem to be about something else could not be parsed.
+    /// The faults of files that seem unrelated to Kafka. They are reported only if nothing else could be read.
     pub unparsed: Vec<Fault>,
 }
 
@@ -40,19 +43,19 @@ fn extension(path: &Path) -> String {
         .to_ascii_lowercase()
 }
 
-/// The same for all paths that lead to one file.
-pub fn real(path: &Path) -> PathBuf {
+/// Returns the canonical path of a file, or the path itself if that fails.
+pub fn canonical(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
-fn whole(path: &Path) -> Place {
+fn whole_file(path: &Path) -> Place {
     Place {
         file: path.into(),
         line: 0,
     }
 }
 
-/// Git keeps no empty directory, except for a submodule that is not checked out.
+/// Whether an entry is an empty directory. In a git checkout, that is a sign of a submodule that is not checked out.
 fn is_empty_directory(entry: &walkdir::DirEntry) -> bool {
     entry.file_type().is_dir()
         && std::fs::read_dir(entry.path())
@@ -63,10 +66,9 @@ fn is_empty_directory(entry: &walkdir::DirEntry) -> bool {
 fn walk(path: &Path) -> Result<Vec<walkdir::DirEntry>, Fault> {
     let is_hidden =
         |entry: &walkdir::DirEntry| entry.depth() > 0 && entry.file_name().to_string_lossy().starts_with('.');
-    let (walk, mut files) = (
-        walkdir::WalkDir::new(path).follow_links(true).sort_by_file_name(),
-        Vec::new(),
-    );
+    let walk = walkdir::WalkDir::new(path).follow_links(true).sort_by_file_name();
+
+    let mut files = Vec::new();
     for entry in walk.into_iter().filter_entry(|entry| !is_hidden(entry)) {
         let entry = entry.map_err(|e| {
             let why = e.io_error().map_or_else(|| e.to_string(), ToString::to_string);
@@ -82,78 +84,111 @@ fn walk(path: &Path) -> Result<Vec<walkdir::DirEntry>, Fault> {
     Ok(files)
 }
 
+/// A file that the user has named directly is parsed whatever its extension.
+fn should_parse(entry: &walkdir::DirEntry) -> bool {
+    let is_yaml = ["yaml", "yml", "json"].contains(&extension(entry.path()).as_str());
+    entry.depth() == 0 || is_yaml || kustomize::is_file(entry.path())
+}
+
+/// Returns a name for standard input, and its text.
+fn read_stdin() -> Result<(PathBuf, String), Fault> {
+    let name = PathBuf::from("standard input");
+
+    let bytes = text::read_to_limit(std::io::stdin(), text::MAX_FILE_BYTES);
+    let bytes = bytes.map_err(|e| whole_file(&name).fault(e))?;
+    let text = text::decode(&bytes).map_err(|e| Fault(e.in_file(&name).to_string()))?;
+    Ok((name, text))
+}
+
 impl Loaded {
     /// # Errors
-    /// A path does not exist or has no file that may be meant, or all files are empty.
+    /// A path does not exist or has no YAML or JSON file, or all files are empty.
     pub fn of(paths: &[PathBuf]) -> Result<Self, Fault> {
-        let (mut loaded, mut seen, mut texts) = (Self::default(), BTreeSet::new(), Vec::new());
+        let mut loaded = Self::default();
+        let mut seen = BTreeSet::new();
+        let mut texts = Vec::new();
+
         for path in paths {
             if path.as_os_str() == STDIN {
-                let name = PathBuf::from("standard input");
-                let bytes = text::read_to_limit(std::io::stdin(), text::MAX_FILE_BYTES);
-                let bytes = bytes.map_err(|e| whole(&name).fault(e))?;
-                let text = text::decode(&bytes).map_err(|e| Fault(e.in_file(&name).to_string()))?;
-                texts.push((name, text));
-                continue;
+                texts.push(read_stdin()?);
+            } else {
+                texts.extend(loaded.read_path(path, &mut seen)?);
             }
-            let is_meant = |entry: &walkdir::DirEntry| {
-                let is_yaml = ["yaml", "yml", "json"].contains(&extension(entry.path()).as_str());
-                entry.depth() == 0 || is_yaml || kustomize::is_file(entry.path())
-            };
-            let (empty_directories, files): (Vec<_>, Vec<_>) =
-                walk(path)?.into_iter().partition(|entry| entry.file_type().is_dir());
-            for directory in empty_directories {
-                let advice = "it is an empty directory, like a git submodule that is not checked out; run 'git submodule update --init', or remove it";
-                loaded
-                    .doubts
-                    .push(foreign::total_doubt(whole(directory.path()), advice.to_owned()));
-            }
+        }
 
-            let (meant, others): (Vec<_>, Vec<_>) = files.into_iter().partition(is_meant);
-            if meant.is_empty() {
-                return Err(whole(path).fault("there is no .yaml, .yml or .json file in it"));
-            }
-            let mut is_new = |path: &PathBuf| seen.insert(real(path));
-            for path in meant.into_iter().map(walkdir::DirEntry::into_path).filter(&mut is_new) {
-                match text::read_file(&path) {
-                    Ok(text) => texts.push((path, text)),
-                    Err(e) => loaded.faults.push(Fault(e.to_string())),
-                }
-            }
-            for path in others.into_iter().map(walkdir::DirEntry::into_path).filter(&mut is_new) {
-                loaded.doubts.extend(doubt_other(&path));
-            }
+        // A failed export or rendering leaves only empty files, and every cluster would match those.
+        if let Some((first, _)) = texts.first()
+            && texts.iter().all(|(_, text)| text.is_empty())
+        {
+            return Err(whole_file(first).fault("it is empty"));
         }
-        // As a failed export or rendering leaves it. Every cluster would match.
-        if let Some((first, _)) = texts.first().filter(|_| texts.iter().all(|(_, text)| text.is_empty())) {
-            return Err(whole(first).fault("it is empty"));
-        }
+
         for (path, text) in texts {
             loaded.add(&path, &text);
         }
         Ok(loaded)
     }
 
+    /// Returns the texts of the files to parse at or below `path`, and records doubts about the other files.
+    /// `seen` has the canonical paths of the files so far, so that each file is read only once.
+    fn read_path(&mut self, path: &Path, seen: &mut BTreeSet<PathBuf>) -> Result<Vec<(PathBuf, String)>, Fault> {
+        let (empty_directories, files): (Vec<_>, Vec<_>) =
+            walk(path)?.into_iter().partition(|entry| entry.file_type().is_dir());
+        for directory in empty_directories {
+            let advice = "it is an empty directory, like a git submodule that is not checked out; \
+                          run 'git submodule update --init', or remove it";
+            self.doubts
+                .push(foreign::total_doubt(whole_file(directory.path()), advice.to_owned()));
+        }
+
+        let (to_parse, others): (Vec<_>, Vec<_>) = files.into_iter().partition(should_parse);
+        if to_parse.is_empty() {
+            return Err(whole_file(path).fault("there is no .yaml, .yml or .json file in it"));
+        }
+
+        let mut is_new = |path: &PathBuf| seen.insert(canonical(path));
+        let mut texts = Vec::new();
+        for path in to_parse
+            .into_iter()
+            .map(walkdir::DirEntry::into_path)
+            .filter(&mut is_new)
+        {
+            match text::read_file(&path) {
+                Ok(text) => texts.push((path, text)),
+                Err(e) => self.faults.push(Fault(e.to_string())),
+            }
+        }
+        for path in others.into_iter().map(walkdir::DirEntry::into_path).filter(&mut is_new) {
+            self.doubts.extend(doubt_other(&path));
+        }
+        Ok(texts)
+    }
+
+    /// Parses a file, and records it as a parsed file, a fault or a doubt.
     fn add(&mut self, path: &Path, text: &str) {
         if saved::is_plan(text) {
             self.unparsed
-                .push(whole(path).fault("it is a saved plan; use --from-plan"));
+                .push(whole_file(path).fault("it is a saved plan; use --from-plan"));
             return;
         }
         if text.is_empty() {
             let advice =
                 "it is empty, which may mean that the tool that wrote it failed; write a comment in it, or remove it";
-            self.doubts.push(foreign::total_doubt(whole(path), advice.to_owned()));
+            self.doubts
+                .push(foreign::total_doubt(whole_file(path), advice.to_owned()));
         }
         if path.file_name().is_some_and(|name| name == "Chart.yaml") {
             let dir = path.parent().unwrap_or(path).display();
             let advice = format!("kt does not render Helm charts; use 'helm template {dir} | kt apply -'");
-            self.doubts.push(foreign::total_doubt(whole(path), advice));
+            self.doubts.push(foreign::total_doubt(whole_file(path), advice));
         }
+
         let fault = match parse(path, text) {
             Ok(file) => return self.files.push(file),
             Err(fault) => fault,
         };
+
+        // The file cannot be parsed. How serious that is depends on what its text suggests.
         if !foreign::kinds_in_text(text).is_empty() || kustomize::is_file(path) {
             return self.faults.push(fault);
         }
@@ -163,7 +198,7 @@ impl Loaded {
             .any(|word| lower.contains(word));
         if may_be_meant && foreign::declared_kinds(text).is_empty() {
             let advice = format!("kt cannot parse it; fix or render it, {NAME_THE_FILES}");
-            self.doubts.push(foreign::total_doubt(whole(path), advice));
+            self.doubts.push(foreign::total_doubt(whole_file(path), advice));
         }
         self.unparsed.push(fault);
     }
@@ -175,21 +210,28 @@ fn doubt_other(path: &Path) -> Option<Doubt> {
     if PROSE.contains(&extension.as_str()) || extension.ends_with('~') {
         return None;
     }
-    let inner = self::extension(Path::new(path.file_stem()?));
-    if ["enc", "gpg", "age", "asc"].contains(&extension.as_str()) && ["yaml", "yml", "json"].contains(&inner.as_str()) {
+
+    let inner_extension = self::extension(Path::new(path.file_stem()?));
+    if ["enc", "gpg", "age", "asc"].contains(&extension.as_str())
+        && ["yaml", "yml", "json"].contains(&inner_extension.as_str())
+    {
         let advice = format!("it is encrypted; decrypt it and remove it, {NAME_THE_FILES}");
-        return Some(foreign::total_doubt(whole(path), advice));
+        return Some(foreign::total_doubt(whole_file(path), advice));
     }
+
     let bytes = match text::read_bytes(path, MAX_OTHER_BYTES) {
         Err(e) if e.kind() == std::io::ErrorKind::PermissionDenied => {
-            return Some(foreign::total_doubt(whole(path), format!("it cannot be read: {e}")));
+            return Some(foreign::total_doubt(
+                whole_file(path),
+                format!("it cannot be read: {e}"),
+            ));
         }
         bytes => bytes.ok()?,
     };
     let text = text::decode(&bytes).ok().filter(|text| !saved::is_plan(text))?;
     let kinds = foreign::kinds_in_text(&text);
     (!kinds.is_empty()).then(|| Doubt {
-        place: whole(path),
+        place: whole_file(path),
         kinds,
         is_sure: false,
         advice: format!("kt reads only .yaml, .yml and .json files; render it and use 'kt apply -', {NAME_THE_FILES}"),
@@ -200,7 +242,8 @@ pub fn load(path: &Path) -> Result<File, Fault> {
     parse(path, &text::read_file(path).map_err(|e| Fault(e.to_string()))?)
 }
 
-/// Whether a text has a mark of a template. Plugins of Kafka Connect have `{{topic}}` of their own.
+/// Whether a text contains template syntax. Except in Jikkou's files, a bare `{{` does not count, because plugins of
+/// Kafka Connect use `{{topic}}` themselves.
 pub fn has_template(text: &str, is_jikkou: bool) -> bool {
     let marks: &[&str] = if is_jikkou {
         &["{{", "{%"]
@@ -222,8 +265,8 @@ pub fn template_fault(place: &Place) -> Fault {
 }
 
 pub fn parse_json(path: &Path, text: &str) -> Result<File, Fault> {
-    // YAML would accept more, and explain less.
-    text::json::check(text).map_err(|e| whole(path).fault(e))?;
+    // The text is checked as JSON first, because the YAML parser accepts more and has less helpful errors.
+    text::json::check(text).map_err(|e| whole_file(path).fault(e))?;
 
     let file: Arc<Path> = path.into();
     Ok((file.clone(), yaml::parse(&file, text)?))
@@ -235,7 +278,7 @@ pub fn parse(path: &Path, text: &str) -> Result<File, Fault> {
     }
 
     let file: Arc<Path> = path.into();
-    // Jikkou's files name their own directory like this, which is where kt looks first.
+    // Jikkou's files refer to their own directory like this. kt resolves relative paths there first.
     let text = text.replace("{{ resource.directoryPath }}", ".");
     let first_line_that = |has: &dyn Fn(&str) -> bool| {
         let mut lines = (1..).zip(text.lines());
@@ -245,7 +288,8 @@ pub fn parse(path: &Path, text: &str) -> Result<File, Fault> {
             line,
         })
     };
-    // YAML takes these for a part of a key or value.
+
+    // YAML treats non-ASCII whitespace as a part of a key or value, not as indentation.
     let is_oddly_indented = |content: &str| {
         let is_indentation = |c: &char| c.is_whitespace() || *c == '-' || text::is_invisible(*c);
         content.chars().take_while(is_indentation).any(|c| !c.is_ascii())
@@ -254,6 +298,7 @@ pub fn parse(path: &Path, text: &str) -> Result<File, Fault> {
     if let Some(place) = first_line_that(&is_oddly_indented) {
         return Err(place.fault(odd));
     }
+
     let is_jikkou = text.contains("jikkou.io");
     match yaml::parse(&file, &text) {
         Ok(documents) => Ok((file, documents)),

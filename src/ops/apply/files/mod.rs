@@ -1,4 +1,12 @@
-//! Gives each document to the reader of its format, and notes what no reader has understood.
+//! Reads the files of `kt apply` into one [`DesiredState`].
+//!
+//! **A file that is not understood does not count as empty.** If it may define resources, it is recorded as a doubt,
+//! and nothing of those kinds is then deleted. Read the modules in this order:
+//!
+//! 1. `load` finds and parses the files, and `yaml` is the parsed tree, in which each value knows its line.
+//! 2. This file splits lists into documents, selects one cluster, and passes each document to the reader of its format.
+//! 3. `strimzi`, `jikkou`, `topicctl` and `connectors` are the readers. They share `common` and `placeholders`.
+//! 4. `foreign` and `kustomize` decide whether something that no reader accepts is a doubt.
 
 mod common;
 mod connectors;
@@ -24,32 +32,32 @@ pub use connectors::pasted_connector;
 use load::Loaded;
 use yaml::Node;
 
-/// Stands in for the kind of a document that has none, and is about something else.
+/// The kind of a document that declares none, and has no known format.
 const UNKNOWN: &str = "unknown";
 const KUSTOMIZATION: &str = "Kustomization";
-/// The kinds that others refer to.
+/// The kinds of documents that are only read when another document refers to them.
 const REFERRED: [&str; 3] = ["Secret", "ConfigMap", "KafkaPrincipalRole"];
 
 /// How the files are read.
 #[derive(Clone, Debug, Default)]
 pub struct Reading {
-    /// If the files name several clusters, the one whose documents count.
+    /// The Kafka cluster whose documents are applied, if the files name several.
     pub cluster: Option<String>,
-    /// The same for the Connect clusters of Strimzi's connectors.
+    /// The Connect cluster whose Strimzi connectors are applied, if the files name several.
     pub connect_cluster: Option<String>,
     /// A directory with a file `SECRET/KEY` for each password, as Kubernetes mounts them.
     pub secrets: Option<PathBuf>,
 }
 
-/// A resource, which may be an item of a list.
+/// One resource in a file: a YAML document, or an item of a list.
 #[derive(Clone, Copy, Debug)]
 struct Document<'a> {
-    /// `kafka.strimzi.io`. Empty for Kubernetes' own kinds and for topicctl.
+    /// The API group, such as `kafka.strimzi.io`. Empty for Kubernetes' own kinds and for topicctl.
     group: &'a str,
     /// Empty for topicctl.
     kind: &'a str,
     node: Node<'a>,
-    /// The annotations of Jikkou's list that it is in.
+    /// The annotations of the Jikkou list that contains this document.
     inherited: Option<Node<'a>>,
 }
 
@@ -59,15 +67,20 @@ impl<'a> Document<'a> {
     }
 
     fn annotation(self, key: &'a str) -> Node<'a> {
-        let own = self.node.get("metadata").get("annotations").get(key);
-        own.given().or(self.inherited.map(|list| list.get(key))).unwrap_or(own)
+        let annotation = self.node.get("metadata").get("annotations").get(key);
+        match self.inherited {
+            Some(inherited) if annotation.given().is_none() => inherited.get(key),
+            _ => annotation,
+        }
     }
 
-    /// Refuses a document that is still a template. Braces may be meant in JSON, in a schema, and in remarks.
+    /// Rejects a document that is still a template. JSON files and free-form metadata are not checked, and schemas only
+    /// at their start, because braces are legitimate there.
     fn check_rendered(self) -> Result<(), Fault> {
         if load::is_json(&self.node.place().file) {
             return Ok(());
         }
+
         let metadata = self.node.get("metadata");
         let parts = match self.kind {
             "" | connectors::REST => vec![
@@ -81,6 +94,7 @@ impl<'a> Document<'a> {
                 self.node.get("spec"),
             ],
         };
+
         let is_jikkou = self.group.ends_with("jikkou.io");
         let is_template = |node: &Node<'_>| {
             let is_schema = self.kind == "SchemaRegistrySubject" && node.name() == "schema";
@@ -107,9 +121,14 @@ impl<'a> Document<'a> {
     }
 
     fn connect_cluster(self) -> Option<&'a str> {
-        self.strimzi_cluster().filter(|_| self.kind == connectors::STRIMZI)
+        if self.kind == connectors::STRIMZI {
+            self.strimzi_cluster()
+        } else {
+            None
+        }
     }
 
+    /// The name of the Kafka cluster that the document is for, if it names one.
     fn cluster(self) -> Option<&'a str> {
         match self.kind {
             "" if topicctl::is_cluster(self.node) => self.node.get("meta").get("name").text().ok(),
@@ -135,7 +154,7 @@ impl<'a> Named<'a> {
         named
     }
 
-    /// Two of a name do no harm until somebody refers to them.
+    /// Looks up a document. Duplicate names are a fault only here, when a document refers to them.
     fn get(&self, kind: &'a str, name: &'a str) -> Result<Option<Node<'a>>, Fault> {
         match self.0.get(&(kind, name)).map(Vec::as_slice) {
             Some([first, second, ..]) => Err(second.fault(format!("this {kind} is also in {}", first.place()))),
@@ -155,60 +174,75 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<DesiredState, Vec<Fa
         doubts,
         mut unparsed,
     } = Loaded::of(paths).map_err(|fault| vec![fault])?;
+
     let mut documents = Vec::new();
-    for (file, all) in &files {
-        let roots = all.iter().filter_map(|document| Node::root(file, document).given());
-        faults.extend(roots.filter_map(|root| flatten(root, None, &mut documents).err()));
+    for (file, roots) in &files {
+        for root in roots.iter().filter_map(|root| Node::root(file, root).given()) {
+            faults.extend(flatten(root, None, &mut documents).err());
+        }
     }
-    let mut wanted = DesiredState::default();
-    wanted.reach.doubts = doubts;
-    let names: Vec<&Path> = files.iter().map(|(file, _)| &**file).collect();
-    faults.extend(kustomize::check(&documents, &names, &mut wanted));
+
+    let mut desired = DesiredState::default();
+    desired.reach.doubts = doubts;
+
+    let file_paths: Vec<&Path> = files.iter().map(|(file, _)| &**file).collect();
+    faults.extend(kustomize::check(&documents, &file_paths, &mut desired));
     if !faults.is_empty() && documents.iter().any(|document| document.kind == KUSTOMIZATION) {
-        // Its patches would be taken for second definitions.
+        // Reading on would report the kustomization's patches as duplicate definitions.
         return Err(faults);
     }
+
     faults.extend(connectors::choose_cluster(&mut documents, reading).err());
     faults.extend(choose_cluster(&mut documents, reading.cluster.as_deref()).err());
-    let (named, mut clusters) = (Named::among(&documents), topicctl::Clusters::among(&documents));
-    let (mut skipped, mut has_any) = (BTreeSet::new(), false);
+
+    let named = Named::among(&documents);
+    let mut clusters = topicctl::Clusters::among(&documents);
+    let mut skipped_kinds = BTreeSet::new();
+    let mut has_known_document = false;
+
     for document in documents {
         let Some(format) = Format::of(document) else {
-            wanted.reach.doubts.extend(foreign::doubt(document));
+            desired.reach.doubts.extend(foreign::doubt(document));
             match document.kind {
                 UNKNOWN => unparsed.push(document.node.fault(NEEDS_KIND)),
                 kind if REFERRED.contains(&kind) => {}
-                kind => drop(skipped.insert(kind)),
+                kind => {
+                    skipped_kinds.insert(kind);
+                }
             }
             continue;
         };
-        has_any = true;
-        wanted.reach.kinds.extend(foreign::kind_of(document.kind));
+
+        has_known_document = true;
+        desired.reach.kinds.extend(foreign::kind_of(document.kind));
         let read = document.check_rendered().and_then(|()| match format {
-            Format::Topicctl => topicctl::read(document.node, &mut clusters, &mut wanted),
-            Format::Connector => connectors::read(document, &mut wanted),
-            Format::Strimzi => strimzi::read(document, &named, reading, &mut wanted),
-            Format::Jikkou => jikkou::read(document, &named, &mut wanted),
-            Format::Alien => Err(document.node.get("apiVersion").fault(format!(
+            Format::Topicctl => topicctl::read(document.node, &mut clusters, &mut desired),
+            Format::Connector => connectors::read(document, &mut desired),
+            Format::Strimzi => strimzi::read(document, &named, reading, &mut desired),
+            Format::Jikkou => jikkou::read(document, &named, &mut desired),
+            Format::OtherTool => Err(document.node.get("apiVersion").fault(format!(
                 "kt reads the {} of kafka.strimzi.io and kafka.jikkou.io, not that of '{}'",
                 document.kind, document.group
             ))),
         });
         faults.extend(read.err());
     }
-    if !has_any && faults.is_empty() {
-        // Then these must be what the user means.
-        faults.extend(wanted.reach.doubts.iter().map(|doubt| Fault(doubt.to_string())));
+
+    if !has_known_document && faults.is_empty() {
+        // No document was recognized, so the user must have meant the files that were not understood.
+        faults.extend(desired.reach.doubts.iter().map(|doubt| Fault(doubt.to_string())));
         faults.extend(unparsed);
     }
-    if !skipped.is_empty() {
-        let kinds = Vec::from_iter(skipped).join(", ");
-        wanted
+    if !skipped_kinds.is_empty() {
+        let kinds = skipped_kinds.into_iter().collect::<Vec<_>>().join(", ");
+        desired
             .notes
             .push(format!("skipped, because kt does not apply them: {kinds}"));
     }
-    wanted.notes.extend(wanted.reach.doubts.iter().map(ToString::to_string));
-    if faults.is_empty() { Ok(wanted) } else { Err(faults) }
+    desired
+        .notes
+        .extend(desired.reach.doubts.iter().map(ToString::to_string));
+    if faults.is_empty() { Ok(desired) } else { Err(faults) }
 }
 
 #[derive(Clone, Copy)]
@@ -217,8 +251,8 @@ enum Format {
     Connector,
     Strimzi,
     Jikkou,
-    /// Another tool's, with the name of one of Strimzi's kinds.
-    Alien,
+    /// A resource of another tool that uses the name of one of Strimzi's kinds.
+    OtherTool,
 }
 
 impl Format {
@@ -229,7 +263,7 @@ impl Format {
             ("kafka.strimzi.io", connectors::STRIMZI) | ("", connectors::REST) => Some(Self::Connector),
             ("kafka.strimzi.io", kind) if !strimzi::OTHER_KINDS.contains(&kind) => Some(Self::Strimzi),
             (group, _) if group.ends_with("jikkou.io") => Some(Self::Jikkou),
-            (_, "KafkaTopic" | "KafkaUser" | connectors::STRIMZI) => Some(Self::Alien),
+            (_, "KafkaTopic" | "KafkaUser" | connectors::STRIMZI) => Some(Self::OtherTool),
             _ => None,
         }
     }
@@ -237,18 +271,20 @@ impl Format {
 
 const NEEDS_KIND: &str = "it needs apiVersion and kind, as for Strimzi and Jikkou, or meta, as for topicctl";
 
-/// Adds a document, or the items of a list.
-fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, all: &mut Vec<Document<'a>>) -> Result<(), Fault> {
+/// Determines the group and kind of a node, and adds it to `documents`. For a list, adds its items instead. `list` is
+/// the list that contains `node`, and supplies the defaults for both.
+fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, documents: &mut Vec<Document<'a>>) -> Result<(), Fault> {
     let version = node.get("apiVersion").text().ok();
     let group = version.map(|version| version.split_once('/').map_or("", |(group, _)| group));
     let group = group.or(list.map(|list| list.group));
-    let of_items = list.and_then(|list| list.kind.strip_suffix("List"));
+    let item_kind = list.and_then(|list| list.kind.strip_suffix("List"));
     let kind = node
         .get("kind")
         .text()
         .ok()
-        .or(of_items)
+        .or(item_kind)
         .filter(|kind| !kind.is_empty());
+
     let is_our_group = group.is_some_and(|group| group == "kafka.strimzi.io" || group.ends_with("jikkou.io"));
     let is_ours = is_our_group || kind.and_then(foreign::kind_of).is_some();
     let is_topicctl =
@@ -261,33 +297,39 @@ fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, all: &mut Vec<Documen
         _ if is_ours || node.get("spec").get("partitions").given().is_some() => return Err(node.fault(NEEDS_KIND)),
         _ => ("", UNKNOWN),
     };
-    let of_list = list.filter(|list| list.group.ends_with("jikkou.io"));
+
+    let jikkou_list = list.filter(|list| list.group.ends_with("jikkou.io"));
     let document = Document {
         group,
         kind,
         node,
-        inherited: of_list.map(|list| list.node.get("metadata").get("annotations")),
+        inherited: jikkou_list.map(|list| list.node.get("metadata").get("annotations")),
     };
-    if !(kind.ends_with("List") && (is_ours || kind == "List" || node.get("items").is_list())) {
+
+    let is_list = kind.ends_with("List") && (is_ours || kind == "List" || node.get("items").is_list());
+    if !is_list {
         if is_ours {
+            // This fails unless the document is a map.
             node.entries()?;
         }
-        all.push(document);
+        documents.push(document);
         return Ok(());
     }
+
     let items = node
         .only(&["apiVersion", "kind", "metadata", "items"])?
         .get("items")
         .items()?;
     items
         .into_iter()
-        .try_for_each(|item| flatten(item, Some(document), all))
+        .try_for_each(|item| flatten(item, Some(document), documents))
 }
 
-/// Files for several clusters must not end up in one.
+/// Keeps the documents of the `chosen` cluster, and those that name none. Fails if the files are for several clusters
+/// and none is chosen, because they must not all be applied to one.
 fn choose_cluster(documents: &mut Vec<Document<'_>>, chosen: Option<&str>) -> Result<(), Fault> {
     let named: BTreeSet<&str> = documents.iter().filter_map(|document| document.cluster()).collect();
-    let names = Vec::from_iter(named.iter().copied()).join(", ");
+    let names = named.iter().copied().collect::<Vec<_>>().join(", ");
     match chosen {
         Some(name) if !named.contains(name) => {
             Err(Fault(format!("no file is for cluster '{name}'; they name: {names}")))
@@ -296,7 +338,11 @@ fn choose_cluster(documents: &mut Vec<Document<'_>>, chosen: Option<&str>) -> Re
             "the files are for several clusters ({names}); choose one with --cluster"
         ))),
         _ => {
-            documents.retain(|document| chosen.zip(document.cluster()).is_none_or(|(chosen, own)| chosen == own));
+            documents.retain(|document| {
+                chosen
+                    .zip(document.cluster())
+                    .is_none_or(|(chosen, cluster)| chosen == cluster)
+            });
             Ok(())
         }
     }

@@ -1,4 +1,6 @@
-//! Text that stands for something else: a variable, a reference to a vault, or a secret that is still encrypted.
+//! Detects values that have not been filled in: variables, references to a vault, and secrets that are still encrypted.
+//!
+//! Applying such a file would create a topic called `${NAME}`, or set a password to its own ciphertext.
 
 use std::sync::LazyLock;
 
@@ -6,23 +8,24 @@ use fancy_regex::Regex;
 
 use super::super::{Fault, Place};
 
-/// Which text is looked at. The freer it is, the more in it may be meant as it is.
+/// The kind of value that is checked. Each variant is checked for all patterns of the earlier ones, and some more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Text {
-    /// From a file of its own, as Kubernetes mounts it.
+    /// A password from a file of its own, as Kubernetes mounts it.
     MountedSecret,
-    /// Kafka Connect and its plugins have `${file:...}` and `${topic}` of their own.
+    /// A value in a connector's config, where `${file:...}` and `${topic}` are legitimate.
     ConnectorSetting,
     Name,
     Password,
 }
 
+/// One syntax of placeholders.
 struct Form {
     pattern: Regex,
-    /// It counts for this text and for those after it.
+    /// The pattern applies to this kind of value, and to the later variants.
     from: Text,
     remedy: Remedy,
-    /// Whether a message may repeat it.
+    /// Whether a message may quote the match. It does so only for a [`Text::Name`], because other values may be secret.
     is_shown: bool,
 }
 
@@ -51,25 +54,36 @@ const VARIABLE: Remedy = Remedy {
 pub struct Placeholder {
     /// What it is, and what to do: `still encrypted; decrypt the file first`.
     pub what: String,
-    /// A command that does it, in quotes.
+    /// A command that fills the placeholder in, in quotes.
     pub example: &'static str,
 }
 
 impl Placeholder {
-    /// Says that the setting `name` has this in place of its value.
+    /// Returns the fault for the setting `name`, whose value is this placeholder.
     pub fn fault(&self, place: &Place, name: &str) -> Fault {
         place.fault_with_example(format!("{name} is {}", self.what), self.example)
     }
 }
 
 static FORMS: LazyLock<Vec<Form>> = LazyLock::new(|| {
-    #[rustfmt::skip] // one per line
+    // For example `ENC[AES256_GCM,...]` or `$ANSIBLE_VAULT;...`.
+    let ciphertext =
+        r"ENC\[[A-Z][A-Za-z0-9_]*,|^ENC\(.*\)$|^\$ANSIBLE_VAULT;|^\{cipher\}|^-----BEGIN (PGP MESSAGE|AGE ENC)";
+    // For example `<path:secret#key>` or `ref+vault://...`.
+    let vault_reference = r"<path:[^>]*>|^ref\+[a-z0-9]+://|^>*(vault|bao):[^#\s]+#|^op://";
+    // `${NAME}` in upper case, with an optional default.
+    let env_variable = r"\$\{[A-Z_][A-Z0-9_]*(:?[-=?][^}]*)?\}";
+    // `${name}`, `$(name)`, `$NAME`, `{{name}}` or `#{name}#`.
+    let any_variable = r"\$\{[^}]+\}|\$\([A-Za-z_][\w.]*\)|^\$[A-Z_][A-Z0-9_]+$|\{\{.*\}\}|#\{\w+\}#";
+    // `<password>`, `__PASSWORD__` or `%PASSWORD%`.
+    let dummy_password = r"^<[\w .|-]+>$|^__[A-Z][A-Z0-9_]*__$|^%[A-Z_]+%$";
+
     let forms = [
-        (r"ENC\[[A-Z][A-Za-z0-9_]*,|^ENC\(.*\)$|^\$ANSIBLE_VAULT;|^\{cipher\}|^-----BEGIN (PGP MESSAGE|AGE ENC)", Text::MountedSecret, ENCRYPTED, false),
-        (r"<path:[^>]*>|^ref\+[a-z0-9]+://|^>*(vault|bao):[^#\s]+#|^op://", Text::MountedSecret, VAULT, false),
-        (r"\$\{[A-Z_][A-Z0-9_]*(:?[-=?][^}]*)?\}", Text::ConnectorSetting, VARIABLE, true),
-        (r"\$\{[^}]+\}|\$\([A-Za-z_][\w.]*\)|^\$[A-Z_][A-Z0-9_]+$|\{\{.*\}\}|#\{\w+\}#", Text::Name, VARIABLE, true),
-        (r"^<[\w .|-]+>$|^__[A-Z][A-Z0-9_]*__$|^%[A-Z_]+%$", Text::Password, VARIABLE, false),
+        (ciphertext, Text::MountedSecret, ENCRYPTED, false),
+        (vault_reference, Text::MountedSecret, VAULT, false),
+        (env_variable, Text::ConnectorSetting, VARIABLE, true),
+        (any_variable, Text::Name, VARIABLE, true),
+        (dummy_password, Text::Password, VARIABLE, false),
     ];
     let form = |(pattern, from, remedy, is_shown)| {
         let pattern = Regex::new(pattern).ok()?;
@@ -83,7 +97,7 @@ static FORMS: LazyLock<Vec<Form>> = LazyLock::new(|| {
     forms.into_iter().filter_map(form).collect()
 });
 
-/// Returns `None` if the text is a value.
+/// Returns the placeholder in a text, or `None` if the text is a real value.
 pub fn find(text: &str, kind: Text) -> Option<Placeholder> {
     let found = |form: &Form| {
         let found = form.pattern.find(text.trim()).ok()??;

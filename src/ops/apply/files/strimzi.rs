@@ -1,4 +1,6 @@
-//! Strimzi's `KafkaTopic` and `KafkaUser`.
+//! Reads Strimzi's `KafkaTopic` and `KafkaUser` resources.
+
+use std::path::Path;
 
 use base64::Engine;
 use kt_client::admin::{QuotaEntity, ScramMechanism};
@@ -11,7 +13,7 @@ use super::yaml::Node;
 use super::{Document, Named, Reading};
 use crate::plan::topics::Definition;
 
-/// They describe what runs in Kubernetes.
+/// Strimzi's other kinds. They describe what runs in Kubernetes, so `kt` skips them.
 pub const OTHER_KINDS: [&str; 7] = [
     "Kafka",
     "KafkaNodePool",
@@ -26,7 +28,7 @@ pub fn read<'a>(
     document: Document<'a>,
     named: &Named<'a>,
     reading: &Reading,
-    wanted: &mut DesiredState,
+    desired: &mut DesiredState,
 ) -> Result<(), Fault> {
     let node = document.node.only(RESOURCE)?;
     let is_unmanaged = document
@@ -34,34 +36,36 @@ pub fn read<'a>(
         .text()
         .is_ok_and(|text| text == "false")
         || document.annotation("strimzi.io/pause-reconciliation").is_true();
-    if !node
-        .get("kind")
-        .given()
-        .map_or(Ok(document.kind == "KafkaTopic"), |kind| {
-            kind.choice(&[("KafkaTopic", true), ("KafkaUser", false)])
-        })?
-    {
-        return user(document, is_unmanaged, named, reading, wanted);
+
+    // An item of a list may omit its kind.
+    let is_topic = match node.get("kind").given() {
+        Some(kind) => kind.choice(&[("KafkaTopic", true), ("KafkaUser", false)])?,
+        None => document.kind == "KafkaTopic",
+    };
+    if !is_topic {
+        return user(document, is_unmanaged, named, reading, desired);
     }
+
     let spec = node
         .get("spec")
         .only(&["topicName", "partitions", "replicas", "config"])?;
     let name = spec.get("topicName").given().unwrap_or(document.name());
     if is_unmanaged {
-        wanted.unmanaged_topics.insert(common::filled_in(name)?.to_owned());
+        desired.unmanaged_topics.insert(common::filled_in(name)?.to_owned());
         return Ok(());
     }
+
     let definition = Definition {
         partitions: spec.get("partitions").number(1)?,
         replication_factor: spec.get("replicas").number(1)?,
         replicas: Vec::new(),
         configs: common::configs(spec.get("config"))?,
     };
-    common::add_topic(name, definition, wanted)
+    common::add_topic(name, definition, desired)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Login {
+enum Authentication {
     Tls,
     Scram,
 }
@@ -71,7 +75,7 @@ fn user<'a>(
     is_unmanaged: bool,
     named: &Named<'a>,
     reading: &Reading,
-    wanted: &mut DesiredState,
+    desired: &mut DesiredState,
 ) -> Result<(), Fault> {
     let spec = document
         .node
@@ -80,60 +84,65 @@ fn user<'a>(
     let authentication = spec
         .get("authentication")
         .only(&["type", "password", "validityDays", "renewalDays"])?;
-    let logins = [
-        ("tls", Login::Tls),
-        ("tls-external", Login::Tls),
-        ("scram-sha-512", Login::Scram),
+    let methods = [
+        ("tls", Authentication::Tls),
+        ("tls-external", Authentication::Tls),
+        ("scram-sha-512", Authentication::Scram),
     ];
-    let login = authentication
+    let method = authentication
         .given()
-        .map(|node| node.get("type").choice(&logins))
+        .map(|node| node.get("type").choice(&methods))
         .transpose()?;
+
+    // The principal of a TLS user is the subject of its certificate.
     let name = common::name(document.name())?;
-    let user = if login == Some(Login::Tls) {
+    let user = if method == Some(Authentication::Tls) {
         format!("CN={name}")
     } else {
         name.to_owned()
     };
     if is_unmanaged {
-        wanted.unmanaged_users.insert(user);
+        desired.unmanaged_users.insert(user);
         return Ok(());
     }
-    wanted.reach.whole_users.insert(user.clone());
-    wanted.reach.strimzi_users.insert(user.clone());
-    if login == Some(Login::Scram) {
+    desired.reach.whole_users.insert(user.clone());
+    desired.reach.strimzi_users.insert(user.clone());
+
+    if method == Some(Authentication::Scram) {
         let mechanism = ScramMechanism::Sha512;
         let password = password(name, authentication.get("password"), named, reading)?;
-        let (key, credential) = (
-            (user.clone(), mechanism.name()),
-            Credential {
-                mechanism,
-                iterations: 4096,
-                password,
-            },
-        );
+        let key = (user.clone(), mechanism.name());
+        let credential = Credential {
+            mechanism,
+            iterations: 4096,
+            password,
+        };
         define(
-            &mut wanted.credentials,
+            &mut desired.credentials,
             &format!("user {user}"),
             key,
             authentication.place(),
             credential,
         )?;
     }
+
     if let Some(quotas) = spec.get("quotas").given() {
         common::add_quotas(
             quotas,
             &QUOTAS,
             QuotaEntity(vec![("user".to_owned(), Some(user.clone()))]),
-            wanted,
+            desired,
         )?;
     }
-    let authorization = spec.get("authorization").only(&["type", "acls"])?;
-    authorization
-        .get("type")
-        .given()
-        .map(|node| node.choice(&[("simple", ())]))
-        .transpose()?;
+
+    add_acls(spec.get("authorization"), &user, desired)
+}
+
+fn add_acls(authorization: Node<'_>, user: &str, desired: &mut DesiredState) -> Result<(), Fault> {
+    authorization.only(&["type", "acls"])?;
+    if let Some(authorization_type) = authorization.get("type").given() {
+        authorization_type.choice(&[("simple", ())])?;
+    }
     for acl in authorization.get("acls").items()? {
         acl.only(&["resource", "operation", "operations", "host", "type"])?;
         let resource = acl.get("resource").only(&["type", "name", "patternType"])?;
@@ -150,12 +159,15 @@ fn user<'a>(
                 .chain(acl.get("operation").given())
                 .collect(),
         };
-        rule.add(&format!("User:{user}"), wanted)?;
+        rule.add(&format!("User:{user}"), desired)?;
     }
     Ok(())
 }
 
-/// The password, or how to give it. Without a reference, it is where Strimzi puts those that it makes up.
+/// Finds a user's password: in a `Secret` among the files, or else in the directory of mounted secrets. Without a
+/// `secretKeyRef`, the secret has the user's name, like the secrets that Strimzi generates.
+///
+/// The inner error is advice on how to supply the password. It matters only if the password has to be set.
 fn password<'a>(
     user: &'a str,
     node: Node<'a>,
@@ -171,6 +183,7 @@ fn password<'a>(
         Some(_) => (reference.get("name").text()?, reference.get("key").text()?),
         None => (user, "password"),
     };
+
     let in_files = match named.get("Secret", secret)? {
         Some(found) => in_secret(found, key)?,
         None => None,
@@ -178,40 +191,45 @@ fn password<'a>(
     if let Some(Ok(password)) = in_files {
         return Ok(Ok(password));
     }
+
+    // Neither name may lead out of the directory.
     let is_plain = |name: &str| !name.contains(['/', '\\']) && name != "..";
-    let file = reading
-        .secrets
-        .as_ref()
-        .filter(|_| is_plain(secret) && is_plain(key))
-        .map(|dir| dir.join(secret).join(key));
-    Ok(match file {
-        Some(file) => match kt_formats::text::read_settings(&file) {
-            Ok(text) => common::password(
-                text.strip_suffix('\n').unwrap_or(&text),
-                file.display(),
-                Text::MountedSecret,
-            ),
-            Err(e) => Err(format!("{}: {e}", file.display())),
-        },
-        None => {
-            let how = in_files.and_then(Result::err);
-            let how = how.unwrap_or_else(|| format!("add a Secret '{secret}' with the key '{key}'"));
-            Err(format!("{how}, or use --secrets DIR with a file DIR/{secret}/{key}"))
-        }
-    })
+    if let Some(dir) = &reading.secrets
+        && is_plain(secret)
+        && is_plain(key)
+    {
+        return Ok(mounted_password(&dir.join(secret).join(key)));
+    }
+
+    let how = match in_files {
+        Some(Err(advice)) => advice,
+        _ => format!("add a Secret '{secret}' with the key '{key}'"),
+    };
+    Ok(Err(format!(
+        "{how}, or use --secrets DIR with a file DIR/{secret}/{key}"
+    )))
 }
 
-/// The password in a `Secret`, or what is there instead. `None` if it lacks the key.
+fn mounted_password(file: &Path) -> Result<String, String> {
+    let text = kt_formats::text::read_settings(file).map_err(|e| format!("{}: {e}", file.display()))?;
+
+    let password = text.strip_suffix('\n').unwrap_or(&text);
+    common::password(password, file.display(), Text::MountedSecret)
+}
+
+/// Reads a password from a `Secret`. Returns `None` if the key is missing, and an inner error for a placeholder.
 fn in_secret<'a>(secret: Node<'a>, key: &'a str) -> Result<Option<Result<String, String>>, Fault> {
     if let Some(plain) = secret.get("stringData").get(key).given() {
         return Ok(Some(common::password(plain.text()?, plain.place(), Text::Password)));
     }
+
     let Some(encoded) = secret.get("data").get(key).given() else {
         return Ok(None);
     };
     if let Err(what) = common::password(encoded.text()?, encoded.place(), Text::Password) {
         return Ok(Some(Err(what)));
     }
+
     let bytes = base64::engine::general_purpose::STANDARD.decode(encoded.text()?.trim());
     match bytes.ok().and_then(|bytes| String::from_utf8(bytes).ok()) {
         Some(text) => Ok(Some(common::password(&text, encoded.place(), Text::Password))),

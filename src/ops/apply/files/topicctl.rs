@@ -1,6 +1,6 @@
-//! topicctl's topics and ACLs, and the check that they belong to their `cluster.yaml`.
+//! Reads topicctl's topics and ACLs, and checks that they match their `cluster.yaml`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 
 use super::super::desired_state::DesiredState;
@@ -11,6 +11,7 @@ use super::load::load;
 use super::yaml::Node;
 use crate::plan::topics::Definition;
 
+/// What a `cluster.yaml` says about its cluster.
 #[derive(Clone, Debug)]
 struct Cluster {
     place: Place,
@@ -30,10 +31,12 @@ impl Cluster {
     }
 }
 
+/// Finds the cluster file of each topic or ACL file.
 #[derive(Debug)]
 pub struct Clusters {
+    /// The first cluster file among the files that were read. It is the fallback.
     given: Option<Cluster>,
-    /// By the path at which topicctl would look.
+    /// A cache of the cluster files at `../cluster.yaml`, where topicctl looks for them.
     found: HashMap<PathBuf, Option<Cluster>>,
 }
 
@@ -65,11 +68,13 @@ impl Clusters {
     }
 }
 
-pub fn read(node: Node<'_>, clusters: &mut Clusters, wanted: &mut DesiredState) -> Result<(), Fault> {
-    let (meta, spec) = (node.only(&["meta", "spec"])?.get("meta"), node.get("spec"));
+pub fn read(node: Node<'_>, clusters: &mut Clusters, desired: &mut DesiredState) -> Result<(), Fault> {
+    let meta = node.only(&["meta", "spec"])?.get("meta");
+    let spec = node.get("spec");
     if is_cluster(node) {
         return Ok(());
     }
+
     meta.only(&[
         "name",
         "cluster",
@@ -79,32 +84,32 @@ pub fn read(node: Node<'_>, clusters: &mut Clusters, wanted: &mut DesiredState) 
         "labels",
         "consumers",
     ])?;
+
     if let Some(cluster) = clusters.of(node)? {
         for (key, expected) in ["cluster", "environment", "region"].into_iter().zip(&cluster.meta) {
-            let own = meta.get(key).optional_text()?.unwrap_or_default();
-            if own != expected {
+            let actual = meta.get(key).optional_text()?.unwrap_or_default();
+            if actual != expected {
                 return Err(meta.get(key).fault(format!(
-                    "{key} is '{own}', but '{expected}' in {}",
+                    "{key} is '{actual}', but '{expected}' in {}",
                     cluster.place.file.display()
                 )));
             }
         }
         if let Some(id) = &cluster.id {
-            wanted.cluster_id = Some((cluster.place.clone(), id.clone()));
+            desired.cluster_id = Some((cluster.place.clone(), id.clone()));
         }
     }
-    match spec.get("acls").given() {
-        Some(_) => spec
-            .only(&["acls"])?
-            .get("acls")
-            .items()?
-            .into_iter()
-            .try_for_each(|acl| add_acl(acl, wanted)),
-        None => topic(meta.get("name"), spec, wanted),
+
+    if spec.get("acls").given().is_none() {
+        return topic(meta.get("name"), spec, desired);
     }
+    for acl in spec.only(&["acls"])?.get("acls").items()? {
+        add_acl(acl, desired)?;
+    }
+    Ok(())
 }
 
-fn topic(name: Node<'_>, spec: Node<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
+fn topic(name: Node<'_>, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
     spec.only(&[
         "partitions",
         "replicationFactor",
@@ -113,65 +118,73 @@ fn topic(name: Node<'_>, spec: Node<'_>, wanted: &mut DesiredState) -> Result<()
         "placement",
         "migration",
     ])?;
-    let required = |key| spec.fault(format!("{key} is missing"));
-    let mut definition = Definition {
-        partitions: Some(
-            spec.get("partitions")
-                .number(1)?
-                .ok_or_else(|| required("partitions"))?,
-        ),
-        replication_factor: Some(
-            spec.get("replicationFactor")
-                .number(1)?
-                .ok_or_else(|| required("replicationFactor"))?,
-        ),
-        replicas: Vec::new(),
-        configs: common::configs(spec.get("settings"))?,
-    };
-    let minutes = spec.get("retentionMinutes");
-    if let Some(ms) = minutes.number(0_i32)?.filter(|n| *n > 0).map(|n| i64::from(n) * 60_000)
-        && definition
-            .configs
-            .insert("retention.ms".to_owned(), ms.to_string())
-            .is_some()
-    {
-        return Err(minutes.fault("retention.ms is in the settings, too; keep one of them"));
-    }
+
+    let missing = |key| spec.fault(format!("{key} is missing"));
+    let partitions: i32 = spec.get("partitions").number(1)?.ok_or_else(|| missing("partitions"))?;
+    let factor: i16 = spec
+        .get("replicationFactor")
+        .number(1)?
+        .ok_or_else(|| missing("replicationFactor"))?;
+    let configs = topic_configs(spec)?;
+
     let placement =
         spec.get("placement")
             .only(&["strategy", "picker", "staticAssignments", "staticRackAssignments"])?;
-    for brokers in placement.get("staticAssignments").items()? {
-        let ids = brokers.items()?.into_iter().filter_map(|id| id.number(0).transpose());
-        definition.replicas.push(ids.collect::<Result<_, _>>()?);
-    }
-    let fits = |count: usize, wanted: Option<i64>| i64::try_from(count).ok() == wanted;
-    let is_whole = fits(definition.replicas.len(), definition.partitions.map(i64::from))
-        && definition
-            .replicas
-            .iter()
-            .all(|ids| fits(ids.len(), definition.replication_factor.map(i64::from)));
-    if !definition.replicas.is_empty() && !is_whole {
-        return Err(placement
-            .get("staticAssignments")
-            .fault("it needs a list for each partition, and a broker for each replica"));
-    }
+    let definition = Definition {
+        partitions: Some(partitions),
+        replication_factor: Some(factor),
+        replicas: static_assignments(placement.get("staticAssignments"), partitions, factor)?,
+        configs,
+    };
+
     match placement.get("strategy").optional_text()? {
         None | Some("any") => {}
-        Some("static") => wanted.notes.push(format!(
+        Some("static") => desired.notes.push(format!(
             "{}: kt follows it only when it creates the topic",
             placement.place()
         )),
-        Some(other) => wanted.notes.push(format!(
+        Some(other) => desired.notes.push(format!(
             "{}: kt ignores '{other}', and lets Kafka place the replicas",
             placement.place()
         )),
     }
-    // topicctl warns of the configs that a file lacks, and leaves them.
-    wanted.reach.partial_topics.insert(name.text()?.to_owned());
-    common::add_topic(name, definition, wanted)
+
+    // topicctl only warns about the configs that a file lacks, and does not reset them.
+    desired.reach.partial_topics.insert(name.text()?.to_owned());
+    common::add_topic(name, definition, desired)
 }
 
-fn add_acl(acl: Node<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
+/// Reads `settings`, and adds `retentionMinutes` as `retention.ms`.
+fn topic_configs(spec: Node<'_>) -> Result<BTreeMap<String, String>, Fault> {
+    let mut configs = common::configs(spec.get("settings"))?;
+
+    let retention = spec.get("retentionMinutes");
+    if let Some(minutes @ 1..) = retention.number(0_i32)? {
+        if configs.contains_key("retention.ms") {
+            return Err(retention.fault("retention.ms is in the settings, too; keep one of them"));
+        }
+        configs.insert("retention.ms".to_owned(), (i64::from(minutes) * 60_000).to_string());
+    }
+    Ok(configs)
+}
+
+/// Reads the brokers of each partition. The list must be either empty or complete.
+fn static_assignments(node: Node<'_>, partitions: i32, factor: i16) -> Result<Vec<Vec<i32>>, Fault> {
+    let mut replicas: Vec<Vec<i32>> = Vec::new();
+    for brokers in node.items()? {
+        let ids = brokers.items()?.into_iter().filter_map(|id| id.number(0).transpose());
+        replicas.push(ids.collect::<Result<_, _>>()?);
+    }
+
+    let is_complete = i32::try_from(replicas.len()) == Ok(partitions)
+        && replicas.iter().all(|ids| i16::try_from(ids.len()) == Ok(factor));
+    if !replicas.is_empty() && !is_complete {
+        return Err(node.fault("it needs a list for each partition, and a broker for each replica"));
+    }
+    Ok(replicas)
+}
+
+fn add_acl(acl: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
     let resource = acl.only(&["resource", "operations"])?.get("resource");
     resource.only(&["type", "name", "patternType", "principal", "host", "permission"])?;
     let rule = Rule {
@@ -182,5 +195,5 @@ fn add_acl(acl: Node<'_>, wanted: &mut DesiredState) -> Result<(), Fault> {
         permission: resource.get("permission"),
         operations: acl.get("operations").items()?,
     };
-    rule.add(common::principal(resource.get("principal"))?, wanted)
+    rule.add(common::principal(resource.get("principal"))?, desired)
 }

@@ -1,4 +1,7 @@
-//! YAML as a tree in which every value knows its line, so that each fault can name it.
+//! A YAML tree in which every value knows its file and line, so that each fault can point to it.
+//!
+//! [`Node::get`] never fails: a missing key yields a null node with that name. So lookups can be chained, and the final
+//! accessor, such as [`Node::text`], reports what is missing.
 
 use std::fmt;
 use std::path::Path;
@@ -25,7 +28,7 @@ pub fn parse(file: &Arc<Path>, text: &str) -> Result<Vec<Spanned<Yaml>>, Fault> 
     let options = serde_saphyr::options! {
         // A snippet may show a password.
         with_snippet: false,
-        // `no` and `007` are names.
+        // `no` and `007` must stay strings, because they may be names.
         strict_booleans: true,
         leading_zero_numbers_as_strings: true,
         // The size of the file is limited already. The limits of depth and aliases stay.
@@ -50,7 +53,7 @@ pub fn parse(file: &Arc<Path>, text: &str) -> Result<Vec<Spanned<Yaml>>, Fault> 
     })
 }
 
-/// A value, or the lack of one.
+/// A value in a file, or a missing value, with its position.
 #[derive(Clone, Copy, Debug)]
 pub struct Node<'a> {
     file: &'a Arc<Path>,
@@ -85,7 +88,7 @@ impl<'a> Node<'a> {
         self.place().fault(what)
     }
 
-    /// `None` if it is missing or empty.
+    /// Returns the node, or `None` if its value is missing or null.
     pub fn given(self) -> Option<Self> {
         (!matches!(self.value, Yaml::Null)).then_some(self)
     }
@@ -98,29 +101,30 @@ impl<'a> Node<'a> {
         matches!(self.value, Yaml::List(_))
     }
 
-    /// Itself and every value in it.
+    /// Returns this node and all nodes within it, in the order of the file.
     pub fn descendants(self) -> Vec<Self> {
-        let (mut all, mut open) = (Vec::new(), vec![self]);
-        while let Some(node) = open.pop() {
+        let mut nodes = Vec::new();
+        let mut stack = vec![self];
+        while let Some(node) = stack.pop() {
             let inner = match node.value {
                 Yaml::Map(_) => node.entries(),
                 Yaml::List(_) => node.items(),
                 _ => Ok(Vec::new()),
             };
-            open.extend(inner.unwrap_or_default().into_iter().rev());
-            all.push(node);
+            stack.extend(inner.unwrap_or_default().into_iter().rev());
+            nodes.push(node);
         }
-        all
+        nodes
     }
 
-    fn is_not(self, expected: &str) -> Fault {
+    fn type_fault(self, expected: &str) -> Fault {
         match self.value {
             Yaml::Null => self.fault(format!("{} is missing", self.name)),
             _ => self.fault(format!("{} must be {expected}", self.name)),
         }
     }
 
-    /// Nothing counts as no entries.
+    /// Returns the entries of a map. A missing value counts as an empty map.
     pub fn entries(self) -> Result<Vec<Self>, Fault> {
         let entry = |(key, value): &'a (Spanned<String>, Spanned<Yaml>)| Self {
             line: key.referenced.line(),
@@ -131,11 +135,11 @@ impl<'a> Node<'a> {
         match self.value {
             Yaml::Null => Ok(Vec::new()),
             Yaml::Map(entries) => Ok(entries.iter().map(entry).collect()),
-            _ => Err(self.is_not("keys with values; check the indentation")),
+            _ => Err(self.type_fault("keys with values; check the indentation")),
         }
     }
 
-    /// Nothing counts as no items.
+    /// Returns the items of a list. A missing value counts as an empty list.
     pub fn items(self) -> Result<Vec<Self>, Fault> {
         let item = |item: &'a Spanned<Yaml>| Self {
             line: item.referenced.line(),
@@ -145,10 +149,11 @@ impl<'a> Node<'a> {
         match self.value {
             Yaml::Null => Ok(Vec::new()),
             Yaml::List(items) => Ok(items.iter().map(item).collect()),
-            _ => Err(self.is_not("a list")),
+            _ => Err(self.type_fault("a list")),
         }
     }
 
+    /// Returns the value of a key. If the key is missing, or this is not a map, returns a null node.
     pub fn get(self, key: &'a str) -> Self {
         let found = self
             .entries()
@@ -162,7 +167,7 @@ impl<'a> Node<'a> {
         })
     }
 
-    /// Refuses all other keys, because a misspelled one would be left out in silence.
+    /// Fails if the map has any other key, so that a misspelled key is not silently ignored.
     pub fn only(self, keys: &[&str]) -> Result<Self, Fault> {
         match self.entries()?.into_iter().find(|entry| !keys.contains(&entry.name)) {
             Some(other) => Err(other.fault(format!(
@@ -178,7 +183,7 @@ impl<'a> Node<'a> {
     pub fn text(self) -> Result<&'a str, Fault> {
         match self.value {
             Yaml::Text(text) | Yaml::Word(text) => Ok(text),
-            _ => Err(self.is_not("text; put it in quotes")),
+            _ => Err(self.type_fault("text; put it in quotes")),
         }
     }
 
@@ -204,7 +209,7 @@ impl<'a> Node<'a> {
             _ => self
                 .text()
                 .map(str::to_owned)
-                .map_err(|_| self.is_not("a number, text or a list")),
+                .map_err(|_| self.type_fault("a number, text or a list")),
         }
     }
 
@@ -216,23 +221,22 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// A number from `least` on, if there is any value.
+    /// Parses a number that must be at least `least`. Returns `None` if the value is missing.
     pub fn number<T: std::str::FromStr + PartialOrd + fmt::Display>(self, least: T) -> Result<Option<T>, Fault> {
         let parse = |node: Self| match node.setting().ok().and_then(|text| text.trim().parse().ok()) {
             Some(number) if number >= least => Ok(number),
-            _ => Err(node.is_not(&format!("a number of at least {least}, without a unit"))),
+            _ => Err(node.type_fault(&format!("a number of at least {least}, without a unit"))),
         };
         self.given().map(parse).transpose()
     }
 
-    /// The choice that it names, whatever its case and its `_` or `-`.
+    /// Returns the choice that the value names, ignoring case, `_` and `-`.
     pub fn choice<T: Copy>(self, choices: &[(&str, T)]) -> Result<T, Fault> {
-        let (text, plain) = (self.text()?, |name: &str| {
-            name.replace(['_', '-'], "").to_ascii_lowercase()
-        });
-        let found = choices.iter().find(|(name, _)| plain(name) == plain(text));
+        let text = self.text()?;
+        let normalized = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
+        let found = choices.iter().find(|(name, _)| normalized(name) == normalized(text));
         found.map(|(_, choice)| *choice).ok_or_else(|| {
-            let names = Vec::from_iter(choices.iter().map(|(name, _)| *name));
+            let names: Vec<_> = choices.iter().map(|(name, _)| *name).collect();
             self.fault(format!(
                 "{} cannot be '{}'; {}",
                 self.name,
@@ -243,6 +247,7 @@ impl<'a> Node<'a> {
     }
 }
 
+/// Suggests the known word that is closest to a misspelled one, or else lists all known words.
 pub fn hint(word: &str, known: &[&str]) -> String {
     let distance = |other: &&&str| strsim::damerau_levenshtein(&word.to_lowercase(), &other.to_lowercase());
     match known

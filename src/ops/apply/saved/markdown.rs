@@ -1,4 +1,6 @@
-//! A plan for a pull request. Names stand only in blocks of code, where they cannot be links, mentions or HTML.
+//! Renders a saved plan as Markdown, for a pull request.
+//!
+//! Names from the files or the cluster appear only in code blocks, where they cannot become links, mentions or HTML.
 
 use kt_formats::printable;
 
@@ -9,7 +11,7 @@ use crate::words::count;
 pub const TITLE: &str = "## Plan of `kt apply`";
 const BEFORE_JSON: &str = "<details><summary>For <code>kt apply --from-plan</code></summary>";
 
-/// A block of code whose fence nothing in it can close.
+/// Renders a code block. Its fence is longer than any run of backticks inside, so that the content cannot close it.
 fn block(language: &str, lines: &[String]) -> String {
     let text = lines.join("\n");
     let longest = text.split(|c| c != '`').map(str::len).max().unwrap_or(0);
@@ -18,42 +20,48 @@ fn block(language: &str, lines: &[String]) -> String {
 }
 
 fn section(heading: &str, lines: impl IntoIterator<Item = String>) -> String {
-    let lines = Vec::from_iter(lines.into_iter().map(|line| printable::text(&line).replace('\r', "")));
-    match lines.is_empty() {
-        true => String::new(),
-        false => format!("### {heading}\n\n{}", block("text", &lines)),
+    let lines: Vec<_> = lines
+        .into_iter()
+        .map(|line| printable::text(&line).replace('\r', ""))
+        .collect();
+    if lines.is_empty() {
+        return String::new();
     }
+
+    format!("### {heading}\n\n{}", block("text", &lines))
 }
 
 pub fn write(plan: &SavedPlan) -> Result<String, serde_json::Error> {
-    let with = |action| {
+    let count_action = |action| {
         plan.changes
             .iter()
             .filter(|edit| wording::action(edit).0 == action)
             .count()
     };
+
     let mut text = format!("{TITLE}\n\n");
     if plan.changes.is_empty() {
         text += "**No changes.**\n\n";
     } else {
-        let (all, [new, changed, deleted]) = (
-            count(plan.changes.len(), "change"),
-            ["create", "change", "delete"].map(with),
-        );
-        text += &format!("**{all}:** {new} to create, {changed} to change, {deleted} to delete.\n\n");
+        let total = count(plan.changes.len(), "change");
+        let [new, changed, deleted] = ["create", "change", "delete"].map(count_action);
+        text += &format!("**{total}:** {new} to create, {changed} to change, {deleted} to delete.\n\n");
         text += &block("diff", &plan.summary);
     }
+
     text += &section("Records that are deleted", plan.losses.iter().map(ToString::to_string));
     text += &section(
         "What `kt undo` cannot bring back",
         plan.changes.iter().filter_map(Edit::destroys),
     );
+
     let schema = |step: &serde_json::Value| {
         let text = step["action"]["register"]["text"].as_str()?;
         Some(format!("{}:\n{text}", step["subject"].as_str()?))
     };
     text += &section("Schemas", plan.schemas.iter().filter_map(schema));
     text += &section("Notes", plan.notes.iter().cloned());
+
     let id = plan
         .cluster
         .as_ref()
@@ -67,18 +75,19 @@ pub fn write(plan: &SavedPlan) -> Result<String, serde_json::Error> {
             .chain(registry)
             .chain([format!("as of {}", plan.time)]),
     );
+
     let json = block("json", &[serde_json::to_string(plan)?]);
     Ok(format!("{text}{BEFORE_JSON}\n\n{json}</details>\n"))
 }
 
-/// The plan at the end of its Markdown.
+/// Returns the JSON at the end of a plan's Markdown. It is the line before the closing fence and `</details>`.
 pub fn json_in(text: &str) -> Option<&str> {
     let mut last_first = text.lines().rev().filter(|line| !line.trim().is_empty());
     let is_closed = last_first.next()?.trim() == "</details>";
     last_first.nth(1).filter(|_| is_closed)
 }
 
-/// Editors and git change the ends of lines.
+/// Compares two texts without trailing whitespace, because editors and git change line endings.
 pub fn says_the_same(a: &str, b: &str) -> bool {
     a.trim()
         .lines()

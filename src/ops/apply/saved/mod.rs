@@ -1,4 +1,9 @@
-//! A plan as a file: what a reviewer reads, and exactly what is applied later. It has no secrets.
+//! A [`SavedPlan`] is a plan as a file, for review now and `kt apply --from-plan` later.
+//!
+//! What is applied must be exactly what was reviewed. The file holds only edits, and no secrets. They are planned again
+//! against the cluster, and must come out the same. A file whose summary no longer matches its edits is refused.
+//!
+//! The file is JSON, or Markdown with that JSON at its end, which `markdown` writes.
 
 mod markdown;
 
@@ -14,7 +19,7 @@ use crate::identity::Identity;
 use crate::plan::losses::Loss;
 use crate::plan::{Edit, Resource, State, stale, wording};
 
-/// The version of the format. Its field also tells a plan from other files.
+/// The version of the format. Its field also distinguishes a plan from other files.
 const VERSION: u32 = 1;
 const VERSION_FIELD: &str = "\"kt_plan\":";
 
@@ -37,7 +42,7 @@ pub struct SavedPlan {
     pub schemas: Vec<Value>,
 }
 
-/// Where the secrets are found again.
+/// The files and options that the plan was made from. Secrets are read from there again when it is applied.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Sources {
@@ -54,13 +59,13 @@ pub(super) fn is_plan(text: &str) -> bool {
     first_field.is_some_and(|field| field.starts_with(VERSION_FIELD)) || start.starts_with(markdown::TITLE)
 }
 
-/// Whether a path asks for Markdown.
+/// Whether a path has the extension of a Markdown file.
 fn is_markdown(path: &Path) -> bool {
     let extension = path.extension().unwrap_or_default();
     extension.eq_ignore_ascii_case("md") || extension.eq_ignore_ascii_case("markdown")
 }
 
-/// Whether an edit takes a value that no plan holds.
+/// Whether an edit sets a secret, whose value a saved plan does not contain.
 pub fn needs_secret(edit: &Edit) -> bool {
     let is_connector = matches!(edit.thing, Resource::Connector { .. });
     edit.after == State::Secret || (is_connector && edit.after.to_string().contains(HIDDEN))
@@ -77,19 +82,20 @@ impl SavedPlan {
         }
     }
 
-    /// The text for a file: Markdown if its name asks for that, and else JSON.
+    /// Renders the plan for a file: as Markdown if the path has such an extension, and otherwise as JSON.
     ///
     /// # Errors
     /// A path in it is no Unicode.
     pub fn text_for(&self, path: &Path) -> Result<String, serde_json::Error> {
-        match is_markdown(path) {
-            true => markdown::write(self),
-            false => Ok(serde_json::to_string_pretty(self)? + "\n"),
+        if is_markdown(path) {
+            markdown::write(self)
+        } else {
+            Ok(serde_json::to_string_pretty(self)? + "\n")
         }
     }
 
     /// # Errors
-    /// The file cannot be read, is no plan or one of a later release, or says in words something else than it would do.
+    /// The file cannot be read, is not a plan, is from a later release, or its summary does not match its edits.
     pub fn read(path: &Path) -> Result<Self, Fault> {
         let text = kt_formats::text::read_file(path).map_err(|e| Fault(e.to_string()))?;
         Self::parse(&text).map_err(|why| Fault(format!("{}: {why}", path.display())))
@@ -97,60 +103,70 @@ impl SavedPlan {
 
     fn parse(text: &str) -> Result<Self, String> {
         const EDITED: &str = "it was edited, and no longer says what it would do; make a new plan";
+
         let embedded = markdown::json_in(text);
         let json = embedded.unwrap_or(text);
         if !json.contains(VERSION_FIELD) {
             return Err("it is not a plan, or it is truncated; 'kt apply PATH --plan FILE' writes one".to_owned());
         }
+
         let damaged = |e: serde_json::Error| format!("it is damaged ({e}); make a new plan");
         let json: Value = serde_json::from_str(json).map_err(damaged)?;
         if json["kt_plan"] != VERSION {
             return Err(format!("it has format {}; use the kt that wrote it", json["kt_plan"]));
         }
         let plan = Self::deserialize(&json).map_err(damaged)?;
-        let is_as_worded = plan.summary.iter().cloned().eq(plan.changes.iter().map(wording::line));
-        let is_as_shown = || markdown::write(&plan).is_ok_and(|own| markdown::says_the_same(&own, text));
-        match is_as_worded && (embedded.is_none() || is_as_shown()) {
-            true => Ok(plan),
-            false => Err(EDITED.to_owned()),
+
+        // A reviewer reads the summary or the Markdown, so both must still describe the edits.
+        let summary_matches = plan.summary.iter().cloned().eq(plan.changes.iter().map(wording::line));
+        let markdown_matches = || markdown::write(&plan).is_ok_and(|rendered| markdown::says_the_same(&rendered, text));
+        if summary_matches && (embedded.is_none() || markdown_matches()) {
+            Ok(plan)
+        } else {
+            Err(EDITED.to_owned())
         }
     }
 
-    /// Says where a cluster is another one, or a topic of the changes is. `now` has the topics of [`SavedPlan::cluster`].
+    /// Returns sentences if the cluster, or a topic that the plan changes, is not the one that the plan was made for.
+    /// `now` must have the topics of [`SavedPlan::cluster`].
     pub fn other_identities(&self, now: &Identity) -> Vec<String> {
         let Some(seen) = &self.cluster else { return Vec::new() };
-        let mut all = seen.differences(now, &stale::topics_of(&self.changes));
-        if all.is_empty() {
-            all.extend(seen.kinship(now).doubt().map(str::to_owned));
+        let mut differences = seen.differences(now, &stale::topics_of(&self.changes));
+        if differences.is_empty() {
+            differences.extend(seen.kinship(now).doubt().map(str::to_owned));
         }
-        all
+        differences
     }
 
-    /// Says where these edits, planned just now, are not exactly those of the plan.
+    /// Returns a sentence for each difference between the saved edits and `now`, the edits as they were just planned
+    /// again.
     pub fn differences(&self, now: &[Edit]) -> Vec<String> {
-        let mut open: HashMap<&Resource, Vec<&Edit>> = HashMap::new();
+        // A resource can have several edits. They are stored in reverse, so that `pop` matches them up in order.
+        let mut unmatched: HashMap<&Resource, Vec<&Edit>> = HashMap::new();
         for edit in now.iter().rev() {
-            open.entry(&edit.thing).or_default().push(edit);
+            unmatched.entry(&edit.thing).or_default().push(edit);
         }
-        let mut all = Vec::new();
+
+        let mut differences = Vec::new();
         for Edit { thing, before, after } in &self.changes {
-            match open.get_mut(thing).and_then(Vec::pop) {
+            match unmatched.get_mut(thing).and_then(Vec::pop) {
                 _ if matches!(thing, Resource::Records { .. }) => {}
-                None => all.push(format!("{thing} is gone, or no longer {before}")),
+                None => differences.push(format!("{thing} is gone, or no longer {before}")),
                 Some(now) if now.before != *before && !now.before.equals(before) => {
-                    all.push(format!("{thing} was {before}, but is {} now", now.before));
+                    differences.push(format!("{thing} was {before}, but is {} now", now.before));
                 }
                 Some(now) if now.after != *after => {
-                    all.push(format!("{thing} would become {}, not {after}", now.after))
+                    differences.push(format!("{thing} would become {}, not {after}", now.after))
                 }
                 Some(_) => {}
             }
         }
-        let more = now
+
+        let additional = now
             .iter()
-            .filter(|edit| edit.is_change() && open[&edit.thing].contains(edit));
-        all.extend(more.map(|edit| format!("{} would change, too", edit.thing)));
-        all
+            .filter(|edit| edit.is_change() && unmatched[&edit.thing].contains(edit));
+        differences.extend(additional.map(|edit| format!("{} would change, too", edit.thing)));
+        differences
     }
 }
 

@@ -1,4 +1,12 @@
-//! What a plan destroys: how many records, and which groups have not read them yet.
+//! Predicts which records a plan destroys, and which consumer groups have not read them yet.
+//!
+//! [`of`] works in three steps:
+//!
+//! 1. `risk` classifies each edit by what it can destroy.
+//! 2. Each risk becomes a `Threat` to a topic. For config changes, `settings` computes the topic's effective configs
+//!    before and after, and `retention` finds the records that brokers will then remove.
+//! 3. Each threat is measured against the topic's offsets and its groups, and becomes a [`Loss`], which `wording`
+//!    prints.
 
 mod retention;
 mod risk;
@@ -16,7 +24,7 @@ use self::risk::Risk;
 use super::{Edit, Resource};
 use crate::lag::{self, PartitionLag, Report};
 
-/// With a shorter retention, even the newest records are as good as gone. It is often a number of seconds.
+/// With a retention below this, even the newest records are deleted soon. Such a value is often meant as seconds.
 pub const IMMINENT_MS: i64 = 3_600_000;
 
 /// The records that one topic loses. Saved plans store it.
@@ -24,11 +32,11 @@ pub const IMMINENT_MS: i64 = 3_600_000;
 pub struct Loss {
     /// Empty if the cause is [`Cause::Unknown`] for no particular topic.
     pub topic: String,
-    /// Counted by their offsets. `None` if a broker did not report them.
+    /// The number of lost records, counted by offsets. `None` if a broker did not report the offsets.
     pub records: Option<i64>,
     /// The groups that have offsets in the topic, or are assigned a part of it.
     pub readers: Vec<String>,
-    /// Whether there are certainly no others.
+    /// Whether `readers` is known to be complete.
     pub are_readers_known: bool,
     #[serde(default, skip_serializing_if = "Cause::is_deletion")]
     pub cause: Cause,
@@ -52,7 +60,7 @@ pub enum Cause {
     Compaction,
     /// A compacted topic gets more partitions.
     MovedKeys,
-    /// With the reason.
+    /// The effect cannot be predicted, for this reason.
     Unknown(String),
 }
 
@@ -66,7 +74,8 @@ impl Cause {
 struct Threat {
     topic: String,
     cause: Cause,
-    /// By partition, the first offset that is safe, if it is known. Without this map, no record is safe.
+    /// For each affected partition, the first offset that survives, or `None` if that is unknown. Partitions that are
+    /// not in the map lose nothing. Without a map, all records are threatened.
     safe_from: Option<BTreeMap<i32, Option<i64>>>,
 }
 
@@ -79,14 +88,19 @@ impl Threat {
         }
     }
 
+    /// The threatened offsets of a partition. `None` if they are unknown.
     fn offsets(&self, number: i32, partition: &lag::Partition) -> Option<std::ops::Range<i64>> {
-        match self.safe_from.as_ref().map(|by_partition| by_partition.get(&number)) {
-            None => Some(partition.start?..partition.end?),
-            Some(Some(safe_from)) => Some(partition.start?..partition.end?.min((*safe_from)?)),
-            Some(None) => Some(0..0),
-        }
+        let Some(by_partition) = &self.safe_from else {
+            return Some(partition.start?..partition.end?);
+        };
+        let Some(&safe_from) = by_partition.get(&number) else {
+            return Some(0..0);
+        };
+
+        Some(partition.start?..partition.end?.min(safe_from?))
     }
 
+    /// Counts the threatened records. `None` if the count is unknown for any partition.
     fn records(&self, report: &Report) -> Option<i64> {
         let partitions = (0..).zip(&report.topic(&self.topic)?.partitions);
         partitions
@@ -95,6 +109,7 @@ impl Threat {
             .sum()
     }
 
+    /// Whether a group has yet to consume any threatened record. `rows` are its partitions of this topic, in order.
     fn is_unread(&self, report: &Report, rows: &[PartitionLag]) -> bool {
         let partitions = report
             .topic(&self.topic)
@@ -116,16 +131,19 @@ impl Threat {
             loss.records = self.records(report);
             loss.are_readers_known = report.knows_all_groups();
 
+            // With such a short retention, the remaining records expire soon, too. From here on, all count as
+            // threatened.
             if matches!(self.cause, Cause::RetentionMs(..IMMINENT_MS)) {
                 self.safe_from = None;
                 let newer = self
                     .records(report)
                     .zip(loss.records)
-                    .map(|(all, expired)| all - expired);
+                    .map(|(total, expired)| total - expired);
                 loss.soon_after = newer.filter(|newer| *newer > 0);
             }
 
             for group in &report.groups {
+                // A group's partitions are sorted by topic.
                 let start = group
                     .partitions
                     .partition_point(|row| *row.partition.topic < *self.topic);
@@ -160,7 +178,7 @@ pub(super) fn may_destroy_indirectly(edit: &Edit) -> bool {
     }
 }
 
-/// The losses that these edits cause. Only reads.
+/// Returns the losses that these edits would cause. Changes nothing.
 #[boxed]
 pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
     let mut threats = Vec::new();
@@ -176,9 +194,13 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
                 topic,
                 partition,
                 offset,
-            } => drop(truncated.entry(topic).or_default().insert(partition, offset)),
+            } => {
+                truncated.entry(topic).or_default().insert(partition, offset);
+            }
             Risk::Cleanup(edit) => cleanup_edits.push(edit),
-            Risk::MorePartitions(topic) => drop(grown.insert(topic)),
+            Risk::MorePartitions(topic) => {
+                grown.insert(topic);
+            }
             Risk::Unknown(reason) => {
                 threats.push(Threat::to_all("", Cause::Unknown(format!("{}: {reason}", edit.thing))))
             }
@@ -214,36 +236,39 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
         .collect()
 }
 
-/// Looks again at the losses that somebody has agreed to, and returns their [`differences`].
+/// Computes the losses again, and returns their [`differences`] from those that the user has agreed to.
 #[boxed]
 pub async fn grown_since(admin: &Admin, edits: &[Edit], agreed: &[Loss]) -> Vec<String> {
-    match agreed.is_empty() {
-        true => Vec::new(),
-        false => differences(agreed, &of(admin, edits).await),
+    if agreed.is_empty() {
+        return Vec::new();
     }
+    differences(agreed, &of(admin, edits).await)
 }
 
-/// Says where more is at stake than somebody has agreed to: a topic that was empty has records, or it has a new reader.
+/// Describes where more is at stake `now` than the user agreed to `then`: an empty topic has got records, or a topic
+/// has a new consumer group.
 pub fn differences(then: &[Loss], now: &[Loss]) -> Vec<String> {
     let agreed: BTreeMap<&str, &Loss> = then.iter().map(|loss| (loss.topic.as_str(), loss)).collect();
-    let mut all = Vec::new();
+    let mut differences = Vec::new();
     for now in now {
         let topic = &now.topic;
         let Some(then) = agreed.get(topic.as_str()) else {
             continue;
         };
+
         if then.records == Some(0) && now.records != Some(0) {
             let has = if now.records.is_some() { "has" } else { "may have" };
-            all.push(format!("topic {topic} was empty, but {has} records now"));
+            differences.push(format!("topic {topic} was empty, but {has} records now"));
         }
-        let new: Vec<_> = now
+
+        let new_readers: Vec<_> = now
             .readers
             .iter()
             .filter(|group| !then.readers.contains(group))
             .collect();
-        if then.are_readers_known && !new.is_empty() {
-            all.push(format!("topic {topic} is now read by {}", list("group", &new)));
+        if then.are_readers_known && !new_readers.is_empty() {
+            differences.push(format!("topic {topic} is now read by {}", list("group", &new_readers)));
         }
     }
-    all
+    differences
 }

@@ -1,4 +1,7 @@
-//! The records that brokers will remove by themselves after a change: by retention or by compaction.
+//! Finds the records that brokers will remove after a config change, by retention or by compaction.
+//!
+//! [`threats`] finds the topics whose cleanup becomes stricter. [`narrow`] then limits each threat to the affected
+//! offsets.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -17,14 +20,15 @@ use super::{Cause, IMMINENT_MS, Threat};
 use crate::lag::Report;
 use crate::plan::State;
 
-/// The configs of a topic take about 10 kB with their synonyms.
+/// The number of topics per DescribeConfigs request. The configs of a topic take about 10 kB with their synonyms.
 const TOPICS_AT_ONCE: usize = 500;
 const WITH_SYNONYMS: DescribeConfigsOptions = DescribeConfigsOptions {
     include_synonyms: true,
     include_documentation: false,
 };
 
-/// `grown` are the topics that get more partitions.
+/// Returns a threat for each way in which a topic's cleanup becomes stricter. `grown` are the topics that get more
+/// partitions.
 pub(super) async fn threats(admin: &Admin, edits: &[CleanupEdit<'_>], grown: &BTreeSet<&str>) -> Vec<Threat> {
     let mut topics: BTreeSet<String> = grown.iter().map(|name| (*name).to_owned()).collect();
     topics.extend(
@@ -35,9 +39,11 @@ pub(super) async fn threats(admin: &Admin, edits: &[CleanupEdit<'_>], grown: &BT
     );
 
     let mut threats = Vec::new();
+
+    // A broker config is the default for every topic.
     if edits.iter().any(CleanupEdit::is_of_broker) {
         match admin.list_topics(false).await {
-            Ok(all) => topics.extend(all.into_iter().map(|topic| topic.name)),
+            Ok(listed) => topics.extend(listed.into_iter().map(|topic| topic.name)),
             Err(e) => threats.push(Threat::to_all("", Cause::Unknown(format!("the topics: {}", e.text())))),
         }
     }
@@ -74,7 +80,7 @@ pub(super) async fn threats(admin: &Admin, edits: &[CleanupEdit<'_>], grown: &BT
     threats
 }
 
-/// They are only needed if an edit uncovers a default.
+/// Describes a broker's configs. They are needed only if an edit deletes a config, so that a default takes effect.
 async fn broker_configs(admin: &Admin, edits: &[CleanupEdit<'_>]) -> Option<Vec<ConfigEntry>> {
     let removal = edits.iter().find(|edit| *edit.after == State::Absent)?;
 
@@ -87,12 +93,12 @@ async fn broker_configs(admin: &Admin, edits: &[CleanupEdit<'_>]) -> Option<Vec<
     admin.describe_configs(&[broker], WITH_SYNONYMS).await.pop()?.1.ok()
 }
 
-/// `None` if a value is not known.
+/// Compares a topic's settings before and after, and returns why it loses records. `None` if a needed value is unknown.
 fn causes(settings: &Settings<'_>, gets_partitions: bool) -> Option<Vec<Cause>> {
     let policy_before = settings.before(&POLICY)?;
     let policy_after = settings.after(&POLICY)?;
 
-    // A negative limit is no limit, and the cluster refuses one that is no number.
+    // A negative value means no limit. A value that is not a number is harmless too, because the cluster rejects it.
     let limit = |text: String| text.trim().parse().ok().filter(|limit| *limit >= 0).unwrap_or(i64::MAX);
     let is_lowered = |key: &Key| Some(limit(settings.after(key)?) < limit(settings.before(key)?));
     let mut causes = Vec::new();
@@ -116,7 +122,7 @@ fn causes(settings: &Settings<'_>, gets_partitions: bool) -> Option<Vec<Cause>> 
     }
 
     if policy_after.contains("compact") {
-        // Brokers before 2.3 do not have this config.
+        // Brokers before Kafka 2.3 do not have this config, so an unknown value counts as unchanged.
         let is_hastened = is_lowered(&MAX_COMPACTION_LAG_MS) == Some(true);
 
         if !policy_before.contains("compact")
@@ -145,6 +151,7 @@ pub(super) async fn narrow(admin: &Admin, report: &Report, threats: &mut [Threat
                 let safe_from = partitions.map(|partition| (partition.partition, first_kept.get(&partition).copied()));
                 threat.safe_from = Some(safe_from.collect());
 
+                // No record has expired yet, but with such a short retention, all of them will soon.
                 if ms < IMMINENT_MS && threat.records(report) == Some(0) {
                     threat.safe_from = None;
                 }
@@ -169,7 +176,8 @@ fn partitions_of<'a>(report: &'a Report, topic: &str) -> impl Iterator<Item = To
         .flat_map(crate::lag::Topic::topic_partitions)
 }
 
-/// Brokers delete segments in order, so the first record that is new enough protects all later ones.
+/// Finds the first offset of each partition that the new `retention.ms` keeps, or `i64::MAX` if it keeps none. Brokers
+/// delete segments in order, so the first record that is new enough protects all later ones.
 async fn first_kept_offsets(admin: &Admin, report: &Report, threats: &[Threat]) -> HashMap<TopicPartition, i64> {
     let mut lookups = Vec::new();
     for threat in threats {
@@ -189,7 +197,7 @@ async fn first_kept_offsets(admin: &Admin, report: &Report, threats: &[Threat]) 
     offsets
 }
 
-/// Empty if no threat depends on sizes.
+/// Returns the size of each partition, or nothing if no threat depends on sizes.
 async fn sizes(admin: &Admin, threats: &[Threat]) -> HashMap<TopicPartition, i64> {
     if threats
         .iter()

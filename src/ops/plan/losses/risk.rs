@@ -1,5 +1,7 @@
-//! What each kind of change can do to records. No kind is harmless by default: a new [`Resource`] does not compile until it has
-//! an answer here, and a new kind of [`Resource::Other`] is unknown.
+//! Classifies edits by what they can do to records.
+//!
+//! No kind of edit is harmless by default. A new [`Resource`] variant does not compile until it is classified here, and
+//! a new kind of [`Resource::Other`] counts as an unknown risk.
 
 use kt_client::admin::ResourceType;
 
@@ -10,12 +12,13 @@ use crate::plan::{Edit, Resource, State};
 pub(super) enum Risk<'a> {
     Nothing,
     WholeTopic(&'a str),
+    /// The records of a partition before an offset are deleted. The offset is `None` if it is unknown.
     Before {
         topic: &'a str,
         partition: i32,
         offset: Option<i64>,
     },
-    /// It changes retention or compaction.
+    /// A retention or compaction config changes.
     Cleanup(CleanupEdit<'a>),
     MorePartitions(&'a str),
     Unknown(&'static str),
@@ -37,7 +40,7 @@ impl<'a> Risk<'a> {
                 partition: *partition,
                 offset: value(&edit.after),
             },
-            // Kafka refuses a smaller number.
+            // This is a decrease of the partition count, which Kafka rejects.
             Resource::Partitions { .. } if edit.destroys().is_none() => Self::Nothing,
             Resource::Partitions { topic } => Self::MorePartitions(topic),
             Resource::Config { resource, key } => {
@@ -54,7 +57,8 @@ impl<'a> Risk<'a> {
                     })
                 })
             }
-            // The records of a topic have their own edit, and a replica is dropped only when its successor is in sync.
+            // Deleting a topic comes with a separate `Records` edit. A reassignment drops a replica only when its
+            // successor is in sync.
             Resource::Topic { .. }
             | Resource::Replicas { .. }
             | Resource::Quota { .. }

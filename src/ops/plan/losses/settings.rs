@@ -5,10 +5,11 @@ use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, ResourceType};
 use crate::plan::State;
 use crate::plan::configs::own_source;
 
+/// The names of one cleanup config, for a topic and for a broker.
 #[derive(PartialEq, Eq)]
 pub(super) struct Key {
     pub of_topic: &'static str,
-    /// In the order of precedence. Only the first can be changed while a broker runs.
+    /// The broker configs that provide the default, in order of precedence. Only the first is dynamic.
     pub of_broker: &'static [&'static str],
 }
 
@@ -45,6 +46,7 @@ pub(super) static KEYS: [Key; 6] = [
     MAX_COMPACTION_LAG_MS,
 ];
 
+/// An edit of one of the [`KEYS`], on a topic or on a broker.
 pub(super) struct CleanupEdit<'a> {
     pub resource: &'a ConfigResource,
     pub key: &'static Key,
@@ -57,12 +59,12 @@ impl CleanupEdit<'_> {
     }
 }
 
-/// Its methods return `None` for a value that is not known.
+/// The configs of one topic, and the edits that may affect them. The methods return `None` for an unknown value.
 pub(super) struct Settings<'a> {
     pub of_topic: &'a [ConfigEntry],
-    /// With synonyms. Empty if the user is not allowed to describe brokers.
+    /// A broker's configs, with synonyms. Empty if they are not needed, or if the user may not describe brokers.
     pub of_broker: &'a [ConfigEntry],
-    /// Those of this topic, and those of brokers.
+    /// The edits of this topic's configs, and those of broker configs.
     pub edits: Vec<&'a CleanupEdit<'a>>,
 }
 
@@ -94,25 +96,27 @@ impl Settings<'_> {
         }
     }
 
+    /// The default that the topic inherits from the broker once the edits are made.
     fn inherited(&self, key: &Key) -> Option<String> {
-        let removed = match self.edit(key, true).map(|edit| (edit.after, edit.resource)) {
+        let deleted_source = match self.edit(key, true).map(|edit| (edit.after, edit.resource)) {
             Some((value @ State::Is(_), _)) => return Some(value.to_string()),
             Some((State::Secret | State::Unknown, _)) => return None,
             Some((State::Absent, resource)) => Some(own_source(resource)),
             None => None,
         };
 
-        // A topic's own synonyms lack the broker's minutes and hours.
+        // The broker's entries are searched too, because a topic's synonyms lack `log.retention.minutes` and `.hours`.
         key.of_broker.iter().find_map(|name| {
             let entries = self.of_broker.iter().chain(self.entry(key));
             let mut synonyms = entries.flat_map(|entry| &entry.synonyms);
-            let synonym = synonyms.find(|synonym| synonym.name == *name && Some(synonym.source) != removed)?;
+            let synonym = synonyms.find(|synonym| synonym.name == *name && Some(synonym.source) != deleted_source)?;
 
             in_topic_unit(name, synonym.value.as_deref()?)
         })
     }
 }
 
+/// Converts a broker's value in minutes or hours to milliseconds. Other values stay as they are.
 fn in_topic_unit(broker_key: &str, value: &str) -> Option<String> {
     let unit_ms = match broker_key.rsplit('.').next() {
         Some("minutes") => 60_000,

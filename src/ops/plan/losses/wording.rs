@@ -1,4 +1,6 @@
-//! Losses in words. A plan in Markdown has to read as it did when it was saved, so existing sentences must not change.
+//! Formats a [`Loss`] as a sentence.
+//!
+//! Existing sentences must not change, because a plan that was saved as Markdown has to render to the same text again.
 
 use std::fmt;
 
@@ -13,8 +15,8 @@ use crate::words::count;
 impl fmt::Display for Loss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let topic = &self.topic;
-        let records = match self.records.and_then(|n| usize::try_from(n).ok()) {
-            Some(n) => count(n, "record"),
+        let records = match self.records.and_then(|records| usize::try_from(records).ok()) {
+            Some(records) => count(records, "record"),
             None => "an unknown number of records".to_owned(),
         };
 

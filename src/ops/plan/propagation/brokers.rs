@@ -1,4 +1,4 @@
-//! Confirms changes to metadata, of which each broker has its own copy. All brokers are polled side by side.
+//! Confirms changes to the cluster metadata. Each broker has its own copy, so all brokers are polled concurrently.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,11 +14,12 @@ use super::{Accepted, Observation, new_topics};
 use crate::plan::confirmation::{Confirmation, Doubt, Mismatch};
 use crate::plan::{Change, Edit, Resource, State, configs, is_silence};
 
-/// A broker that hangs stays in the metadata for many seconds, so it would cost each command the whole limit. Once one
-/// broker has responded, the others have this long to do so.
+/// Once one broker has responded, the others have this long to respond. A broker that hangs stays in the metadata for
+/// many seconds, and would otherwise delay each command until the deadline.
 const SILENCE_LIMIT: Duration = Duration::from_secs(1);
 
-/// They get longer at a distance, because a new connection with TLS and SASL takes this many round trips.
+/// On a slow network, the other brokers get this many round trips instead, which a new connection with TLS and SASL
+/// takes.
 const ROUND_TRIPS_TO_CONNECT: u32 = 8;
 
 /// How long it may take to find out why no broker shows a change.
@@ -34,18 +35,18 @@ pub(super) async fn confirm<C: Change>(admin: &Admin, accepted: &Accepted<C>) ->
         Err(_) => return accepted.all_in_doubt(Doubt::Timeout),
     };
 
-    let mut watches = Vec::new();
+    let mut polls = Vec::new();
     for (id, first) in first_observations(admin, accepted, &brokers).await {
-        watches.push(async move { (id, accepted.watch(&admin.at_broker(id), first).await) });
+        polls.push(async move { (id, accepted.poll_until_shown(&admin.at_broker(id), first).await) });
     }
-    let observations = Observations::from_iter(join_all(watches).await);
+    let observations: Observations = join_all(polls).await.into_iter().collect();
 
     let changes = 0..accepted.changes.len();
     let mut confirmations: Vec<_> = changes.map(|index| combine(&brokers, &observations, index)).collect();
     let responding: BTreeSet<i32> = observations.into_keys().collect();
 
     if confirmations.iter().any(is_not_shown) {
-        // Without a diagnosis, they remain not confirmed.
+        // If the diagnosis times out, these changes remain unconfirmed.
         let diagnosis = diagnose(admin, accepted, &responding, &mut confirmations);
         let _ = timeout(DIAGNOSIS_LIMIT + admin.time_to_connect(), diagnosis).await;
     }
@@ -68,21 +69,23 @@ pub(super) async fn confirm<C: Change>(admin: &Admin, accepted: &Accepted<C>) ->
     confirmations
 }
 
-/// A new password looks like the old one.
+/// Whether the edit replaces a password. Brokers describe the old and the new one alike, so only their progress in the
+/// metadata log shows that they have the change.
 fn replaces_secret(edit: &Edit) -> bool {
     matches!(edit.thing, Resource::Credential { .. }) && edit.after == State::Secret && edit.before != State::Absent
 }
 
+/// Reads the changes once from each broker. Brokers that do not respond in time are missing from the result.
 async fn first_observations<C: Change>(admin: &Admin, accepted: &Accepted<C>, brokers: &[i32]) -> Observations {
     let started = Instant::now();
-    let mut looks = FuturesUnordered::new();
+    let mut in_flight = FuturesUnordered::new();
     for &id in brokers {
-        looks.push(async move { (id, accepted.look(&admin.at_broker(id)).await) });
+        in_flight.push(async move { (id, accepted.observe(&admin.at_broker(id)).await) });
     }
 
     let mut deadline = accepted.deadline;
     let mut observations = Observations::new();
-    while let Ok(Some((id, seen))) = timeout_at(deadline, looks.next()).await {
+    while let Ok(Some((id, seen))) = timeout_at(deadline, in_flight.next()).await {
         if seen
             .iter()
             .all(|observation| matches!(observation, Observation::Unknown(Doubt::Unreadable(e)) if is_silence(e)))
@@ -91,15 +94,15 @@ async fn first_observations<C: Change>(admin: &Admin, accepted: &Accepted<C>, br
         }
 
         if observations.is_empty() {
-            let patience = SILENCE_LIMIT.max(started.elapsed() * ROUND_TRIPS_TO_CONNECT);
-            deadline = deadline.min(Instant::now() + patience);
+            let grace_period = SILENCE_LIMIT.max(started.elapsed() * ROUND_TRIPS_TO_CONNECT);
+            deadline = deadline.min(Instant::now() + grace_period);
         }
         observations.insert(id, seen);
     }
     observations
 }
 
-/// A change holds only if every broker shows it.
+/// Combines what the brokers show of the change at index `change`. It holds only if every broker shows it.
 fn combine(brokers: &[i32], observations: &Observations, change: usize) -> Confirmation {
     let is_shown_anywhere = observations
         .values()
@@ -124,7 +127,8 @@ fn is_not_shown(confirmation: &Confirmation) -> bool {
     matches!(confirmation, Confirmation::NotConfirmed(Doubt::NotShown(_)))
 }
 
-/// Decides the changes that no broker shows, if a broker can be found that is not merely behind.
+/// Decides whether the changes that no broker shows have failed. That takes a broker that has caught up with the
+/// controller. Without one, the changes remain unconfirmed.
 async fn diagnose<C: Change>(
     admin: &Admin,
     accepted: &Accepted<C>,
@@ -132,13 +136,13 @@ async fn diagnose<C: Change>(
     confirmations: &mut [Confirmation],
 ) {
     let progress = metadata_log::wait_for_any(admin, brokers).await;
-    let witness = match progress {
+    let up_to_date_broker = match progress {
         Progress::CaughtUp(id) => admin.at_broker(id),
         Progress::NoMetadataLog => admin.once(),
         Progress::Unknown => return,
     };
 
-    for (confirmation, observation) in confirmations.iter_mut().zip(accepted.look(&witness).await) {
+    for (confirmation, observation) in confirmations.iter_mut().zip(accepted.observe(&up_to_date_broker).await) {
         let Observation::Differs(Mismatch(edits)) = observation else {
             continue;
         };
@@ -147,7 +151,7 @@ async fn diagnose<C: Change>(
             continue;
         }
 
-        *confirmation = match configs::not_in_effect(&witness, edits).await {
+        *confirmation = match configs::not_in_effect(&up_to_date_broker, edits).await {
             Ok(unmet) if unmet.is_empty() => Confirmation::Holds,
             Ok(unmet) => Confirmation::DoesNotHold(Mismatch(unmet)),
             Err(e) => Confirmation::NotConfirmed(e.into()),

@@ -1,4 +1,6 @@
-//! Waits until brokers have applied all that KRaft's metadata log has committed by now.
+//! Waits until brokers have caught up with the current high watermark of the KRaft metadata log.
+//!
+//! These functions have no timeout, so the caller must set one.
 
 use std::collections::BTreeSet;
 
@@ -11,13 +13,14 @@ use super::poll;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Progress {
+    /// The broker with this id has caught up.
     CaughtUp(i32),
     /// The cluster uses ZooKeeper, or does not offer DescribeQuorum.
     NoMetadataLog,
     Unknown,
 }
 
-/// The caller limits the time.
+/// Waits until the first of the brokers has caught up.
 #[boxed]
 pub(super) async fn wait_for_any(admin: &Admin, brokers: &BTreeSet<i32>) -> Progress {
     let high_watermark = match admin.once().describe_metadata_quorum().await {
@@ -30,7 +33,7 @@ pub(super) async fn wait_for_any(admin: &Admin, brokers: &BTreeSet<i32>) -> Prog
     waits.next().await.map_or(Progress::Unknown, Progress::CaughtUp)
 }
 
-/// Returns at once if the log cannot be described. The caller limits the time.
+/// Waits until all brokers have caught up. Returns at once if the quorum cannot be described.
 #[boxed]
 pub(super) async fn wait_for_all(admin: &Admin, brokers: &BTreeSet<i32>) {
     let Ok(quorum) = admin.once().describe_metadata_quorum().await else {
@@ -44,8 +47,10 @@ pub(super) async fn wait_for_all(admin: &Admin, brokers: &BTreeSet<i32>) {
     join_all(waits).await;
 }
 
-/// A KRaft broker reports the offset of its metadata image as the epoch of its features. The quorum only knows what a
-/// broker has fetched, and one that is creating many logs applies that much later.
+/// Waits until a broker has applied the log up to `high_watermark`, and returns its id.
+///
+/// A KRaft broker reports the offset of its metadata image as the epoch of its features. DescribeQuorum would not do:
+/// it shows only what a broker has fetched, and a broker that is creating many logs applies the records much later.
 async fn wait_for(admin: &Admin, broker: i32, high_watermark: i64) -> i32 {
     poll(admin, || async {
         let features = admin.once().describe_features(Some(broker)).await;

@@ -1,7 +1,11 @@
-//! Reads a change back until it has reached the brokers, and returns what that has shown.
+//! Reads accepted changes back until the brokers show them, and returns a [`Confirmation`] for each.
 //!
-//! The controller responds once it has committed a change. Each broker learns of it later, and Kafka has no event for
-//! that. So a broker that lacks a change proves nothing, unless it is known to have caught up with the controller.
+//! The controller responds once it has committed a change. Each broker learns of the change later, and Kafka has no
+//! event for that. So a broker that lacks a change proves nothing, unless it is known to have caught up with the
+//! controller.
+//!
+//! This file selects the changes to read back, and polls a single node. `brokers` polls all brokers and combines their
+//! results. It uses `metadata_log` to find out whether a broker has caught up, and `new_topics` to check new topics.
 
 mod brokers;
 mod metadata_log;
@@ -38,19 +42,20 @@ impl Observation {
 /// The changes that the cluster has accepted, and that can be read back.
 struct Accepted<C> {
     changes: Vec<C>,
-    /// For each change.
+    /// The edits of each change, at the same index.
     edits: Vec<Vec<Edit>>,
     /// The parts of the changes that the cluster has refused.
     refused: HashSet<Resource>,
     deadline: Instant,
 }
 
+/// Reads back the changes of a plan that the cluster has accepted in `responses`.
 pub(super) async fn confirm<C: Change>(
     admin: &Admin,
     plan: &Plan<C>,
-    answers: &[Result<C::Done, ApiError>],
+    responses: &[Result<C::Done, ApiError>],
 ) -> Confirmations {
-    let mut confirmations = vec![None; answers.len()];
+    let mut confirmations = vec![None; responses.len()];
     let mut positions = Vec::new();
     let mut accepted = Accepted {
         changes: Vec::new(),
@@ -59,11 +64,11 @@ pub(super) async fn confirm<C: Change>(
         deadline: Instant::now() + LIMIT + admin.time_to_connect(),
     };
 
-    for (index, (change, answer)) in plan.changes.iter().zip(answers).enumerate() {
-        let Ok(done) = answer else { continue };
+    for (index, (change, response)) in plan.changes.iter().zip(responses).enumerate() {
+        let Ok(done) = response else { continue };
         accepted
             .refused
-            .extend(change.refusals(done).into_iter().map(|(thing, _)| thing));
+            .extend(change.refusals(done).into_iter().map(|(resource, _)| resource));
 
         let mut edits = plan.edits_of(index);
         edits.retain(|edit| edit.is_change() && !accepted.refused.contains(&edit.thing));
@@ -80,20 +85,20 @@ pub(super) async fn confirm<C: Change>(
         return confirmations;
     }
 
-    // A client of the controllers cannot reach the brokers.
-    let found = if accepted.edits.iter().flatten().any(is_in_metadata) && !admin.uses_controllers() {
+    // A client that is connected to the controllers cannot reach the brokers.
+    let read_back = if accepted.edits.iter().flatten().any(is_in_metadata) && !admin.uses_controllers() {
         brokers::confirm(admin, &accepted).await
     } else {
         accepted.confirm_at_owner(admin).await
     };
 
-    for (index, confirmation) in positions.into_iter().zip(found) {
+    for (index, confirmation) in positions.into_iter().zip(read_back) {
         confirmations[index] = Some(confirmation);
     }
     confirmations
 }
 
-/// Whether each broker has its own copy of it.
+/// Whether the resource is part of the cluster metadata, of which each broker has its own copy.
 fn is_in_metadata(edit: &Edit) -> bool {
     match &edit.thing {
         Resource::Topic { .. }
@@ -102,7 +107,7 @@ fn is_in_metadata(edit: &Edit) -> bool {
         | Resource::Acl { .. }
         | Resource::Quota { .. }
         | Resource::Credential { .. } => true,
-        // ACLs that a filter has removed.
+        // This resource stands for all ACLs that a filter has removed.
         Resource::Other { what, .. } => what == "acl",
         _ => false,
     }
@@ -112,7 +117,8 @@ fn is_read_back(edit: &Edit) -> bool {
     match &edit.thing {
         Resource::Offset { .. } => true,
         Resource::Other { what, .. } if ["group", "offsets of group"].contains(&what.as_str()) => true,
-        // Kafka's script has `--verify` for a move. With a journal, the next command must not record an outdated state.
+        // A move is read back only if its old state was read, as it is for the journal: the next command must not
+        // journal an outdated state. Kafka's script has `--verify` instead.
         Resource::Replicas { .. } => edit.before != State::Unknown,
         _ => is_in_metadata(edit),
     }
@@ -123,7 +129,8 @@ fn is_confirmed_by_response(edit: &Edit) -> bool {
     matches!(edit.thing, Resource::Records { .. })
 }
 
-/// `edit` leads from what a node shows now to what was requested.
+/// Whether a node lacks a change. Here `edit.before` is what the node shows now, and `edit.after` is what was
+/// requested.
 fn is_unmet(edit: &Edit) -> bool {
     match (&edit.thing, &edit.before, &edit.after) {
         (Resource::Other { .. } | Resource::Records { .. }, ..) | (.., State::Unknown) => false,
@@ -133,13 +140,13 @@ fn is_unmet(edit: &Edit) -> bool {
 }
 
 impl<C: Change> Accepted<C> {
-    /// For state that only one node has, such as the offsets at a group's coordinator.
+    /// Confirms state that only one node has, such as the offsets at a group's coordinator.
     async fn confirm_at_owner(&self, admin: &Admin) -> Vec<Confirmation> {
-        let Ok(first) = timeout_at(self.deadline, self.look(admin)).await else {
+        let Ok(first) = timeout_at(self.deadline, self.observe(admin)).await else {
             return self.all_in_doubt(Doubt::Timeout);
         };
 
-        let observations = self.watch(admin, first).await.into_iter();
+        let observations = self.poll_until_shown(admin, first).await.into_iter();
         observations
             .map(|observation| match observation {
                 Observation::Shown => Confirmation::Holds,
@@ -154,14 +161,14 @@ impl<C: Change> Accepted<C> {
         vec![Confirmation::NotConfirmed(doubt); self.changes.len()]
     }
 
-    /// Polls a node until nothing differs, or until the deadline. Returns what it has shown last.
-    async fn watch(&self, admin: &Admin, mut observations: Vec<Observation>) -> Vec<Observation> {
+    /// Polls a node until it shows all changes, or until the deadline. Returns the last observations.
+    async fn poll_until_shown(&self, admin: &Admin, mut observations: Vec<Observation>) -> Vec<Observation> {
         let polling = async {
             let mut backoff = admin.backoff().for_polling();
 
             while observations.iter().any(Observation::differs) {
                 backoff.wait().await;
-                observations = self.look(admin).await;
+                observations = self.observe(admin).await;
             }
         };
 
@@ -169,11 +176,14 @@ impl<C: Change> Accepted<C> {
         observations
     }
 
-    async fn look(&self, admin: &Admin) -> Vec<Observation> {
+    async fn observe(&self, admin: &Admin) -> Vec<Observation> {
         let states = C::read(admin, &self.changes).await;
 
-        let both = self.changes.iter().zip(states);
-        both.map(|(change, state)| self.compare(change, state)).collect()
+        self.changes
+            .iter()
+            .zip(states)
+            .map(|(change, state)| self.compare(change, state))
+            .collect()
     }
 
     fn compare(&self, change: &C, state: Result<C::Present, ApiError>) -> Observation {
@@ -209,7 +219,7 @@ fn is_of_offsets(mismatch: &Mismatch) -> bool {
         .all(|edit| matches!(edit.thing, Resource::Offset { .. }))
 }
 
-/// Asks until one broker shows something that the controller has done. Returns false if it does not in time.
+/// Polls until `is_shown` returns true. Returns false if that does not happen within [`LIMIT`].
 pub(super) async fn shows_soon<F: Future<Output = bool>>(admin: &Admin, is_shown: impl Fn() -> F) -> bool {
     timeout(LIMIT, poll(admin, is_shown)).await.is_ok()
 }

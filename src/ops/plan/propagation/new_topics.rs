@@ -1,4 +1,7 @@
-//! A topic that the brokers list must also have its configs, and leaders that serve its new partitions.
+//! Checks that new topics and partitions are usable.
+//!
+//! It is not enough that the brokers list a topic. It must also have the requested configs, and its partitions must
+//! have leaders that serve requests.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +17,7 @@ use crate::plan::confirmation::{Confirmation, Doubt, Mismatch};
 use crate::plan::topics::Definition;
 use crate::plan::{Change, Edit, Resource, State};
 
-/// Withdraws the confirmations of the topics that are incomplete. `edits` has those of each change.
+/// Downgrades the confirmations of topics that are incomplete. `edits` and `confirmations` have one entry per change.
 #[boxed]
 pub(super) async fn check(
     admin: &Admin,
@@ -50,7 +53,8 @@ fn topic_with_new_partitions(edit: &Edit) -> Option<String> {
     }
 }
 
-/// Kafka stores a topic and its configs together, so a broker that lists the topic cannot be behind with its configs.
+/// Checks the configs of new topics, without polling. Kafka stores a topic and its configs together, so a broker that
+/// lists the topic has its configs, too.
 async fn check_configs(admin: &Admin, edits: &[Vec<Edit>], confirmations: &mut [Confirmation]) {
     let mut requested = Vec::new();
     let mut to_check = Vec::new();
@@ -86,8 +90,8 @@ fn requested_configs(edit: &Edit) -> Option<AlterConfigs> {
     (!change.ops.is_empty()).then_some(change)
 }
 
-/// A broker publishes its metadata before it opens the logs of its new partitions, and rejects requests for them
-/// meanwhile.
+/// Whether the reachable leaders serve their partitions, which a ListOffsets request tests. A broker publishes its
+/// metadata before it opens the logs of its new partitions, and rejects requests for them in the meantime.
 async fn have_leaders(admin: &Admin, topics: &[String], reachable: &BTreeSet<i32>) -> bool {
     let admin = admin.once();
     let is_reachable = |node: &NodeInfo| reachable.contains(&node.id);
