@@ -1,4 +1,4 @@
-//! Reads the effective configs of topics and brokers, which include those that they have by default.
+//! Reads the effective configs of topics and brokers, including the defaults.
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, ConfigEntry, ConfigResource, DescribeConfigsOptions, Items, ResourceType};
@@ -7,17 +7,17 @@ use kt_formats::wire::messages::DescribeConfigsRequest;
 use kt_formats::wire::messages::describe_configs_request::DescribeConfigsResource;
 use kt_formats::wire::protocol::StrBytes;
 
-/// The configs of all topics of a large cluster would take much memory.
+/// The number of topics per DescribeConfigs request. The configs of all topics of a large cluster take too much memory.
 pub(crate) const TOPICS_AT_ONCE: usize = 1000;
 
-/// The results are in the order of `names`.
+/// Describes all configs of these resources. The results are in the order of `names`.
 pub async fn configs(admin: &Admin, kind: ResourceType, names: &[String]) -> Vec<Result<Vec<ConfigEntry>, ApiError>> {
     let resources: Vec<_> = names.iter().map(|name| ConfigResource::new(kind, name)).collect();
 
-    let all = admin
+    let described = admin
         .describe_configs(&resources, DescribeConfigsOptions::default())
         .await;
-    all.into_iter().map(|(_, configs)| configs).collect()
+    described.into_iter().map(|(_, configs)| configs).collect()
 }
 
 pub fn setting<'a>(configs: &'a [ConfigEntry], name: &str) -> Option<&'a str> {
@@ -29,7 +29,7 @@ pub(crate) async fn min_isrs(admin: &Admin, topics: &[String]) -> Items<String, 
     topic_values(admin, topics, "min.insync.replicas").await
 }
 
-/// Reads one config of topics. It asks only for that config, so one request is enough for a large cluster.
+/// Reads one config of topics. It requests only that config, so one request is enough for a large cluster.
 pub(crate) async fn topic_values<T: std::str::FromStr>(
     admin: &Admin,
     topics: &[String],
@@ -45,10 +45,10 @@ pub(crate) async fn topic_values<T: std::str::FromStr>(
             .with_resource_name(StrBytes::from_string(topic.clone()))
             .with_configuration_keys(Some(vec![StrBytes::from_static_str(name)]))
     };
-    let make = |_| DescribeConfigsRequest::default().with_resources(topics.iter().map(resource).collect());
+    let make_request = |_| DescribeConfigsRequest::default().with_resources(topics.iter().map(resource).collect());
 
     let response = match admin
-        .request("describeConfigs", Target::Any, make, |_| Verdict::Done)
+        .request("describeConfigs", Target::Any, make_request, |_| Verdict::Done)
         .await
     {
         Ok(response) => response,

@@ -1,10 +1,10 @@
-//! How long to wait for a cluster that does not answer, and what to say about it.
+//! Limits how long a command waits for a cluster that does not respond, and tells the user why it is waiting.
 //!
-//! A [`Watch`] listens to the connection attempts of one cluster's clients. After a second without an answer, it asks
-//! the servers itself, and after two seconds it tells what they say. Once the time is up, or if waiting cannot help, it
-//! gives up.
+//! A [`Watch`] listens to the connection attempts of one cluster's clients. It has two phases:
 //!
-//! While the cluster answers, it names the brokers, partitions and coordinators that calls have been waiting for.
+//! 1. Until the first connection: after a second, it probes the bootstrap servers itself, and after two seconds it
+//!    reports the result. It gives up at the deadline, or at once if waiting cannot help, as with wrong credentials.
+//! 2. Afterwards: it reports outages, and the brokers, partitions and coordinators that slow requests are waiting for.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -25,31 +25,31 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 /// The longest wait, so that no point in time overflows.
 pub const MAX_LIMIT: Duration = Duration::from_secs(365 * 24 * 3600);
-/// How long nothing is told. Most clusters answer within milliseconds.
-const SILENCE: Duration = Duration::from_secs(2);
-/// The pause before the servers are asked again.
+/// How long a problem must last before it is reported. Most clusters respond within milliseconds.
+const QUIET_PERIOD: Duration = Duration::from_secs(2);
+/// The pause between two probes of the bootstrap servers.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
-/// How long the servers may take to answer when they are asked again. The first time, they have until `SILENCE` ends.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+/// The timeout of a probe once a problem has been reported. Earlier probes end with the quiet period.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long failed connections are ignored while the cluster works. One of its brokers may be down for days.
 const FAILURE_COOLDOWN: Duration = Duration::from_secs(10);
 
-/// How long a call waits before it is reported. A new leader is usually there sooner.
+/// How long a request must wait before it is reported. A new leader is usually elected sooner.
 const SLOW_CALL: Duration = Duration::from_secs(3);
-/// How often the calls are looked at.
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
-/// How long nobody must have waited for something until it is reported again.
+/// How often the pending requests are checked.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// A reported wait is reported again only if no request has had that wait for this long.
 const REPEAT_AFTER: Duration = Duration::from_secs(30);
 
-/// Takes lines for the user that belong together.
+/// Receives lines for the user that belong together.
 pub type Tell<'a> = &'a (dyn Fn(&[String]) + Sync);
 
-/// Why a cluster was given up: what has not been told yet, and what to do.
+/// Why the watch gave up: the lines that have not been reported yet, and advice.
 #[derive(Debug)]
 pub struct GaveUp(pub Vec<String>);
 
-/// While it exists, the clients of an observer wait for their cluster's first answer. Once it is dropped, they fail by
-/// their own timeouts.
+/// While a watch exists, the observer's clients wait for the cluster's first response without a timeout of their own.
+/// Once it is dropped, their own timeouts apply again.
 #[derive(Debug)]
 pub struct Watch {
     observer: Observer,
@@ -57,19 +57,22 @@ pub struct Watch {
     limit: Duration,
 }
 
-/// What the reports of outages and of slow calls tell each other.
+/// The state that [`Watch::report_outage`] and [`report_waits`] share.
 #[derive(Default)]
 struct Outage {
+    /// Signals that slow requests have revealed an outage, although no connection has failed.
     suspicion: Notify,
+    /// When a probe last found the cluster unreachable.
     last_seen: Mutex<Option<Instant>>,
 }
 
 impl Outage {
-    /// It may have ended just before the next survey, and calls take a moment to notice that.
+    /// Whether an outage is recent enough to explain slow requests. It may have lasted until just before the next
+    /// probe, and requests take a moment to notice its end.
     fn explains_slow_calls(&self) -> bool {
         self.last_seen
             .lock()
-            .is_some_and(|at| at.elapsed() < SILENCE + SLOW_CALL)
+            .is_some_and(|at| at.elapsed() < QUIET_PERIOD + SLOW_CALL)
     }
 }
 
@@ -83,23 +86,25 @@ impl Watch {
         })
     }
 
-    /// Returns only if the cluster never works. An outage of one that did is told, and waited out.
-    pub async fn run(&mut self, tell: Tell<'_>) -> GaveUp {
+    /// Watches the cluster, and returns only if it never works. A later outage is reported, and waited out.
+    pub async fn run(&mut self, notify: Tell<'_>) -> GaveUp {
         let servers = loop {
             if let Some(Report::Started(servers)) = self.reports.recv().await {
                 break servers;
             }
         };
-        let begin = Instant::now();
-        if let Err(end) = self.wait_for_cluster(&servers, begin, tell).await {
-            return end;
+
+        let started = Instant::now();
+        if let Err(gave_up) = self.wait_for_cluster(&servers, started, notify).await {
+            return gave_up;
         }
+
         let observer = self.observer.clone();
         let outage = Outage::default();
         let outages = async {
             loop {
-                if let Err(end) = self.report_outage(&servers, begin, &outage, tell).await {
-                    break end;
+                if let Err(gave_up) = self.report_outage(&servers, started, &outage, notify).await {
+                    break gave_up;
                 }
             }
         };
@@ -108,83 +113,92 @@ impl Watch {
             std::future::pending().await
         };
         tokio::select! {
-            end = outages => end,
-            never = report_waits(&observer, &servers, &outage, tell) => match never {},
-            end = checks => end,
+            gave_up = outages => gave_up,
+            never = report_waits(&observer, &servers, &outage, notify) => match never {},
+            gave_up = checks => gave_up,
         }
     }
 
-    /// Returns once the cluster has answered.
-    async fn wait_for_cluster(&mut self, servers: &Servers, begin: Instant, tell: Tell<'_>) -> Result<(), GaveUp> {
-        let (tell_at, end_at) = (begin + SILENCE, begin + self.limit);
+    /// Waits for the first connection. Probes the bootstrap servers meanwhile, and reports once what is wrong.
+    async fn wait_for_cluster(&mut self, servers: &Servers, started: Instant, notify: Tell<'_>) -> Result<(), GaveUp> {
+        let report_at = started + QUIET_PERIOD;
+        let deadline = started + self.limit;
         let route = self.observer.route();
-        // A failure is a reason to ask the servers at once.
-        if let Some(Report::Reached) = self.next_before(begin + SILENCE.min(self.limit) / 2).await {
+
+        // The clients get a head start. If one of them reports a failure, probing begins at once.
+        if let Some(Report::Reached) = self.next_before(started + QUIET_PERIOD.min(self.limit) / 2).await {
             return Ok(());
         }
-        let mut told = Vec::new();
+
+        let mut reported = Vec::new();
         loop {
             if let Some(rejection) = self.observer.rejected_credentials() {
-                return Err(give_up(&Finding::Down(vec![rejection]), &route, &told, None));
+                return Err(give_up(&Finding::Down(vec![rejection]), &route, &reported, None));
             }
 
-            let until = if told.is_empty() {
-                tell_at
+            let until = if reported.is_empty() {
+                report_at
             } else {
-                Instant::now() + ANSWER_TIMEOUT
+                Instant::now() + PROBE_TIMEOUT
             };
             let finding = tokio::select! {
                 () = self.wait_until_reached() => return Ok(()),
-                finding = servers.survey_by(&route, until.min(end_at)) => finding,
+                finding = servers.survey_by(&route, until.min(deadline)) => finding,
             };
             if let Finding::Up(_) = finding {
                 self.observer.reached();
                 return Ok(());
             }
             if finding.is_final() {
-                return Err(give_up(&finding, &self.observer.route(), &told, None));
+                return Err(give_up(&finding, &self.observer.route(), &reported, None));
             }
-            let again_at = Instant::now() + RETRY_DELAY;
-            if told.is_empty() && again_at >= tell_at && tell_at < end_at {
-                if timeout_at(tell_at, self.wait_until_reached()).await.is_ok() {
+
+            // The finding is reported once, when the quiet period ends, unless the deadline comes first.
+            let retry_at = Instant::now() + RETRY_DELAY;
+            if reported.is_empty() && retry_at >= report_at && report_at < deadline {
+                if timeout_at(report_at, self.wait_until_reached()).await.is_ok() {
                     return Ok(());
                 }
-                told = finding.lines();
-                tell(&told);
-                let rest = humantime::format_duration(end_at - tell_at);
-                tell(&[format!("trying for another {rest}")]);
+                reported = finding.lines();
+                notify(&reported);
+                let rest = humantime::format_duration(deadline - report_at);
+                notify(&[format!("trying for another {rest}")]);
             }
-            if timeout_at(again_at.min(end_at), self.wait_until_reached())
+
+            if timeout_at(retry_at.min(deadline), self.wait_until_reached())
                 .await
                 .is_ok()
             {
                 return Ok(());
             }
-            if Instant::now() >= end_at {
-                return Err(give_up(&finding, &self.observer.route(), &told, Some(self.limit)));
+            if Instant::now() >= deadline {
+                return Err(give_up(&finding, &self.observer.route(), &reported, Some(self.limit)));
             }
         }
     }
 
-    /// Waits until connections fail or there is a `suspicion`, and says so once. Returns when the cluster answers again.
+    /// Waits until a connection fails or an outage is suspected, and reports the outage once. Returns when the cluster
+    /// responds again. Gives up only if the brokers have never been reachable, which suggests a wrong configuration.
     async fn report_outage(
         &mut self,
         servers: &Servers,
-        begin: Instant,
+        started: Instant,
         outage: &Outage,
-        tell: Tell<'_>,
+        notify: Tell<'_>,
     ) -> Result<(), GaveUp> {
         tokio::select! {
             () = async { while !matches!(self.reports.recv().await, Some(Report::Failed)) {} } => {}
             () = outage.suspicion.notified() => {}
         }
-        // If connections fail this early, only the bootstrap servers have answered so far.
-        let never_worked = begin.elapsed() < SILENCE;
-        let end_at = begin + self.limit.max(SILENCE);
-        sleep(SILENCE).await;
-        let mut told = Vec::new();
+
+        // If connections fail this early, only the bootstrap servers have responded so far.
+        let never_worked = started.elapsed() < QUIET_PERIOD;
+        let deadline = started + self.limit.max(QUIET_PERIOD);
+        sleep(QUIET_PERIOD).await;
+
+        let mut reported = Vec::new();
         loop {
-            let finding = survey(&self.observer, servers).await;
+            let finding = probe(&self.observer, servers).await;
             self.forget_reports();
             let is_misconfigured = match &finding {
                 Finding::Up(_) => break,
@@ -193,31 +207,31 @@ impl Watch {
             };
             *outage.last_seen.lock() = Some(Instant::now());
 
-            if told.is_empty() {
-                told = finding.lines();
-                tell(&told);
-                tell(&["no connection to the cluster, still trying".to_owned()]);
+            if reported.is_empty() {
+                reported = finding.lines();
+                notify(&reported);
+                notify(&["no connection to the cluster, still trying".to_owned()]);
             }
-            if is_misconfigured && Instant::now() >= end_at {
-                return Err(give_up(&finding, &self.observer.route(), &told, Some(self.limit)));
+            if is_misconfigured && Instant::now() >= deadline {
+                return Err(give_up(&finding, &self.observer.route(), &reported, Some(self.limit)));
             }
-            let again_at = Instant::now() + SILENCE;
-            sleep_until(if is_misconfigured {
-                again_at.min(end_at)
-            } else {
-                again_at
-            })
-            .await;
+
+            let mut retry_at = Instant::now() + QUIET_PERIOD;
+            if is_misconfigured {
+                retry_at = retry_at.min(deadline);
+            }
+            sleep_until(retry_at).await;
         }
-        if !told.is_empty() {
-            tell(&["connected to the cluster again".to_owned()]);
+
+        if !reported.is_empty() {
+            notify(&["connected to the cluster again".to_owned()]);
         }
         sleep(FAILURE_COOLDOWN).await;
         self.forget_reports();
         Ok(())
     }
 
-    /// Clients go on reporting their failures during an outage, which may last for days.
+    /// Drains the queue of reports. Clients keep adding to it during an outage, which may last for days.
     fn forget_reports(&mut self) {
         while self.reports.try_recv().is_ok() {}
     }
@@ -237,9 +251,9 @@ impl Watch {
     }
 }
 
-/// Asks the servers. If none of them answers, also asks the brokers that the clients know.
-async fn survey(observer: &Observer, servers: &Servers) -> Finding {
-    let limit = SILENCE + observer.time_to_connect();
+/// Probes the bootstrap servers. If none of them responds, also probes the other brokers that the clients know.
+async fn probe(observer: &Observer, servers: &Servers) -> Finding {
+    let limit = QUIET_PERIOD + observer.time_to_connect();
     let finding = servers.survey_by(&observer.route(), Instant::now() + limit).await;
 
     let mut addresses = observer.known_brokers();
@@ -257,11 +271,11 @@ async fn survey(observer: &Observer, servers: &Servers) -> Finding {
     }
 }
 
-/// Says once what slow calls wait for. If the whole cluster is away, raises a `suspicion` instead.
-async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, tell: Tell<'_>) -> Infallible {
+/// Reports once what each slow request is waiting for. If the whole cluster is down, signals `outage` instead.
+async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, notify: Tell<'_>) -> Infallible {
     let mut last_seen: HashMap<String, Instant> = HashMap::new();
     loop {
-        sleep(LOOK_INTERVAL).await;
+        sleep(POLL_INTERVAL).await;
         if outage.explains_slow_calls() {
             continue;
         }
@@ -270,29 +284,30 @@ async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, t
         last_seen.retain(|_, at| at.elapsed() < REPEAT_AFTER);
         let is_new = |awaited: &Awaited| !last_seen.contains_key(&awaited.subject);
         if observer.waits_older_than(slow_call).iter().any(is_new)
-            && !matches!(survey(observer, servers).await, Finding::Up(_))
+            && !matches!(probe(observer, servers).await, Finding::Up(_))
         {
             outage.suspicion.notify_one();
-            while !matches!(survey(observer, servers).await, Finding::Up(_)) {
-                sleep(SILENCE).await;
+            while !matches!(probe(observer, servers).await, Finding::Up(_)) {
+                sleep(QUIET_PERIOD).await;
             }
-            // The calls are about to notice, too.
+            // The pending requests need a moment to notice that the cluster is back.
             sleep(SLOW_CALL).await;
             continue;
         }
+
         for Awaited { subject, why } in observer.waits_older_than(slow_call) {
             let line = format!("waiting for {subject}: {why}");
             if last_seen.insert(subject, Instant::now()).is_none() {
-                tell(&[line]);
+                notify(&[line]);
             }
         }
     }
 }
 
-/// Says what has not been `told` yet, and what to do.
-fn give_up(finding: &Finding, route: &Route, told: &[String], waited: Option<Duration>) -> GaveUp {
+/// Builds the final message: the lines of the finding that have not been `reported` yet, and advice.
+fn give_up(finding: &Finding, route: &Route, reported: &[String], waited: Option<Duration>) -> GaveUp {
     let mut lines = finding.lines();
-    lines.retain(|line| !told.contains(line));
+    lines.retain(|line| !reported.contains(line));
     let why = match waited {
         Some(time) => format!(
             "no connection to the cluster after {}",
@@ -304,24 +319,28 @@ fn give_up(finding: &Finding, route: &Route, told: &[String], waited: Option<Dur
     GaveUp(lines)
 }
 
-/// What the user can do.
+/// Returns what the user can do about a finding.
 fn advice(finding: &Finding, route: &Route) -> String {
     const FILE: &str = "with -X, or in a properties file for --command-config";
-    let answers = match finding {
+    let responses = match finding {
         Finding::Up(_) => return String::new(),
         Finding::BrokersUnreachable { server, view, .. } => return way_to_brokers(server, view),
-        Finding::Down(answers) => answers,
+        Finding::Down(responses) => responses,
     };
-    let Some(answer) = answers.iter().find(|a| a.refusal.is_final()).or(answers.first()) else {
+    let Some(response) = responses
+        .iter()
+        .find(|response| response.refusal.is_final())
+        .or(responses.first())
+    else {
         return "set --bootstrap-server".to_owned();
     };
-    match &answer.refusal {
+    match &response.refusal {
         Refusal::Expects(SecurityProtocol::Ssl, _) => format!("set security.protocol=SSL (or SASL_SSL) {FILE}"),
         Refusal::Expects(protocol, mechanisms) if protocol.is_sasl() => {
             let mechanisms = match mechanisms.as_slice() {
                 [] => String::new(),
                 [only] => format!("={only}"),
-                some => format!(" (one of {})", some.join(", ")),
+                several => format!(" (one of {})", several.join(", ")),
             };
             let protocol = protocol.name();
             format!("set security.protocol={protocol}, sasl.mechanism{mechanisms} and sasl.jaas.config {FILE}")
@@ -335,26 +354,28 @@ fn advice(finding: &Finding, route: &Route) -> String {
         }
         Refusal::Tls(_) => "check the ssl.* settings in the client properties".to_owned(),
         Refusal::Login(_) => "check sasl.mechanism and sasl.jaas.config in the client properties".to_owned(),
-        _ if route.diverts(&answer.address) => "check --via and --map, and that the cluster is up".to_owned(),
-        Refusal::Refused if is_local(&answer.address) => format!(
+        _ if route.diverts(&response.address) => "check --via and --map, and that the cluster is up".to_owned(),
+        Refusal::Refused if is_local(&response.address) => format!(
             "start a broker with 'kt broker --port {}', or set --bootstrap-server",
-            answer.address.port
+            response.address.port
         ),
         Refusal::InvalidName | Refusal::Unresolved | Refusal::NotKafka => "check --bootstrap-server".to_owned(),
         _ => "check that the cluster is up, or set --bootstrap-server".to_owned(),
     }
 }
 
-/// What to type if a bootstrap server answers, but not the brokers that it names.
+/// Returns the options to use if a bootstrap server responds, but the brokers that it advertises are unreachable.
 #[doc(hidden)]
 pub fn way_to_brokers(server: &Address, view: &View) -> String {
     const AT_THE_BROKERS: &str = "set advertised.listeners of the brokers to addresses that this machine can reach";
-    let brokers = Vec::from_iter(view.nodes.values().map(|node| node.address()));
-    // The advice is pasted into a shell.
+    let brokers: Vec<_> = view.nodes.values().map(|node| node.address()).collect();
+
+    // The user pastes the advice into a shell, so it must not contain an unusual host name from the cluster.
     let Some(first) = brokers.first().filter(|first| route::is_plain_host(&first.host)) else {
         return AT_THE_BROKERS.to_owned();
     };
-    let ports = HashSet::<u16>::from_iter(brokers.iter().map(|broker| broker.port));
+
+    let ports: HashSet<u16> = brokers.iter().map(|broker| broker.port).collect();
     let option = if brokers.len() == 1 {
         format!("add --map '{first}={server}'")
     } else if let Some(namespace) = route::kubernetes_namespace(&first.host) {

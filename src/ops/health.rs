@@ -1,5 +1,6 @@
-//! Whether the brokers and the controllers of a cluster answer. Metadata cannot tell: without a quorum, it stays as it
-//! was.
+//! Checks whether the brokers and the controllers of a cluster respond.
+//!
+//! The metadata cannot show that: without a controller quorum, it keeps listing brokers that are down.
 
 use std::time::Duration;
 
@@ -8,18 +9,18 @@ use kt_client::admin::{Admin, DescribeClusterOptions, NodeInfo, QuorumInfo};
 use kt_client::{ApiError, wording};
 use kt_formats::boxed;
 
-/// How long a healthy node needs at most to answer these questions.
+/// The longest time that a healthy node needs to respond to these checks.
 pub const ANSWER_LIMIT: Duration = Duration::from_secs(3);
-/// A controller that has not fetched for this long is down. They fetch twice a second.
+/// A controller that has not fetched for this long is down. Controllers fetch twice a second.
 const SILENT_CONTROLLER_MS: i64 = 10_000;
 
-/// [`ANSWER_LIMIT`] for a cluster at the distance of this one.
+/// [`ANSWER_LIMIT`], plus the time that it takes to connect to this cluster.
 #[doc(hidden)]
 pub fn answer_limit(admin: &Admin) -> Duration {
     ANSWER_LIMIT + admin.time_to_connect()
 }
 
-/// How many lookups to have in flight. Each takes memory, but at a distance, round trips matter more.
+/// Returns how many lookups to keep in flight. Each takes memory, but with high latency, round trips matter more.
 pub(crate) fn lookups_at_once(admin: &Admin, if_near: usize) -> usize {
     if admin.is_near() { if_near } else { if_near * 10 }
 }
@@ -27,19 +28,19 @@ pub(crate) fn lookups_at_once(admin: &Admin, if_near: usize) -> usize {
 /// The state of the controllers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Quorum {
-    /// The cluster uses ZooKeeper, or does not tell this user.
+    /// The cluster uses ZooKeeper, or does not describe its quorum to this user.
     #[default]
     Unknown,
     Led {
         leader: i32,
-        /// The voters that do not follow it.
+        /// The voters that have stopped fetching from the leader.
         silent: Vec<i32>,
     },
     /// No controller is active, so nothing about the cluster can change.
     Lost,
 }
 
-/// Asks for the quorum, as long as the client's timeout allows.
+/// Describes the quorum, and retries until the client's timeout.
 #[boxed]
 pub async fn quorum(admin: &Admin) -> Quorum {
     quorum_with_voters(admin).await.0
@@ -61,23 +62,25 @@ pub(crate) async fn quorum_with_voters(admin: &Admin) -> (Quorum, Vec<i32>) {
 }
 
 fn silent_voters(info: &QuorumInfo) -> Vec<i32> {
-    // The leader's own time, because the clock of this machine may differ. Kafka 3.3 has none.
-    let leader = info.voters.iter().find(|v| v.replica_id == info.leader_id);
-    let Some(now_ms) = leader.and_then(|v| v.last_fetch_timestamp) else {
+    // The leader's own timestamp serves as the current time, because this machine's clock may differ. Kafka 3.3 reports
+    // no timestamps.
+    let leader = info.voters.iter().find(|voter| voter.replica_id == info.leader_id);
+    let Some(now_ms) = leader.and_then(|voter| voter.last_fetch_timestamp) else {
         return Vec::new();
     };
+
     let is_silent = |ms: Option<i64>| ms.is_none_or(|ms| now_ms - ms > SILENT_CONTROLLER_MS);
-    let silent = info.voters.iter().filter(|v| is_silent(v.last_fetch_timestamp));
-    silent.map(|v| v.replica_id).collect()
+    let silent = info.voters.iter().filter(|voter| is_silent(voter.last_fetch_timestamp));
+    silent.map(|voter| voter.replica_id).collect()
 }
 
-/// Asks each broker once. Returns those that do not answer, and why.
+/// Sends one request to each broker. Returns the brokers that do not respond, each with the reason.
 #[boxed]
 pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInfo, String)> {
-    let ask = |node: &NodeInfo| {
+    let check = |node: &NodeInfo| {
         let node = node.clone();
         async move {
-            // Unlike a Metadata request, this one is pipelined with the check of a new connection.
+            // Unlike Metadata, DescribeCluster is pipelined with the check of a new connection.
             let error = presence(&admin.at_broker(node.id))
                 .await
                 .err()
@@ -85,13 +88,17 @@ pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInf
             Some((node, wording::obstacle(&error)))
         }
     };
-    join_all(brokers.iter().map(ask)).await.into_iter().flatten().collect()
+    join_all(brokers.iter().map(check))
+        .await
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
-/// The id of a cluster. It is asked for each time, so an answer shows that a broker is there.
+/// Requests the cluster id. The id is never cached, so a result proves that a broker is up.
 ///
 /// # Errors
-/// No broker answers.
+/// No broker responds.
 #[boxed]
 pub async fn presence(admin: &Admin) -> Result<Option<String>, ApiError> {
     Ok(admin

@@ -1,5 +1,8 @@
-//! Which cluster and which topics are meant. A name does not tell: topics are created again, and all clusters that start
-//! from the same image have the same id.
+//! An [`Identity`] tells whether a cluster and its topics are the same as those that were seen earlier.
+//!
+//! Names and cluster ids are not enough: a topic can be created again, and all clusters that start from the same
+//! container image have the same id. So an identity also has the brokers' addresses and the ids of topics. Topics that
+//! are included only to recognize the cluster are called landmarks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,11 +17,11 @@ use kt_formats::wire::protocol::StrBytes;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-/// Nearly every cluster has this topic, and keeps it for life.
+/// The preferred landmark. Nearly every cluster has this topic, and never deletes it.
 const LANDMARK: &str = "__consumer_offsets";
-/// How many other topics stand in for it.
+/// How many other topics serve as landmarks in a cluster without [`LANDMARK`].
 const OTHER_LANDMARKS: usize = 8;
-/// The version of Metadata in Kafka 2.8.
+/// The first version of Metadata with topic ids, which came with Kafka 2.8.
 const FIRST_WITH_IDS: i16 = 10;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,14 +59,14 @@ impl Kinship {
     }
 }
 
-/// Metadata of these topics, or of all. It creates none.
+/// Requests the metadata of these topics, or of all topics. Never causes a topic to be created.
 pub async fn metadata(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result<MetadataResponse, ApiError> {
     let topic = |name: &String| {
         let name = TopicName(StrBytes::from_string(name.clone()));
         MetadataRequestTopic::default().with_name(Some(name))
     };
     let make = |version| {
-        // Brokers without topic ids create an internal topic that they are asked about.
+        // Brokers without topic ids create an internal topic when a Metadata request names it.
         let is_harmless = |name: &&String| version >= FIRST_WITH_IDS || *name != LANDMARK;
         MetadataRequest::default()
             .with_topics(names.map(|names| names.iter().filter(is_harmless).map(topic).collect()))
@@ -73,35 +76,35 @@ pub async fn metadata(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result
 }
 
 impl Identity {
-    /// With the ids of these topics.
+    /// Reads the identity of the cluster, with the ids of these topics.
     ///
     /// # Errors
-    /// No broker answers.
+    /// No broker responds.
     #[boxed]
     pub async fn read(admin: &Admin, mut topics: BTreeSet<String>) -> Result<Self, ApiError> {
         topics.insert(LANDMARK.to_owned());
-        Self::ask(admin, Some(&topics)).await
+        Self::fetch(admin, Some(&topics)).await
     }
 
-    /// With the ids of all topics.
+    /// Reads the identity of the cluster, with the ids of all topics.
     ///
     /// # Errors
-    /// No broker answers.
+    /// No broker responds.
     #[boxed]
     pub async fn read_all(admin: &Admin) -> Result<Self, ApiError> {
-        Self::ask(admin, None).await
+        Self::fetch(admin, None).await
     }
 
-    /// Reads the same again.
+    /// Reads the current identity of the cluster, with the same topics as this one.
     ///
     /// # Errors
-    /// No broker answers.
+    /// No broker responds.
     #[boxed]
     pub async fn read_again(&self, admin: &Admin) -> Result<Self, ApiError> {
         Self::read(admin, self.topics.keys().cloned().collect()).await
     }
 
-    async fn ask(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result<Self, ApiError> {
+    async fn fetch(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result<Self, ApiError> {
         if admin.uses_controllers() {
             let cluster_id = admin.cluster().await?.cluster_id.clone();
             return Ok(Self {
@@ -112,17 +115,17 @@ impl Identity {
         Ok(Self::of(&metadata(admin, names).await?))
     }
 
-    pub(crate) fn of(answer: &MetadataResponse) -> Self {
+    pub(crate) fn of(response: &MetadataResponse) -> Self {
         let mut identity = Self {
-            cluster_id: answer.cluster_id.as_ref().map(ToString::to_string),
-            brokers: answer
+            cluster_id: response.cluster_id.as_ref().map(ToString::to_string),
+            brokers: response
                 .brokers
                 .iter()
-                .map(|b| format!("{}:{}", b.host, b.port))
+                .map(|broker| format!("{}:{}", broker.host, broker.port))
                 .collect(),
             topics: BTreeMap::new(),
         };
-        for topic in &answer.topics {
+        for topic in &response.topics {
             if let Some(name) = &topic.name {
                 identity.add_topic(name, topic.topic_id);
             }
@@ -136,13 +139,13 @@ impl Identity {
         }
     }
 
-    /// Adds topics by which the cluster can be recognised later. For an identity that is stored.
+    /// Adds landmarks, by which the cluster can be recognized later. Use it before an identity is stored.
     #[boxed]
     pub async fn with_landmarks(mut self, admin: &Admin) -> Self {
         if !self.topics.contains_key(LANDMARK)
-            && let Ok(all) = Self::read_all(admin).await
+            && let Ok(everything) = Self::read_all(admin).await
         {
-            for (name, id) in all.topics.into_iter().take(OTHER_LANDMARKS) {
+            for (name, id) in everything.topics.into_iter().take(OTHER_LANDMARKS) {
                 self.topics.entry(name).or_insert(id);
             }
         }
@@ -167,27 +170,32 @@ impl Identity {
         self.topics.extend(later.topics);
     }
 
-    /// `now` must have been asked for the topics of `self`.
+    /// Decides whether `now` is the same cluster. `now` must have been read with the topics of `self`.
     pub fn kinship(&self, now: &Self) -> Kinship {
         if self.cluster_id != now.cluster_id {
-            let [then, now] = [self, now].map(|one| one.cluster_id.as_deref().unwrap_or("unknown"));
+            let [then, now] = [self, now].map(|identity| identity.cluster_id.as_deref().unwrap_or("unknown"));
             return Kinship::Other(format!("this is cluster {now}, not {then}"));
         }
+
+        // Topic ids are random, so one shared id proves that this is the same cluster.
         if self.topics.iter().any(|(name, id)| now.topics.get(name) == Some(id)) {
             return Kinship::Same;
         }
+
         let has_addresses = !self.brokers.is_empty() && !now.brokers.is_empty();
         if has_addresses && self.brokers.is_disjoint(&now.brokers) {
-            let [then, now] = [self, now].map(|one| brief(&Vec::from_iter(&one.brokers)));
+            let [then, now] = [self, now].map(|identity| brief(&identity.brokers.iter().collect::<Vec<_>>()));
             return Kinship::SameIdOnly(format!(
                 "this cluster has the same id, but its brokers are at {now}, not at {then}, and no topic is the same"
             ));
         }
-        // Controllers do not tell of topics.
+
+        // There are no topic ids to compare if none were recorded, or if `now` was read from the controllers.
         if self.topics.is_empty() || now.brokers.is_empty() {
             return Kinship::Same;
         }
-        let names = brief(&Vec::from_iter(self.topics.keys()));
+
+        let names = brief(&self.topics.keys().collect::<Vec<_>>());
         Kinship::InItsPlace(format!(
             "the cluster may have been recreated: no topic that was seen in it is left ({names})"
         ))
@@ -199,7 +207,7 @@ impl Identity {
         ids.is_some_and(|(then, now)| then != now)
     }
 
-    /// What is not the same any more, in a sentence each: the cluster, or these topics.
+    /// Returns a sentence if the cluster is a different one, and otherwise one for each of `topics` that was replaced.
     pub fn differences(&self, now: &Self, topics: &BTreeSet<String>) -> Vec<String> {
         let kinship = self.kinship(now);
         if let Some(why) = kinship.doubt().filter(|_| kinship.is_elsewhere()) {
@@ -211,7 +219,8 @@ impl Identity {
         let replaced = topics.iter().filter(|topic| self.is_replaced(topic, now));
         replaced
             .map(|topic| {
-                let (then, now) = (&self.topics[topic], &now.topics[topic]);
+                let then = &self.topics[topic];
+                let now = &now.topics[topic];
                 format!("topic {topic} was deleted and created again: its id is {now}, not {then}")
             })
             .collect()

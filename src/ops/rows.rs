@@ -1,4 +1,4 @@
-//! The objects that `-o json` prints and the web console serves. docs/output.md explains their fields.
+//! Builds the JSON objects that `-o json` prints and the web console serves. docs/output.md explains their fields.
 
 use kt_client::admin::{AclBinding, NodeInfo, PartitionReassignment, TopicPartitionInfo, format_topic_id};
 use kt_formats::TopicPartition;
@@ -16,32 +16,34 @@ use crate::reassign::survey::Copied;
 use crate::topics::Topic;
 
 pub fn topic(topic: &Topic) -> Value {
-    let t = &topic.description;
+    let description = &topic.description;
     let configs: Map<_, _> = topic
         .overrides()
-        .map(|c| (c.name.clone(), c.value.clone().into()))
+        .map(|entry| (entry.name.clone(), entry.value.clone().into()))
         .collect();
     json!({
-        "topic": t.name,
-        "topic_id": format_topic_id(&t.topic_id),
-        "partition_count": t.partitions.len(),
-        "replication_factor": t.partitions.first().map_or(0, |first| topic.replication_factor(first)),
+        "topic": description.name,
+        "topic_id": format_topic_id(&description.topic_id),
+        "partition_count": description.partitions.len(),
+        "replication_factor": description.partitions.first().map_or(0, |first| topic.replication_factor(first)),
         "configs": configs,
     })
 }
 
-/// With the fields of its topic.
-pub fn partition(of: &Topic, p: &TopicPartitionInfo) -> Value {
-    let ids = |nodes: &[NodeInfo]| Vec::from_iter(nodes.iter().map(|node| node.id));
-    let (mut row, moving) = (topic(of), of.reassignments.get(&p.partition));
-    row["partition"] = json!(p.partition);
-    row["leader"] = json!(p.leader.as_ref().map(|node| node.id));
-    row["replicas"] = json!(ids(&p.replicas));
-    row["isr"] = json!(ids(&p.isr));
-    row["elr"] = json!(p.elr.as_deref().map(ids));
-    row["last_known_elr"] = json!(p.last_known_elr.as_deref().map(ids));
-    row["adding_replicas"] = json!(moving.map(|r| &r.adding_replicas));
-    row["removing_replicas"] = json!(moving.map(|r| &r.removing_replicas));
+/// The row of a partition, which also has the fields of its topic.
+pub fn partition(of: &Topic, partition: &TopicPartitionInfo) -> Value {
+    let ids = |nodes: &[NodeInfo]| nodes.iter().map(|node| node.id).collect::<Vec<_>>();
+    let moving = of.reassignments.get(&partition.partition);
+
+    let mut row = topic(of);
+    row["partition"] = json!(partition.partition);
+    row["leader"] = json!(partition.leader.as_ref().map(|node| node.id));
+    row["replicas"] = json!(ids(&partition.replicas));
+    row["isr"] = json!(ids(&partition.isr));
+    row["elr"] = json!(partition.elr.as_deref().map(ids));
+    row["last_known_elr"] = json!(partition.last_known_elr.as_deref().map(ids));
+    row["adding_replicas"] = json!(moving.map(|reassignment| &reassignment.adding_replicas));
+    row["removing_replicas"] = json!(moving.map(|reassignment| &reassignment.removing_replicas));
     row
 }
 
@@ -59,25 +61,25 @@ pub fn group_lag(group: &Group, now_ms: i64) -> Value {
         "rate": rounded(group.rate(now_ms)),
         "catch_up_ms": group.catch_up_ms(now_ms),
         "reason": group.reason(),
-    "lost": group.lost(),
-    "type": group.kind(),
+        "lost": group.lost(),
+        "type": group.kind(),
     })
 }
 
 pub fn partition_lags(group: &Group, now_ms: i64) -> impl Iterator<Item = Value> {
-    group.partitions.iter().map(move |p| {
+    group.partitions.iter().map(move |row| {
         json!({
             "group": group.name,
-            "topic": &*p.partition.topic,
-            "partition": p.partition.partition,
-            "verdict": p.verdict.name(),
-            "offset": p.committed(),
-            "lag": p.lag,
-            "lag_ms": p.lag_ms,
-            "rate": rounded(p.rate(now_ms)),
-            "catch_up_ms": p.catch_up_ms(now_ms),
-        "lost": group.lost_in(p),
-        "reason": group.reason_in(p),
+            "topic": &*row.partition.topic,
+            "partition": row.partition.partition,
+            "verdict": row.verdict.name(),
+            "offset": row.committed(),
+            "lag": row.lag,
+            "lag_ms": row.lag_ms,
+            "rate": rounded(row.rate(now_ms)),
+            "catch_up_ms": row.catch_up_ms(now_ms),
+            "lost": group.lost_in(row),
+            "reason": group.reason_in(row),
         })
     })
 }
@@ -136,53 +138,72 @@ pub fn acl(AclBinding { pattern, entry }: &AclBinding) -> Value {
     })
 }
 
-pub fn reassignment(tp: &TopicPartition, r: &PartitionReassignment, copied: Option<&Copied>) -> Value {
+pub fn reassignment(
+    partition: &TopicPartition,
+    reassignment: &PartitionReassignment,
+    copied: Option<&Copied>,
+) -> Value {
     json!({
-        "topic": &*tp.topic,
-        "partition": tp.partition,
-        "replicas": r.replicas,
-        "adding": r.adding_replicas,
-        "removing": r.removing_replicas,
-        "bytes_left": copied.map(|c| c.bytes_left),
+        "topic": &*partition.topic,
+        "partition": partition.partition,
+        "replicas": reassignment.replicas,
+        "adding": reassignment.adding_replicas,
+        "removing": reassignment.removing_replicas,
+        "bytes_left": copied.map(|copied| copied.bytes_left),
         "percent": copied.map(Copied::percent),
     })
 }
 
 /// The file of `kafka-reassign-partitions.sh`.
 pub fn plan_file(moves: &[Move]) -> Value {
-    let one = |m: &Move| json!({"topic": m.topic, "partition": m.partition, "replicas": m.to});
-    json!({"version": 1, "partitions": Vec::from_iter(moves.iter().map(one))})
+    let partitions: Vec<_> = moves
+        .iter()
+        .map(|planned| json!({"topic": planned.topic, "partition": planned.partition, "replicas": planned.to}))
+        .collect();
+
+    json!({"version": 1, "partitions": partitions})
 }
 
-pub fn connector(one: &Connector) -> Value {
-    let (status, failure) = (&one.status, one.status.failure());
+pub fn connector(connector: &Connector) -> Value {
+    let status = &connector.status;
+    let failure = status.failure();
     let state = if failure.is_some() {
         &status::State::Failed
     } else {
         &status.connector.state
     };
     json!({
-        "name": one.name,
-        "type": one.kind,
+        "name": connector.name,
+        "type": connector.kind,
         "state": state.to_string(),
-        "tasks": one.task_count,
+        "tasks": connector.task_count,
         "running": status.tasks.iter().filter(|task| task.state == status::State::Running).count(),
         "cause": failure,
     })
 }
 
-/// `config` is shown as it is: the caller hides its secrets.
-pub fn described_connector(one: &Connector, topics: Option<&[String]>, config: &Config) -> Value {
-    let own = &one.status.connector;
-    let task = |t: &Instance| json!({"task": t.task, "state": t.state.to_string(), "worker": t.worker, "cause": t.cause(), "trace": t.trace});
+fn task(task: &Instance) -> Value {
     json!({
-        "name": one.name,
-        "type": one.kind,
-        "state": own.state.to_string(),
-        "worker": own.worker,
-        "cause": own.cause(),
-        "trace": own.trace,
-        "tasks": Vec::from_iter(one.status.tasks.iter().map(task)),
+        "task": task.task,
+        "state": task.state.to_string(),
+        "worker": task.worker,
+        "cause": task.cause(),
+        "trace": task.trace,
+    })
+}
+
+/// The detailed row of a connector. `config` is included as it is, so the caller must hide its secrets.
+pub fn described_connector(connector: &Connector, topics: Option<&[String]>, config: &Config) -> Value {
+    let instance = &connector.status.connector;
+    let tasks: Vec<_> = connector.status.tasks.iter().map(task).collect();
+    json!({
+        "name": connector.name,
+        "type": connector.kind,
+        "state": instance.state.to_string(),
+        "worker": instance.worker,
+        "cause": instance.cause(),
+        "trace": instance.trace,
+        "tasks": tasks,
         "topics": topics,
         "config": config,
     })
@@ -190,20 +211,28 @@ pub fn described_connector(one: &Connector, topics: Option<&[String]>, config: &
 
 #[cfg(feature = "schemas")]
 pub fn subject(latest: &Version) -> Value {
-    json!({"subject": latest.subject, "version": latest.version, "id": latest.id, "type": latest.schema.kind.to_string()})
+    json!({
+        "subject": latest.subject,
+        "version": latest.version,
+        "id": latest.id,
+        "type": latest.schema.kind.to_string(),
+    })
 }
 
-/// `version` is `None` if the schema was asked for by its id.
+/// `version` is `None` if the schema was looked up by its id.
 #[cfg(feature = "schemas")]
 pub fn schema(version: Option<&Version>, id: u32, schema: &SchemaText) -> Value {
-    let references = schema.references.iter();
-    let references = references.map(|r| json!({"name": r.name, "subject": r.subject, "version": r.version}));
+    let references: Vec<_> = schema
+        .references
+        .iter()
+        .map(|reference| json!({"name": reference.name, "subject": reference.subject, "version": reference.version}))
+        .collect();
     json!({
         "subject": version.map(|found| &found.subject),
         "version": version.map(|found| found.version),
         "id": id,
         "type": schema.kind.to_string(),
         "schema": schema.text,
-        "references": Vec::from_iter(references),
+        "references": references,
     })
 }

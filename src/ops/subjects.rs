@@ -1,4 +1,4 @@
-//! The subjects of a schema registry. Calls block.
+//! Lists and describes the subjects of a schema registry. All calls block.
 
 use kt_schemas::client::{Client, ClientError, Setting, Version};
 use kt_schemas::framing::SchemaId;
@@ -7,29 +7,30 @@ use kt_schemas::record::{Dialect, Encoder};
 /// The latest version of each subject.
 ///
 /// # Errors
-/// The registry does not answer.
+/// The registry does not respond.
 pub fn list(registry: &Client) -> Result<Vec<Version>, ClientError> {
     registry.latest(false)
 }
 
-/// A version, with what surrounds it.
+/// One version of a subject, with the subject's other version numbers and its compatibility level.
 #[derive(Clone, Debug)]
 pub struct Subject {
     pub shown: Version,
-    /// The one to compare it with.
+    /// The version to compare `shown` with.
     pub other: Option<Version>,
     pub numbers: Vec<i64>,
-    /// `None` if the registry does not tell.
+    /// `None` if the registry does not report it.
     pub compatibility: Option<String>,
 }
 
 impl Subject {
-    /// `version` is a number or `latest`. Without `against`, it is compared with the one before.
+    /// Describes a version, which is a number or `latest`. It is compared with `against`, or else with its predecessor.
     ///
     /// # Errors
-    /// There is no such version, or the registry does not answer.
+    /// There is no such version, or the registry does not respond.
     pub fn describe(registry: &Client, name: &str, version: &str, against: Option<i64>) -> Result<Self, ClientError> {
-        let (shown, numbers) = (registry.version(name, version)?, registry.versions(name)?);
+        let shown = registry.version(name, version)?;
+        let numbers = registry.versions(name)?;
         let previous = numbers.iter().copied().rfind(|number| *number < shown.version);
         let against = against.or(previous).filter(|number| *number != shown.version);
         Ok(Self {
@@ -43,10 +44,10 @@ impl Subject {
     }
 }
 
-/// Writes readable JSON with the latest schema of a subject, and refuses what does not fit it.
+/// Returns an encoder from readable JSON to the latest schema of a subject. It rejects values that do not match.
 ///
 /// # Errors
-/// There is no such subject, its schema is invalid, or the registry does not answer.
+/// There is no such subject, its schema is invalid, or the registry does not respond.
 pub fn encoder(registry: &Client, subject: &str) -> Result<Encoder, ClientError> {
     let latest = registry.version(subject, "latest")?;
     let invalid = |why: String| ClientError::Schema {

@@ -1,4 +1,4 @@
-//! A topic with its partitions, configs and running moves.
+//! Describes a topic with its partitions, configs and running reassignments.
 
 use std::collections::HashMap;
 
@@ -20,10 +20,11 @@ pub struct Topic {
 }
 
 impl Topic {
-    /// Also returns why its configs or moves are missing: they take rights of their own, and moves a controller.
+    /// Describes a topic. If its configs or reassignments cannot be read, they are empty, and the errors are returned
+    /// with the topic. Both need separate permissions, and reassignments need a controller.
     ///
     /// # Errors
-    /// It does not exist, or cannot be described.
+    /// The topic does not exist, or cannot be described.
     #[boxed]
     pub async fn describe(admin: &Admin, name: &str) -> Result<(Self, Vec<ApiError>), ApiError> {
         let names = [name.to_owned()];
@@ -33,28 +34,42 @@ impl Topic {
             admin.describe_configs(&resources, DescribeConfigsOptions::default()),
             reassignments(admin, &described)
         );
-        let ([description], mut errors) = (described, Vec::new());
+        let [description] = described;
+
+        let mut errors = Vec::new();
+        let (_, configs) = configs.remove(0);
+        let configs = configs.unwrap_or_else(|e| {
+            errors.push(e);
+            Vec::new()
+        });
+        let reassignments = match moves {
+            Ok(mut by_topic) => by_topic.remove(name).unwrap_or_default(),
+            Err(e) => {
+                errors.push(e);
+                HashMap::new()
+            }
+        };
+
         let topic = Self {
             description,
-            configs: configs.remove(0).1.map_err(|e| errors.push(e)).unwrap_or_default(),
-            reassignments: moves
-                .map_err(|e| errors.push(e))
-                .unwrap_or_default()
-                .remove(name)
-                .unwrap_or_default(),
+            configs,
+            reassignments,
         };
         Ok((topic, errors))
     }
 
     /// The configs that differ from the defaults.
     pub fn overrides(&self) -> impl Iterator<Item = &ConfigEntry> {
-        self.configs.iter().filter(|c| !c.is_default())
+        self.configs.iter().filter(|entry| !entry.is_default())
     }
 
-    /// Without the replicas that a move is adding.
+    /// The replication factor of a partition, without the replicas that a reassignment is adding.
     pub fn replication_factor(&self, partition: &TopicPartitionInfo) -> usize {
         match self.reassignments.get(&partition.partition) {
-            Some(r) if is_in_progress(partition, r) => r.replicas.len().saturating_sub(r.adding_replicas.len()),
+            Some(reassignment) if is_in_progress(partition, reassignment) => reassignment
+                .replicas
+                .len()
+                .saturating_sub(reassignment.adding_replicas.len()),
             _ => partition.replicas.len(),
         }
     }
@@ -63,25 +78,25 @@ impl Topic {
 /// The partitions of a topic, in their order.
 ///
 /// # Errors
-/// It does not exist, or cannot be described.
+/// The topic does not exist, or cannot be described.
 #[boxed]
 pub async fn partitions(admin: &Admin, topic: &str) -> Result<Vec<TopicPartition>, ApiError> {
     let described = admin.describe_topics(&[topic.to_owned()], false).await.remove(0).1?;
-    let mut all = Vec::from_iter(
-        described
-            .partitions
-            .iter()
-            .map(|p| TopicPartition::new(topic, p.partition)),
-    );
-    all.sort();
-    Ok(all)
+
+    let mut partitions: Vec<_> = described
+        .partitions
+        .iter()
+        .map(|info| TopicPartition::new(topic, info.partition))
+        .collect();
+    partitions.sort();
+    Ok(partitions)
 }
 
 /// Whether any of the replicas being added or removed is still present. If not, the reassignment completed between the
 /// two requests.
-fn is_in_progress(partition: &TopicPartitionInfo, r: &PartitionReassignment) -> bool {
-    let changing = |id: &i32| r.adding_replicas.contains(id) || r.removing_replicas.contains(id);
-    partition.replicas.iter().any(|n| changing(&n.id))
+fn is_in_progress(partition: &TopicPartitionInfo, reassignment: &PartitionReassignment) -> bool {
+    let changing = |id: &i32| reassignment.adding_replicas.contains(id) || reassignment.removing_replicas.contains(id);
+    partition.replicas.iter().any(|node| changing(&node.id))
 }
 
 pub type ByTopic = HashMap<String, HashMap<i32, PartitionReassignment>>;
@@ -89,7 +104,7 @@ pub type ByTopic = HashMap<String, HashMap<i32, PartitionReassignment>>;
 /// The ongoing reassignments. Empty if the broker does not support the request or the user is not authorized.
 ///
 /// # Errors
-/// The controller does not answer.
+/// The controller does not respond.
 #[boxed]
 pub async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> Result<ByTopic, ApiError> {
     let mut partitions = Vec::new();
@@ -98,7 +113,7 @@ pub async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> Result
             topic
                 .partitions
                 .iter()
-                .map(|p| TopicPartition::new(topic.name.as_str(), p.partition)),
+                .map(|info| TopicPartition::new(topic.name.as_str(), info.partition)),
         );
     }
     let mut found = ByTopic::new();
@@ -106,9 +121,12 @@ pub async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> Result
         return Ok(found);
     }
     match admin.list_partition_reassignments(Some(&partitions)).await {
-        Ok(all) => {
-            for (tp, r) in all {
-                found.entry(tp.topic.to_string()).or_default().insert(tp.partition, r);
+        Ok(running) => {
+            for (partition, reassignment) in running {
+                found
+                    .entry(partition.topic.to_string())
+                    .or_default()
+                    .insert(partition.partition, reassignment);
             }
             Ok(found)
         }

@@ -1,10 +1,10 @@
-//! Numbers and names in sentences and in suggested commands.
+//! Formats numbers and names for messages, and quotes them for suggested shell commands.
 
 use std::borrow::Cow;
 
 use bytesize::ByteSize;
 
-/// `1 broker`, `2 brokers`
+/// Formats a number with its noun: `1 broker`, `2 brokers`.
 pub fn count(n: usize, what: &str) -> String {
     format!("{n} {what}{}", if n == 1 { "" } else { "s" })
 }
@@ -13,10 +13,10 @@ pub fn size(bytes: i64) -> String {
     ByteSize(bytes.unsigned_abs()).to_string()
 }
 
-/// Bytes per second: `1048576`, `50MB` or `1.5 MiB/s`.
+/// Parses a positive rate in bytes per second: `1048576`, `50MB` or `1.5 MiB/s`.
 ///
 /// # Errors
-/// Says what is allowed.
+/// The text is not a rate. The message gives examples.
 pub fn parse_rate(text: &str) -> Result<i64, String> {
     let bytes = text.trim().trim_end_matches("/s").parse::<ByteSize>().ok();
     let rate = bytes
@@ -34,7 +34,7 @@ pub fn shell_word(word: &str) -> Cow<'_, str> {
     let mut quoted = String::from("'");
     for c in word.chars() {
         match c {
-            // Outside the quotes, because fish reads backslashes inside them, too.
+            // These are escaped outside the quotes, because fish interprets backslashes even inside them.
             '\'' | '\\' => quoted.extend(['\'', '\\', c, '\'']),
             _ => quoted.push(c),
         }
@@ -49,7 +49,8 @@ pub(crate) fn argument(option: &str, value: &str) -> String {
     format!("--{option}{separator}{}", shell_word(value))
 }
 
-/// Kafka refuses some requests with a dump of the whole request as the message.
+/// Returns the message of an error. For some errors, Kafka's message is a dump of the whole request, so the standard
+/// text of the error code is used instead.
 pub(crate) fn error_text(e: &kt_client::ApiError) -> &str {
     if e.text().starts_with("Request ") || e.text().starts_with("Request(") {
         return e.code.message();

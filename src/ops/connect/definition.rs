@@ -1,4 +1,4 @@
-//! What a connector is meant to be.
+//! The [`Definition`] of a connector is its config and its target state. This module reads it from the workers.
 
 use std::collections::BTreeMap;
 
@@ -38,12 +38,12 @@ impl Target {
 /// A connector, with its secrets.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Definition {
-    /// Without `name`.
+    /// The config, without the `name` key.
     pub config: Config,
     pub target: Target,
 }
 
-/// Without the secrets.
+/// Omits the config, which may contain secrets.
 impl std::fmt::Debug for Definition {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Definition")
@@ -56,21 +56,25 @@ impl std::fmt::Debug for Definition {
 #[derive(Clone, Debug, Default)]
 pub struct Spec {
     pub definition: Definition,
-    /// Whether the target also counts for a connector that exists.
+    /// Whether the target state is also applied to an existing connector, and not only to a new one.
     pub sets_target: bool,
 }
 
 impl Spec {
-    /// What the connector becomes.
+    /// Returns the definition that results from applying this spec to the `present` connector, if there is one.
     pub fn over(&self, present: Option<&Definition>) -> Definition {
+        let target = match present {
+            Some(present) if !self.sets_target => present.target,
+            _ => self.definition.target,
+        };
         Definition {
             config: self.definition.config.clone(),
-            target: present.filter(|_| !self.sets_target).unwrap_or(&self.definition).target,
+            target,
         }
     }
 }
 
-/// A config as workers return it, in which a value may be null.
+/// Converts a config as the workers return it. Drops the `name` key and null values.
 pub(super) fn config_of(given: BTreeMap<String, Option<String>>) -> Config {
     let entries = given.into_iter().filter(|(key, _)| key != "name");
     entries.filter_map(|(key, value)| Some((key, value?))).collect()
@@ -78,7 +82,7 @@ pub(super) fn config_of(given: BTreeMap<String, Option<String>>) -> Config {
 
 impl Workers {
     /// # Errors
-    /// The workers do not answer.
+    /// The workers do not respond.
     pub fn names(&self) -> Result<Vec<String>, Error> {
         let mut names: Vec<String> = self.get("/connectors")?;
         names.sort();
@@ -88,7 +92,7 @@ impl Workers {
     /// `None` if there is no such connector.
     ///
     /// # Errors
-    /// The workers do not answer.
+    /// The workers do not respond.
     pub fn definition(&self, name: &str) -> Result<Option<Definition>, Error> {
         if name.trim().is_empty() {
             return Err(Error::refused("the name of the connector is empty"));
@@ -97,7 +101,9 @@ impl Workers {
         let Some(config) = if_found(self.get(&path(name, "/config")))? else {
             return Ok(None);
         };
-        // Workers do not tell the target. The tasks of a failed connector still follow it.
+
+        // Workers report only the actual state, so the target is inferred. The tasks of a failed connector still
+        // follow the target.
         let is_paused = status.tasks.iter().any(|task| task.state == State::Paused);
         let target = match status.connector.state {
             State::Paused => Target::Paused,
@@ -112,19 +118,20 @@ impl Workers {
     }
 
     /// # Errors
-    /// There is no such connector, or the workers do not answer.
+    /// There is no such connector, or the workers do not respond.
     pub fn existing(&self, name: &str) -> Result<Definition, Error> {
         self.definition(name)?.ok_or_else(|| self.missing(name))
     }
 
+    /// Returns the error for an unknown connector, and suggests a similar name if there is one.
     pub(super) fn missing(&self, name: &str) -> Error {
         let names = self.names().unwrap_or_default();
-        let near = names
+        let similar = names
             .iter()
             .find(|other| strsim::damerau_levenshtein(name, other) <= 2 && name.len() > 3);
-        let hint = near.map_or_else(
+        let hint = similar.map_or_else(
             || "see 'kt connect list'".to_owned(),
-            |near| format!("did you mean '{near}'?"),
+            |similar| format!("did you mean '{similar}'?"),
         );
         Error::new(
             ErrorKind::NotFound,

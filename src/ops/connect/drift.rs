@@ -1,8 +1,8 @@
-//! How the connectors differ from files.
+//! Plans the connector steps of `kt apply`, either from the files or from the edits of a saved plan.
 
 use indexmap::IndexMap;
 
-use super::{Definition, Error, Step, Target, Workers};
+use super::{Config, Definition, Error, Step, Target, Workers};
 use crate::Names;
 use crate::apply::Fault;
 use crate::apply::desired_state::DesiredState;
@@ -10,41 +10,47 @@ use crate::apply::saved::needs_secret;
 use crate::plan::ways::value;
 use crate::plan::{ConnectorPart, Edit, Resource};
 
-/// The steps, and the configs that the workers would refuse. Only reads.
+/// Returns the steps that make the connectors match the files, and a fault for each config that the workers would
+/// reject. Changes nothing.
 ///
 /// # Errors
-/// The workers do not answer.
-pub fn find(workers: &Workers, wanted: &DesiredState, prune: Option<&Names>) -> Result<(Vec<Step>, Vec<Fault>), Error> {
-    let (mut steps, mut faults) = (Vec::new(), Vec::new());
+/// The workers do not respond.
+pub fn find(
+    workers: &Workers,
+    desired: &DesiredState,
+    prune: Option<&Names>,
+) -> Result<(Vec<Step>, Vec<Fault>), Error> {
+    let mut steps = Vec::new();
+    let mut faults = Vec::new();
     let names = workers.names()?;
-    for (name, (place, spec)) in &wanted.connectors {
+    for (name, (place, spec)) in &desired.connectors {
         let before = workers.definition(name)?;
         let after = Some(spec.over(before.as_ref()));
         if before != after {
             let step = Step::define(workers, name, before, after)?;
-            let objections = step.objections(workers)?;
-            faults.extend(
-                objections
-                    .iter()
-                    .map(|why| place.fault(format!("connector {name}: {why}"))),
-            );
+            for why in step.objections(workers)? {
+                faults.push(place.fault(format!("connector {name}: {why}")));
+            }
             steps.push(step);
         }
     }
-    let is_kept = |name: &String| wanted.connectors.contains_key(name) || wanted.unmanaged_connectors.contains(name);
-    for name in names
-        .iter()
-        .filter(|name| prune.is_some_and(|has| has(name)) && !is_kept(name))
-    {
-        steps.push(Step::delete(workers, name)?);
+
+    if let Some(is_in_scope) = prune {
+        for name in &names {
+            let is_kept = desired.connectors.contains_key(name) || desired.unmanaged_connectors.contains(name);
+            if is_in_scope(name) && !is_kept {
+                steps.push(Step::delete(workers, name)?);
+            }
+        }
     }
     Ok((steps, faults))
 }
 
-/// The steps that lead to the states after these edits, from the connectors as they are now. Secrets come from `files`.
+/// Returns the steps that bring the connectors into the `after` states of these edits. A saved plan has no secrets, so
+/// they are taken from `files`.
 ///
 /// # Errors
-/// The workers do not answer, or the files lack a secret.
+/// The workers do not respond, or the files lack a secret.
 #[doc(hidden)]
 pub fn of_edits(workers: &Workers, edits: &[Edit], files: &DesiredState) -> Result<Vec<Step>, Error> {
     let mut by_name: IndexMap<&str, Vec<(&ConnectorPart, &Edit)>> = IndexMap::new();
@@ -53,44 +59,64 @@ pub fn of_edits(workers: &Workers, edits: &[Edit], files: &DesiredState) -> Resu
             by_name.entry(connector).or_default().push((part, edit));
         }
     }
+
     let mut steps = Vec::new();
     for (name, parts) in by_name {
         let before = workers.definition(name)?;
+        let config_in_files = files.connectors.get(name).map(|(_, spec)| &spec.definition.config);
+
         let mut after = before.clone();
-        let in_files = files.connectors.get(name).map(|(_, spec)| &spec.definition.config);
         for (part, edit) in parts {
-            let lacking = || {
-                Error::refused(format!(
-                    "a saved plan contains no secrets, and the files lack the secret of {}",
-                    edit.thing
-                ))
-            };
-            let secrets = needs_secret(edit).then(|| in_files.ok_or_else(lacking)).transpose()?;
-            match (part, &mut after) {
-                (ConnectorPart::Whole, _) => {
-                    let config = secrets.cloned().or_else(|| value(&edit.after));
-                    after = config.map(|config| Definition {
-                        config,
-                        target: Target::Running,
-                    });
-                }
-                (ConnectorPart::Config(key), Some(after)) => {
-                    let secret = secrets
-                        .map(|config| config.get(key).cloned().ok_or_else(lacking))
-                        .transpose()?;
-                    match secret.or_else(|| value(&edit.after)) {
-                        Some(value) => after.config.insert(key.clone(), value),
-                        None => after.config.remove(key),
-                    };
-                }
-                (ConnectorPart::Target, Some(after)) => {
-                    let target = value::<String>(&edit.after).and_then(|name| Target::named(&name));
-                    after.target = target.unwrap_or(after.target);
-                }
-                _ => {}
-            }
+            replay(&mut after, part, edit, config_in_files)?;
         }
         steps.push(Step::define(workers, name, before, after)?);
     }
     Ok(steps)
+}
+
+/// Applies one edit to a connector's definition, which is `None` while the connector does not exist.
+fn replay(
+    definition: &mut Option<Definition>,
+    part: &ConnectorPart,
+    edit: &Edit,
+    config_in_files: Option<&Config>,
+) -> Result<(), Error> {
+    let missing_secret = || {
+        Error::refused(format!(
+            "a saved plan contains no secrets, and the files lack the secret of {}",
+            edit.thing
+        ))
+    };
+    let secret_source = if needs_secret(edit) {
+        Some(config_in_files.ok_or_else(missing_secret)?)
+    } else {
+        None
+    };
+
+    match (part, definition) {
+        (ConnectorPart::Whole, definition) => {
+            let config = secret_source.cloned().or_else(|| value(&edit.after));
+            *definition = config.map(|config| Definition {
+                config,
+                target: Target::Running,
+            });
+        }
+        (ConnectorPart::Config(key), Some(definition)) => {
+            let new_value = match secret_source {
+                Some(config) => Some(config.get(key).cloned().ok_or_else(missing_secret)?),
+                None => value(&edit.after),
+            };
+            match new_value {
+                Some(new_value) => definition.config.insert(key.clone(), new_value),
+                None => definition.config.remove(key),
+            };
+        }
+        (ConnectorPart::Target, Some(definition)) => {
+            if let Some(target) = value::<String>(&edit.after).and_then(|name| Target::named(&name)) {
+                definition.target = target;
+            }
+        }
+        _ => {}
+    }
+    Ok(())
 }

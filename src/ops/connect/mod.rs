@@ -1,8 +1,14 @@
-//! Kafka Connect, through the REST API of any worker. The calls block, and nothing that they return has a secret, except
-//! for a [`Definition`].
+//! Manages Kafka Connect through the REST API of any worker.
 //!
-//! `workers` sends requests, `status`, `plugins` and `offsets` read, and every change is a [`Step`]. `drift` and `undo`
-//! find the steps for files and for an entry of the journal.
+//! All calls block. Nothing that they return contains a secret, except for a [`Definition`]. Read the modules in this
+//! order:
+//!
+//! 1. `workers` sends the requests, and retries them.
+//! 2. `definition`, [`status`], [`plugins`] and [`offsets`] read from the workers, and [`secrets`] hides their secrets.
+//! 3. `step` makes changes: every change is a [`Step`]. `waiting` polls until a change shows.
+//! 4. [`drift`] and [`undo`] plan the steps for `kt apply` and `kt undo`.
+//!
+//! [`stored`] is separate: it hides the secrets in the records of Connect's config topic.
 
 mod definition;
 pub mod drift;
@@ -24,7 +30,7 @@ pub use definition::{Config, Definition, Spec, Target};
 pub use step::{Restart, Step};
 pub use workers::{PREFIX, URL, Workers};
 
-/// Why the workers did not do what they were asked.
+/// Why a request to the workers has failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     pub kind: ErrorKind,
@@ -33,9 +39,9 @@ pub struct Error {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
-    /// No worker can be used: by the settings, the network or the login.
+    /// No worker can be used, because of the settings, the network or authentication.
     Unreachable,
-    /// A request got no answer, and may have taken effect.
+    /// A request got no response, so it may have taken effect.
     Unconfirmed,
     NotFound,
     Refused,
@@ -53,7 +59,7 @@ impl Error {
         Self::new(ErrorKind::Refused, text)
     }
 
-    /// Whether it would be the same for any other connector.
+    /// Whether the error is about the Connect cluster as a whole, and not about one connector.
     pub fn is_general(&self) -> bool {
         matches!(self.kind, ErrorKind::Unreachable | ErrorKind::Unconfirmed)
     }
@@ -67,14 +73,14 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-fn if_found<T>(answer: Result<T, Error>) -> Result<Option<T>, Error> {
-    match answer {
+fn if_found<T>(response: Result<T, Error>) -> Result<Option<T>, Error> {
+    match response {
         Err(e) if e.kind == ErrorKind::NotFound => Ok(None),
-        answer => answer.map(Some),
+        response => response.map(Some),
     }
 }
 
-/// `/connectors/NAME` and what follows.
+/// Returns the path `/connectors/NAME`, followed by `rest`.
 fn path(connector: &str, rest: &str) -> String {
     format!("/connectors/{}{rest}", kt_client::rest::segment(connector))
 }

@@ -1,4 +1,4 @@
-//! Where a connector has got to.
+//! Reads and parses the offsets of a connector, in the format of the REST API.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -6,12 +6,13 @@ use serde_json::Value;
 use super::secrets::{HIDDEN, hide_embedded};
 use super::{Error, Workers, if_found, path};
 
-/// Both are objects. For a sink they have Kafka's topic, partition and offset, and for a source what its plugin likes.
+/// The offset of one partition. Both fields are JSON objects. For a sink connector, they have the Kafka topic,
+/// partition and offset. For a source connector, the plugin defines them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Offset {
     pub partition: Value,
-    /// Null removes it.
+    /// Null removes the offset.
     #[serde(deserialize_with = "Value::deserialize")]
     pub offset: Value,
 }
@@ -27,20 +28,23 @@ impl Offset {
     /// # Errors
     /// The text is something else.
     pub fn parse_all(text: &str) -> Result<Vec<Self>, String> {
-        let all = match text.trim_start().starts_with('[') {
-            true => kt_formats::text::json::parse_as(text),
-            false => kt_formats::text::json::parse_as(text).map(|all: Offsets| all.offsets),
+        let parsed = if text.trim_start().starts_with('[') {
+            kt_formats::text::json::parse_as(text)
+        } else {
+            kt_formats::text::json::parse_as(text).map(|wrapper: Offsets| wrapper.offsets)
         };
-        let all: Vec<Self> = all.map_err(|e| e.to_string())?;
-        let is_bad = |one: &Self| !one.partition.is_object() || !(one.offset.is_object() || one.offset.is_null());
-        match all.iter().position(is_bad) {
-            Some(n) => Err(format!(
+        let offsets: Vec<Self> = parsed.map_err(|e| e.to_string())?;
+
+        let is_bad =
+            |entry: &Self| !entry.partition.is_object() || !(entry.offset.is_object() || entry.offset.is_null());
+        match offsets.iter().position(is_bad) {
+            Some(index) => Err(format!(
                 "entry {}: partition must be an object, and offset an object or null",
-                n + 1
+                index + 1
             )),
-            None if all.is_empty() => Err("it has no offsets".to_owned()),
+            None if offsets.is_empty() => Err("it has no offsets".to_owned()),
             None if text.contains(HIDDEN) => Err(format!("it has {HIDDEN} in place of a secret")),
-            None => Ok(all),
+            None => Ok(offsets),
         }
     }
 
@@ -51,7 +55,8 @@ impl Offset {
         partition.to_string()
     }
 
-    /// Without the secrets that a source may have in them, such as the password in a URL.
+    /// Returns a copy with embedded secrets hidden. The offsets of a source may contain a URL with a password, for
+    /// example.
     #[must_use]
     pub fn shown(&self) -> Self {
         Self {
@@ -70,26 +75,27 @@ fn shown(value: &Value) -> Value {
 }
 
 impl Workers {
-    /// See [`Offset::shown`].
+    /// Reads the offsets of a connector, with their secrets hidden.
     ///
     /// # Errors
-    /// There is no such connector, or the workers do not answer or are older than 3.5.
+    /// There is no such connector, or the workers do not respond or are older than 3.5.
     pub fn offsets(&self, name: &str) -> Result<Vec<Offset>, Error> {
         Ok(self.raw_offsets(name)?.iter().map(Offset::shown).collect())
     }
 
+    /// Reads the offsets of a connector with their secrets, sorted by partition.
     pub(super) fn raw_offsets(&self, name: &str) -> Result<Vec<Offset>, Error> {
         self.existing(name)?;
         let found: Option<Offsets> = if_found(self.get(&path(name, "/offsets")))?;
-        let mut all = found.ok_or_else(|| self.missing(name))?.offsets;
-        all.sort_by_cached_key(|one| {
-            let partition = &one.partition;
+        let mut offsets = found.ok_or_else(|| self.missing(name))?.offsets;
+        offsets.sort_by_cached_key(|entry| {
+            let partition = &entry.partition;
             (
                 partition["kafka_topic"].to_string(),
                 partition["kafka_partition"].as_i64(),
-                one.key(),
+                entry.key(),
             )
         });
-        Ok(all)
+        Ok(offsets)
     }
 }

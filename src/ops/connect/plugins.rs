@@ -1,4 +1,4 @@
-//! The workers' plugins, their settings, and what they say about a config.
+//! Lists the workers' plugins and their settings, and has plugins validate a connector's config.
 
 use kt_client::rest::segment;
 use serde::Deserialize;
@@ -45,18 +45,18 @@ impl std::fmt::Display for Mistake {
 }
 
 impl Workers {
-    /// The connectors, or also converters, transformations and predicates.
+    /// Lists the connector plugins. Unless `only_connectors`, also lists converters, transformations and predicates.
     ///
     /// # Errors
-    /// The workers do not answer.
+    /// The workers do not respond.
     pub fn plugins(&self, only_connectors: bool) -> Result<Vec<Plugin>, Error> {
-        let mut all: Vec<Plugin> = self.get(&format!("/connector-plugins?connectorsOnly={only_connectors}"))?;
-        all.sort();
-        Ok(all)
+        let mut plugins: Vec<Plugin> = self.get(&format!("/connector-plugins?connectorsOnly={only_connectors}"))?;
+        plugins.sort();
+        Ok(plugins)
     }
 
     /// # Errors
-    /// There is no such plugin, or the workers do not answer.
+    /// There is no such plugin, or the workers do not respond.
     pub fn settings(&self, class: &str) -> Result<Vec<Setting>, Error> {
         self.get(&format!("/connector-plugins/{}/config", segment(class)))
             .map_err(|e| match e.kind {
@@ -68,37 +68,26 @@ impl Workers {
             })
     }
 
-    /// The secrets in configs: by their names and forms, and by what their plugins declare.
+    /// Finds the secrets in configs: by their keys and values, and by the keys that their plugins declare as passwords.
     ///
     /// # Errors
-    /// The workers do not answer.
+    /// The workers do not respond.
     pub fn secrets<'a>(&self, configs: impl IntoIterator<Item = &'a Config>) -> Result<Secrets, Error> {
         let mut secrets = Secrets::default();
         for config in configs {
             let mut declared = Vec::new();
             for (key, class) in config {
-                let is_step = key.starts_with("transforms.") || key.starts_with("predicates.");
-                let prefix = match key.strip_suffix("type") {
-                    _ if key == CLASS => String::new(),
-                    _ if ["key.converter", "value.converter", "header.converter"].contains(&key.as_str()) => {
-                        format!("{key}.")
-                    }
-                    Some(prefix) if is_step && prefix.matches('.').count() == 2 && prefix.ends_with('.') => {
-                        prefix.to_owned()
-                    }
-                    _ => continue,
-                };
-                declared.extend(
-                    self.passwords_of(class.trim())?
-                        .iter()
-                        .map(|key| format!("{prefix}{key}")),
-                );
+                let Some(prefix) = plugin_prefix(key) else { continue };
+                for password_key in self.passwords_of(class.trim())? {
+                    declared.push(format!("{prefix}{password_key}"));
+                }
             }
             secrets.add(config, declared);
         }
         Ok(secrets)
     }
 
+    /// Returns the keys that a plugin declares as passwords. The result is cached.
     fn passwords_of(&self, class: &str) -> Result<Vec<String>, Error> {
         if !is_class(class) {
             return Ok(Vec::new());
@@ -106,22 +95,25 @@ impl Workers {
         if let Some(known) = self.passwords.lock().get(class) {
             return Ok(known.clone());
         }
-        // Workers before 3.2 do not tell.
-        let settings = self
-            .settings(class)
-            .or_else(|e| if e.is_general() { Err(e) } else { Ok(Vec::new()) })?;
+
+        let settings = match self.settings(class) {
+            Ok(settings) => settings,
+            Err(e) if e.is_general() => return Err(e),
+            // Workers before 3.2 cannot list the settings of a plugin.
+            Err(_) => Vec::new(),
+        };
         let passwords = settings
             .into_iter()
             .filter(|setting| setting.kind.as_deref() == Some("PASSWORD"));
-        let keys = Vec::from_iter(passwords.map(|setting| setting.name));
+        let keys: Vec<_> = passwords.map(|setting| setting.name).collect();
         self.passwords.lock().insert(class.to_owned(), keys.clone());
         Ok(keys)
     }
 
-    /// Asks the connector's plugin what is wrong with a config. Changes nothing.
+    /// Has the connector's plugin validate a config. Changes nothing.
     ///
     /// # Errors
-    /// The workers do not answer, or cannot judge it.
+    /// The workers do not respond, or cannot judge it.
     pub fn validate(&self, name: &str, config: &Config) -> Result<Vec<Mistake>, Error> {
         let secrets = self.secrets([config])?;
         let mistake = |key: &str, why: &str| Mistake {
@@ -129,35 +121,57 @@ impl Workers {
             value: config.get(key).map(|value| secrets.shown(key, value)),
             why: secrets.hide_in(why).replace('\n', " "),
         };
+
+        // A config that was copied from kt's output has placeholders instead of its secrets.
         let copied = config.iter().filter(|(_, value)| value.contains(HIDDEN));
-        let mut all = Vec::from_iter(copied.map(|(key, _)| mistake(key, "it has [hidden] in place of the secret")));
+        let mut mistakes: Vec<_> = copied
+            .map(|(key, _)| mistake(key, "it has [hidden] in place of the secret"))
+            .collect();
         let unknown = || mistake(CLASS, "the workers have no such connector; see 'kt connect plugins'");
         let class = match config.get(CLASS).map(|class| class.trim()) {
             None => return Ok(vec![mistake(CLASS, "it is missing; see 'kt connect plugins'")]),
             Some(class) if !is_class(class) => return Ok(vec![unknown()]),
             Some(class) => class,
         };
+
         let path = format!("/connector-plugins/{}/config/validate", segment(class));
-        let answer = match self.call("PUT", &path, Some(&with_name(name, config)), &secrets) {
+        let response = match self.call("PUT", &path, Some(&with_name(name, config)), &secrets) {
             Err(e) if e.text.contains("Failed to find any class") => return Ok(vec![unknown()]),
-            answer => answer?,
+            response => response?,
         };
-        for entry in self.typed::<Vec<Value>>(answer["configs"].clone())? {
-            let (key, errors) = (entry["value"]["name"].as_str(), entry["value"]["errors"].as_array());
+        for entry in self.typed::<Vec<Value>>(response["configs"].clone())? {
+            let key = entry["value"]["name"].as_str();
+            let errors = entry["value"]["errors"].as_array();
             let errors = errors.into_iter().flatten().filter_map(Value::as_str);
-            all.extend(errors.map(|why| mistake(key.unwrap_or_default(), why)));
+            mistakes.extend(errors.map(|why| mistake(key.unwrap_or_default(), why)));
         }
-        all.dedup();
-        Ok(all)
+        mistakes.dedup();
+        Ok(mistakes)
     }
 }
 
-/// Whether it can be the name of a Java class.
+/// If the value of `key` is a plugin's class, returns the prefix of that plugin's own settings in the config.
+fn plugin_prefix(key: &str) -> Option<String> {
+    if key == CLASS {
+        return Some(String::new());
+    }
+    if ["key.converter", "value.converter", "header.converter"].contains(&key) {
+        return Some(format!("{key}."));
+    }
+
+    // What remains is `transforms.NAME.type` and `predicates.NAME.type`.
+    let prefix = key.strip_suffix("type")?;
+    let is_in_chain = key.starts_with("transforms.") || key.starts_with("predicates.");
+    let has_one_name = prefix.matches('.').count() == 2 && prefix.ends_with('.');
+    (is_in_chain && has_one_name).then(|| prefix.to_owned())
+}
+
+/// Whether a text can be the name of a Java class.
 fn is_class(name: &str) -> bool {
     name.starts_with(char::is_alphabetic) && name.chars().all(|c| c.is_alphanumeric() || "._$".contains(c))
 }
 
-/// A config as workers take it.
+/// Returns a config with its `name` key, as the workers expect it.
 pub(super) fn with_name(name: &str, config: &Config) -> Value {
     let mut config = json!(config);
     config["name"] = name.into();

@@ -1,4 +1,7 @@
-//! Which settings are secrets, and texts without them. Workers return them as they were given.
+//! Recognizes the secrets in connector configs, and hides them. Workers return secrets in plain text.
+//!
+//! A value is secret if its plugin declares the key as a password, or if the key looks like one. A secret can also be
+//! embedded in a value, like the password in a URL. Known secrets are hidden in error messages and stack traces, too.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -10,7 +13,7 @@ use super::Config;
 /// Shown in place of a secret (Kafka: `Password.HIDDEN`).
 pub const HIDDEN: &str = "[hidden]";
 
-/// A key that has one of these in a word is secret, unless it ends in one of [`PLAIN_ENDS`].
+/// A key that contains one of these words is secret, unless its last word is in [`PLAIN_ENDS`].
 const WORDS: [&str; 7] = [
     "password",
     "passwd",
@@ -22,19 +25,19 @@ const WORDS: [&str; 7] = [
 ];
 #[rustfmt::skip] // a table
 const PLAIN_ENDS: [&str; 21] = [
-    "class", "dir", "enable", "enabled", "endpoint", "field", "file", "location", "method", "mode", "ms", "name", "path",
-    "provider", "region", "seconds", "size", "source", "type", "uri", "url",
+    "class", "dir", "enable", "enabled", "endpoint", "field", "file", "location", "method", "mode", "ms", "name",
+    "path", "provider", "region", "seconds", "size", "source", "type", "uri", "url",
 ];
-/// How other secret keys end, without their separators.
+/// The endings of other secret keys, with the separators removed.
 #[rustfmt::skip] // a table
 const ENDS: [&str; 16] = [
     "accesskey", "accountkey", "authorization", "encryptionkey", "jaasconfig", "keyfile", "keystorekey", "licensekey",
     "license", "privatekey", "pwd", "saskey", "sharedkey", "sslkey", "subscriptionkey", "userinfo",
 ];
-/// A shorter secret is hidden in texts only where it is a word of its own.
+/// A secret shorter than this could be part of another word. In a text, it is hidden only where it stands alone.
 const UNMISTAKABLE_BYTES: usize = 12;
 
-/// Secrets within URLs, connection strings, JAAS entries, headers and JSON. Each is a group.
+/// Matches secrets within URLs, connection strings, JAAS entries, headers and JSON. The secret is a capture group.
 static EMBEDDED: LazyLock<Regex> = LazyLock::new(|| {
     let name = "(?:password|passwd|pwd|secret|token|api[_-]?key|account[_-]?key|access[_-]?key|[?&]sig)";
     let patterns = [
@@ -50,8 +53,9 @@ static EMBEDDED: LazyLock<Regex> = LazyLock::new(|| {
 /// Whether the name of a setting says that it is a secret.
 pub fn is_secret_key(key: &str) -> bool {
     let key = key.to_ascii_lowercase();
-    let words = Vec::from_iter(key.split(['.', '_', '-']));
-    let (joined, last) = (words.concat(), words.last().copied().unwrap_or_default());
+    let words: Vec<_> = key.split(['.', '_', '-']).collect();
+    let joined = words.concat();
+    let last = words.last().copied().unwrap_or_default();
     let has_word = WORDS.iter().any(|word| key.contains(word)) && !PLAIN_ENDS.contains(&last);
     has_word || last == "pass" || joined.ends_with("apikey") || ENDS.iter().any(|end| joined.ends_with(end))
 }
@@ -62,7 +66,7 @@ fn is_reference(value: &str) -> bool {
     inner.is_some_and(|inner| inner.contains(':') && !inner.contains('}'))
 }
 
-/// The places of the secrets that a text shows by its form.
+/// Returns the byte ranges of the secrets that are embedded in a text.
 fn embedded(text: &str) -> impl Iterator<Item = std::ops::Range<usize>> {
     let found = EMBEDDED.captures_iter(text).map_while(Result::ok);
     let secrets = found.filter_map(|groups| groups.iter().skip(1).flatten().next());
@@ -71,22 +75,25 @@ fn embedded(text: &str) -> impl Iterator<Item = std::ops::Range<usize>> {
         .map(|secret| secret.range())
 }
 
-/// Hides the secrets that a text shows by its form, such as the password in a URL.
+/// Hides the secrets that are embedded in a text, such as the password in a URL.
 pub fn hide_embedded(text: &str) -> String {
-    hide_places(text, embedded(text).collect())
+    hide_ranges(text, embedded(text).collect())
 }
 
-fn hide_places(text: &str, mut places: Vec<std::ops::Range<usize>>) -> String {
-    places.sort_by_key(|place| place.start);
-    let (mut shown, mut done) = (String::new(), 0);
-    for place in places {
-        if place.start >= done {
-            shown.push_str(&text[done..place.start]);
+/// Replaces byte ranges with [`HIDDEN`]. Overlapping ranges are replaced once.
+fn hide_ranges(text: &str, mut ranges: Vec<std::ops::Range<usize>>) -> String {
+    ranges.sort_by_key(|range| range.start);
+
+    let mut shown = String::new();
+    let mut position = 0;
+    for range in ranges {
+        if range.start >= position {
+            shown.push_str(&text[position..range.start]);
             shown.push_str(HIDDEN);
         }
-        done = done.max(place.end);
+        position = position.max(range.end);
     }
-    shown + &text[done..]
+    shown + &text[position..]
 }
 
 /// The secrets of a connector.
@@ -108,23 +115,25 @@ impl Secrets {
     pub fn add(&mut self, config: &Config, declared: impl IntoIterator<Item = String>) {
         self.declared.extend(declared);
         for (key, value) in config {
-            if self.is_whole(key, value) {
+            if self.is_secret_value(key, value) {
                 self.values.insert(value.trim().to_owned());
             }
-            self.values.extend(embedded(value).map(|place| value[place].to_owned()));
+            self.values.extend(embedded(value).map(|range| value[range].to_owned()));
         }
     }
 
-    fn is_whole(&self, key: &str, value: &str) -> bool {
+    /// Whether the entire value of a setting is a secret.
+    fn is_secret_value(&self, key: &str, value: &str) -> bool {
         let is_plain = matches!(value.trim(), "" | "true" | "false") || is_reference(value);
         !is_plain && (self.declared.contains(key) || is_secret_key(key))
     }
 
     /// The value of a setting as it may be shown.
     pub fn shown(&self, key: &str, value: &str) -> String {
-        match self.is_whole(key, value) {
-            true => HIDDEN.to_owned(),
-            false => hide_embedded(value),
+        if self.is_secret_value(key, value) {
+            HIDDEN.to_owned()
+        } else {
+            hide_embedded(value)
         }
     }
 
@@ -137,16 +146,19 @@ impl Secrets {
 
     /// A message or a stack trace as it may be shown.
     pub fn hide_in(&self, text: &str) -> String {
-        let mut places = Vec::from_iter(embedded(text));
-        for value in &self.values {
-            let found = text.match_indices(value.as_str()).map(|(at, _)| at..at + value.len());
-            places.extend(found.filter(|place| {
-                value.len() >= UNMISTAKABLE_BYTES
-                    || !(text[..place.start].ends_with(char::is_alphanumeric)
-                        || text[place.end..].starts_with(char::is_alphanumeric))
-            }));
+        let mut ranges: Vec<_> = embedded(text).collect();
+
+        for secret in &self.values {
+            for (start, _) in text.match_indices(secret.as_str()) {
+                let end = start + secret.len();
+                let is_inside_word =
+                    text[..start].ends_with(char::is_alphanumeric) || text[end..].starts_with(char::is_alphanumeric);
+                if secret.len() >= UNMISTAKABLE_BYTES || !is_inside_word {
+                    ranges.push(start..end);
+                }
+            }
         }
-        hide_places(text, places)
+        hide_ranges(text, ranges)
     }
 }
 

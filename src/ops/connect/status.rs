@@ -1,4 +1,4 @@
-//! How connectors and their tasks are, and why they have failed.
+//! Reads the status of connectors and their tasks, and condenses the stack trace of a failure to one line.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ const MAX_CAUSE_CHARS: usize = 400;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum State {
-    /// Also before a worker has reported on it.
+    /// This is also the state before any worker has reported a status.
     #[default]
     Unassigned,
     Running,
@@ -50,16 +50,15 @@ pub struct Instance {
 impl Instance {
     /// Why it has failed, in one line.
     pub fn cause(&self) -> Option<String> {
-        let cause = || {
-            self.trace
-                .as_deref()
-                .and_then(cause)
-                .unwrap_or_else(|| "the worker gives no reason".to_owned())
-        };
-        (self.state == State::Failed).then(cause)
+        if self.state != State::Failed {
+            return None;
+        }
+
+        let summary = self.trace.as_deref().and_then(cause);
+        Some(summary.unwrap_or_else(|| "the worker gives no reason".to_owned()))
     }
 
-    /// `task 0`
+    /// Returns `task 0` or `the connector`.
     pub fn name(&self) -> String {
         self.task
             .map_or_else(|| "the connector".to_owned(), |task| format!("task {task}"))
@@ -81,13 +80,14 @@ impl Status {
         self.instances().filter(|instance| instance.state == State::Failed)
     }
 
-    /// What has failed, and why the first of them has: `tasks 0, 2: IOException: disk full`.
+    /// Names the failed instances, with the cause of the first one: `tasks 0, 2: IOException: disk full`.
     pub fn failure(&self) -> Option<String> {
         let first = self.failed().next()?;
-        let tasks = Vec::from_iter(self.failed().filter_map(|instance| instance.task));
-        let who = match first.task.is_some() && tasks.len() > 1 {
-            true => format!("tasks {}", kt_client::wording::brief(&tasks)),
-            false => first.name(),
+        let tasks: Vec<_> = self.failed().filter_map(|instance| instance.task).collect();
+        let who = if first.task.is_some() && tasks.len() > 1 {
+            format!("tasks {}", kt_client::wording::brief(&tasks))
+        } else {
+            first.name()
         };
         Some(format!("{who}: {}", first.cause()?))
     }
@@ -101,7 +101,8 @@ pub struct Connector {
     pub kind: Option<String>,
     pub class: Option<String>,
     pub status: Status,
-    /// How many tasks it should have. Those that have never started have no status.
+    /// The number of configured tasks. It can exceed those in `status`, because a task that never started has no
+    /// status.
     pub task_count: usize,
 }
 
@@ -114,7 +115,7 @@ struct Info {
 }
 
 impl Workers {
-    /// With secrets in its traces.
+    /// Reads the status of a connector. Its stack traces may still contain secrets.
     pub(super) fn status(&self, name: &str) -> Result<Status, Error> {
         Ok(if_found(self.get(&path(name, "/status")))?.unwrap_or_default())
     }
@@ -122,23 +123,25 @@ impl Workers {
     /// All connectors, by name.
     ///
     /// # Errors
-    /// The workers do not answer.
+    /// The workers do not respond.
     pub fn connectors(&self) -> Result<Vec<Connector>, Error> {
         let mut expanded: Value = self.get("/connectors?expand=info&expand=status")?;
-        let mut all = Vec::new();
-        // That leaves out those without a status, and workers before 2.3 do not expand.
+        let mut connectors = Vec::new();
+
+        // The expanded list omits connectors without a status, and workers before 2.3 ignore `expand`. Such
+        // connectors are read individually.
         for name in self.names()? {
             let found = expanded.get_mut(&name).map(Value::take).unwrap_or_default();
             match (Info::deserialize(&found["info"]), Status::deserialize(&found["status"])) {
-                (Ok(info), Ok(status)) => all.push(self.assemble(&name, info, status)?),
-                _ => all.extend(if_found(self.read_connector(&name))?),
+                (Ok(info), Ok(status)) => connectors.push(self.assemble(&name, info, status)?),
+                _ => connectors.extend(if_found(self.read_connector(&name))?),
             }
         }
-        Ok(all)
+        Ok(connectors)
     }
 
     /// # Errors
-    /// There is no such connector, or the workers do not answer.
+    /// There is no such connector, or the workers do not respond.
     pub fn connector(&self, name: &str) -> Result<Connector, Error> {
         let found = match name.trim() {
             "" => None,
@@ -152,6 +155,7 @@ impl Workers {
         self.assemble(name, self.get(&path(name, ""))?, status)
     }
 
+    /// Combines the responses about a connector, and hides the secrets in its stack traces.
     fn assemble(&self, name: &str, info: Info, mut status: Status) -> Result<Connector, Error> {
         let config = config_of(info.config);
         if status.instances().any(|instance| instance.trace.is_some()) {
@@ -172,8 +176,8 @@ impl Workers {
 
     /// The topics that a connector has used. `None` if the workers do not tell.
     pub fn topics(&self, name: &str) -> Option<Vec<String>> {
-        let answer: Value = self.get(&path(name, "/topics")).ok()?;
-        let mut topics = Vec::<String>::deserialize(&answer[name]["topics"]).ok()?;
+        let response: Value = self.get(&path(name, "/topics")).ok()?;
+        let mut topics = Vec::<String>::deserialize(&response[name]["topics"]).ok()?;
         topics.sort();
         Some(topics)
     }
@@ -195,50 +199,68 @@ impl Workers {
     }
 }
 
-/// The innermost exception of a Java stack trace, after the nearest message that says what was going on.
+/// Condenses a Java stack trace to its root cause, preceded by the outermost message that adds context.
 fn cause(trace: &str) -> Option<String> {
-    // The class and the message of each exception, the outermost first.
-    let mut chain: Vec<(&str, String)> = Vec::new();
-    let mut is_in_message = false;
-    for line in trace.trim().lines() {
-        if let Some(head) = line.strip_prefix("Caused by: ").or(chain.is_empty().then_some(line)) {
-            let (class, message) = head.split_once(": ").unwrap_or((head, ""));
-            let is_class = !class.contains(' ');
-            chain.push(match is_class {
-                true => (class.rsplit('.').next().unwrap_or(class), message.trim().to_owned()),
-                false => ("", head.to_owned()),
-            });
-            is_in_message = true;
-        } else if ["\tat ", "\t...", "\tSuppressed: "]
-            .iter()
-            .any(|start| line.starts_with(start))
-        {
-            is_in_message = false;
-        } else if let Some((_, message)) = chain.last_mut().filter(|_| is_in_message) {
-            message.push(' ');
-            message.push_str(line.trim());
-        }
-    }
+    const WORKER_WRAPPERS: [&str; 3] = [
+        "Tolerance exceeded in error handler",
+        "Exiting WorkerSinkTask due to",
+        "Unrecoverable exception",
+    ];
+
+    let mut chain = exception_chain(trace);
     let (class, message) = chain.pop()?;
-    let root = Vec::from_iter([class, message.trim()].into_iter().filter(|part| !part.is_empty())).join(": ");
-    // The worker's own wrappers say nothing, and others only repeat their cause.
-    let says_more = |outer: &&str| {
-        let wrappers = [
-            "Tolerance exceeded in error handler",
-            "Exiting WorkerSinkTask due to",
-            "Unrecoverable exception",
-        ];
-        !outer.is_empty()
-            && !outer.contains(class)
-            && *outer != message
-            && !wrappers.iter().any(|w| outer.starts_with(w))
+    let parts: Vec<_> = [class, message.trim()]
+        .into_iter()
+        .filter(|part| !part.is_empty())
+        .collect();
+    let root = parts.join(": ");
+
+    // The worker's own wrapper exceptions add nothing, and some others only repeat their cause.
+    let adds_context = |outer: &&str| {
+        let repeats_root = outer.contains(class) || *outer == message;
+        let is_wrapper = WORKER_WRAPPERS.iter().any(|wrapper| outer.starts_with(wrapper));
+        !outer.is_empty() && !repeats_root && !is_wrapper
     };
-    let mut outer = chain.iter().map(|(_, outer)| outer.trim_end_matches([':', '.', ' ']));
-    let line = match outer.find(says_more) {
+    let mut outer_messages = chain.iter().map(|(_, outer)| outer.trim_end_matches([':', '.', ' ']));
+    let line = match outer_messages.find(adds_context) {
         Some(outer) => format!("{}: {root}", shortened(outer, MAX_CAUSE_CHARS / 2)),
         None => root,
     };
     Some(kt_formats::printable::line(&shortened(&line, MAX_CAUSE_CHARS)).into_owned())
+}
+
+/// Returns the simple class name and the message of each exception in a stack trace, the outermost first.
+fn exception_chain(trace: &str) -> Vec<(&str, String)> {
+    const AFTER_MESSAGE: [&str; 3] = ["\tat ", "\t...", "\tSuppressed: "];
+
+    let mut chain: Vec<(&str, String)> = Vec::new();
+    let mut is_in_message = false;
+
+    for line in trace.trim().lines() {
+        let cause = line.strip_prefix("Caused by: ");
+        if cause.is_some() || chain.is_empty() {
+            chain.push(split_exception(cause.unwrap_or(line)));
+            is_in_message = true;
+        } else if AFTER_MESSAGE.iter().any(|prefix| line.starts_with(prefix)) {
+            is_in_message = false;
+        } else if is_in_message && let Some((_, message)) = chain.last_mut() {
+            // The message has several lines.
+            message.push(' ');
+            message.push_str(line.trim());
+        }
+    }
+    chain
+}
+
+/// Splits `java.io.IOException: disk full` into `IOException` and its message. The class is empty if there is none.
+fn split_exception(line: &str) -> (&str, String) {
+    let (class, message) = line.split_once(": ").unwrap_or((line, ""));
+    if class.contains(' ') {
+        return ("", line.to_owned());
+    }
+
+    let simple_name = class.rsplit('.').next().unwrap_or(class);
+    (simple_name, message.trim().to_owned())
 }
 
 fn shortened(text: &str, chars: usize) -> String {

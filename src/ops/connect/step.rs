@@ -1,4 +1,8 @@
-//! A change of one connector: its edits, whether the workers would take it, and its requests.
+//! A [`Step`] is one change of one connector.
+//!
+//! It is the counterpart of a plan for Connect. A constructor reads the connector and computes the edits,
+//! [`Step::objections`] predicts whether the workers would reject the step, and [`Step::apply`] sends it. A step is
+//! refused if the connector has changed since it was planned.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -17,16 +21,16 @@ use crate::plan::{ConnectorPart, Edit, Gate, Outcome, Resource, State, stale};
 pub enum Restart {
     /// The connector and its tasks.
     All,
-    /// Those of them that have failed.
+    /// Only the failed ones among the connector and its tasks.
     Failed,
     Task(u32),
 }
 
-/// Planning one only reads.
+/// A planned change of a connector. Creating a step changes nothing.
 #[derive(Debug)]
 pub struct Step {
     pub name: String,
-    /// Without secrets. Empty if the connector is as it should be.
+    /// The edits, with secrets hidden. Empty if the connector is already in the desired state.
     pub edits: Vec<Edit>,
     action: Action,
     secrets: Secrets,
@@ -34,26 +38,28 @@ pub struct Step {
 
 #[derive(Debug)]
 enum Action {
+    /// Creates, changes or deletes the connector. `None` means that it does not exist.
     Define {
         before: Option<Definition>,
         after: Option<Definition>,
     },
-    /// Sent even if nothing seems to change, because the target of a failed connector is not known.
-    Aim(Target),
+    /// Resumes, pauses or stops the connector. This is sent even without edits, because the workers do not report the
+    /// target state of a failed connector.
+    SetTarget(Target),
     Restart(Restart),
-    /// `None` resets all.
+    /// Sets these offsets. `None` resets all offsets.
     Offsets(Option<Vec<Offset>>),
 }
 
 impl Workers {
     fn edit(&self, name: &str, part: ConnectorPart, before: State, after: State) -> Edit {
-        let (workers, connector) = (self.urls(), name.to_owned());
+        let connector = Resource::Connector {
+            workers: self.urls(),
+            connector: name.to_owned(),
+            part,
+        };
         Edit {
-            thing: Resource::Connector {
-                workers,
-                connector,
-                part,
-            },
+            thing: connector,
             before,
             after,
         }
@@ -61,10 +67,10 @@ impl Workers {
 }
 
 impl Step {
-    /// Creates, changes or deletes a connector. `None` is no connector.
+    /// Creates, changes or deletes a connector. `None` means that the connector does not exist.
     ///
     /// # Errors
-    /// The workers do not answer.
+    /// The workers do not respond.
     pub fn define(
         workers: &Workers,
         name: &str,
@@ -76,7 +82,9 @@ impl Step {
         let mut add = |part, before, after| edits.push(workers.edit(name, part, before, after));
         let whole = |definition: &Definition| State::Is(json!(secrets.shown_config(&definition.config)));
         let target = |definition: &Definition| State::Is(definition.target.name().into());
-        // An undo goes through these backwards.
+
+        // The order of the edits matters, because an undo replays them backwards: it must restore a deleted
+        // connector before its target state.
         match (&before, &after) {
             (None, None) => {}
             (None, Some(new)) => {
@@ -86,14 +94,15 @@ impl Step {
                 }
             }
             (Some(old), None) => {
-                // Without its secrets, nothing of it can come back.
+                // A connector with secrets cannot be restored, so its target state is not recorded either.
                 if old.target != Target::Running && secrets.shown_config(&old.config) == old.config {
                     add(ConnectorPart::Target, target(old), State::Absent);
                 }
                 add(ConnectorPart::Whole, whole(old), State::Absent);
             }
             (Some(old), Some(new)) => {
-                for key in BTreeSet::from_iter(old.config.keys().chain(new.config.keys())) {
+                let keys: BTreeSet<_> = old.config.keys().chain(new.config.keys()).collect();
+                for key in keys {
                     let values = [old, new].map(|definition| definition.config.get(key));
                     if values[0] != values[1] {
                         let [old, new] = values.map(|value| config_state(&secrets, key, value));
@@ -114,7 +123,7 @@ impl Step {
     }
 
     /// # Errors
-    /// There is no such connector, or the workers do not answer.
+    /// There is no such connector, or the workers do not respond.
     pub fn delete(workers: &Workers, name: &str) -> Result<Self, Error> {
         Self::define(workers, name, Some(workers.existing(name)?), None)
     }
@@ -122,7 +131,7 @@ impl Step {
     /// Resumes, pauses or stops a connector.
     ///
     /// # Errors
-    /// There is no such connector, or the workers do not answer.
+    /// There is no such connector, or the workers do not respond.
     pub fn aim(workers: &Workers, name: &str, target: Target) -> Result<Self, Error> {
         let before = workers.existing(name)?;
         let after = Definition {
@@ -130,25 +139,26 @@ impl Step {
             ..before.clone()
         };
         Ok(Self {
-            action: Action::Aim(target),
+            action: Action::SetTarget(target),
             ..Self::define(workers, name, Some(before), Some(after))?
         })
     }
 
     /// # Errors
-    /// There is no such connector or task, or the workers do not answer.
+    /// There is no such connector or task, or the workers do not respond.
     pub fn restart(workers: &Workers, name: &str, which: Restart) -> Result<Self, Error> {
         let secrets = workers.secrets([&workers.existing(name)?.config])?;
         let status: Status = workers.status(name)?;
-        let meant: Vec<&Instance> = match which {
+        let selected: Vec<&Instance> = match which {
             Restart::All => status.instances().collect(),
             Restart::Failed => status.failed().collect(),
             Restart::Task(task) => status.tasks.iter().filter(|known| known.task == Some(task)).collect(),
         };
-        if let (Restart::Task(task), []) = (which, meant.as_slice()) {
+        if let (Restart::Task(task), []) = (which, selected.as_slice()) {
             let text = format!("connector '{name}' has no task {task}; see 'kt connect describe'");
             return Err(Error::new(ErrorKind::NotFound, text));
         }
+
         let edit = |instance: &&Instance| {
             let part = ConnectorPart::Run(instance.task);
             workers.edit(
@@ -160,7 +170,7 @@ impl Step {
         };
         Ok(Self {
             name: name.to_owned(),
-            edits: meant.iter().map(edit).collect(),
+            edits: selected.iter().map(edit).collect(),
             action: Action::Restart(which),
             secrets,
         })
@@ -169,34 +179,35 @@ impl Step {
     /// Sets some offsets of a connector, or with `None` removes all.
     ///
     /// # Errors
-    /// There is no such connector, or the workers do not answer.
-    pub fn offsets(workers: &Workers, name: &str, wanted: Option<Vec<Offset>>) -> Result<Self, Error> {
+    /// There is no such connector, or the workers do not respond.
+    pub fn offsets(workers: &Workers, name: &str, desired: Option<Vec<Offset>>) -> Result<Self, Error> {
         let secrets = workers.secrets([&workers.existing(name)?.config])?;
         let present = workers.raw_offsets(name)?;
-        let by_key: HashMap<String, &Offset> = present.iter().map(|one| (one.key(), one)).collect();
-        let state =
-            |one: Option<&Offset>| State::of(one.map(|one| one.shown().offset).filter(|offset| !offset.is_null()));
+        let by_key: HashMap<String, &Offset> = present.iter().map(|entry| (entry.key(), entry)).collect();
+
         let mut edits = Vec::new();
-        for one in wanted.as_ref().unwrap_or(&present) {
-            let (before, after) = (
-                state(by_key.get(&one.key()).copied()),
-                state(wanted.as_ref().map(|_| one)),
-            );
-            edits.push(workers.edit(name, ConnectorPart::Offset(one.shown().key()), before, after));
+        for entry in desired.as_ref().unwrap_or(&present) {
+            let before = by_key.get(&entry.key()).copied().map_or(State::Absent, offset_state);
+            let after = if desired.is_some() {
+                offset_state(entry)
+            } else {
+                State::Absent
+            };
+            edits.push(workers.edit(name, ConnectorPart::Offset(entry.shown().key()), before, after));
         }
         edits.retain(Edit::is_change);
         Ok(Self {
             name: name.to_owned(),
             edits,
-            action: Action::Offsets(wanted),
+            action: Action::Offsets(desired),
             secrets,
         })
     }
 
-    /// Why the workers would refuse it, as far as that can be known. Changes nothing.
+    /// Returns the reasons why the workers would reject the step, as far as they can be known. Changes nothing.
     ///
     /// # Errors
-    /// The workers do not answer.
+    /// The workers do not respond.
     pub fn objections(&self, workers: &Workers) -> Result<Vec<String>, Error> {
         match &self.action {
             Action::Define {
@@ -210,26 +221,33 @@ impl Step {
                 }
             }
             Action::Offsets(_) if workers.existing(&self.name)?.target != Target::Stopped => {
-                // A failed connector does not show that it is stopped, but has no tasks then.
+                // A failed connector does not report that it is stopped. If it is, it has no tasks.
                 let status = workers.status(&self.name)?;
                 let may_be_stopped = status.tasks.is_empty() && status.failed().next().is_some();
+                if may_be_stopped {
+                    return Ok(Vec::new());
+                }
+
                 let why = "its offsets can change only while it is stopped; use 'kt connect stop' first";
-                Ok(Vec::from_iter((!may_be_stopped).then(|| why.to_owned())))
+                Ok(vec![why.to_owned()])
             }
             _ => Ok(Vec::new()),
         }
     }
 
-    /// What has changed since the step was planned, in a sentence each. A config is sent whole, so all of it counts.
+    /// Describes what has changed since the step was planned. A config is sent as a whole, so a change of any key
+    /// counts.
     fn differences(&self, workers: &Workers) -> Result<Vec<String>, Error> {
         let name = &self.name;
-        let aims =
+        let changes_target =
             matches!(&self.action, Action::Define { before: Some(old), after: Some(new) } if old.target != new.target);
         Ok(match &self.action {
             Action::Define { before, .. } => match (before, workers.definition(name)?) {
                 (None, None) => Vec::new(),
-                // A state that it leaves alone may be any.
-                (Some(old), Some(now)) if old.config == now.config && (old.target == now.target || !aims) => Vec::new(),
+                // The target state may have changed, as long as this step does not set it.
+                (Some(old), Some(now)) if old.config == now.config && (old.target == now.target || !changes_target) => {
+                    Vec::new()
+                }
                 (None, _) => vec![format!("connector {name} has been created")],
                 (_, None) => vec![format!("connector {name} has been deleted")],
                 (Some(_), now) => {
@@ -237,75 +255,73 @@ impl Step {
                     since.iter().map(|edit| format!("{} has changed", edit.thing)).collect()
                 }
             },
-            Action::Offsets(wanted) => {
-                stale::differences(&self.edits, &Self::offsets(workers, name, wanted.clone())?.edits)
+            Action::Offsets(desired) => {
+                stale::differences(&self.edits, &Self::offsets(workers, name, desired.clone())?.edits)
             }
-            Action::Aim(_) | Action::Restart(_) => Vec::new(),
+            Action::SetTarget(_) | Action::Restart(_) => Vec::new(),
         })
     }
 
-    /// What has changed since these steps were planned. A later step of a connector builds on its first.
+    /// Describes what has changed since these steps were planned. Only the first step of each connector is checked,
+    /// because later steps expect its result.
     ///
     /// # Errors
-    /// The workers do not answer.
+    /// The workers do not respond.
     #[doc(hidden)]
     pub fn differences_of_all(steps: &[Self], workers: &Workers) -> Result<Vec<String>, Error> {
-        let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut differences = Vec::new();
+        let mut seen = BTreeSet::new();
         for step in steps.iter().filter(|step| seen.insert(&step.name)) {
-            all.extend(step.differences(workers)?);
+            differences.extend(step.differences(workers)?);
         }
-        Ok(all)
+        Ok(differences)
     }
 
     /// Makes the change, through the gate if there is one.
     ///
     /// # Errors
-    /// The connector has changed since the step was planned, or the workers refuse or do not answer.
+    /// The connector has changed since the step was planned, or the workers refuse or do not respond.
     pub fn apply(&self, workers: &Workers, gate: Option<&Gate>) -> Result<(), Error> {
         let differences = self.differences(workers)?;
         if !differences.is_empty() {
             return Err(Error::refused(stale::error(&differences).text()));
         }
-        let pass = |edits: Vec<Edit>, send: &dyn Fn() -> Result<(), Error>| match gate {
-            Some(gate) => gate
-                .around_unsure(edits, send, |e| e.kind == ErrorKind::Unconfirmed)
-                .map(drop),
-            None => send(),
-        };
-        let Action::Define {
-            before: Some(old),
-            after: Some(new),
-        } = &self.action
-        else {
-            return pass(self.edits.clone(), &|| self.send(workers));
-        };
-        // These are two requests, of which the second may fail. A connector that is to halt does not try the new config.
-        let is_target = |edit: &Edit| {
-            matches!(
-                edit.thing,
-                Resource::Connector {
-                    part: ConnectorPart::Target,
-                    ..
-                }
-            )
-        };
-        let (of_target, of_config): (Vec<_>, Vec<_>) = self.edits.iter().cloned().partition(is_target);
-        let aim = |is_due: bool| match is_due && old.target != new.target {
-            true => pass(of_target.clone(), &|| self.send_target(workers, new.target)),
-            false => Ok(()),
-        };
-        aim(new.target != Target::Running)?;
-        if old.config != new.config {
-            pass(of_config, &|| {
-                self.call(workers, "PUT", "/config", Some(&with_name(&self.name, &new.config)))
-            })?;
+
+        match &self.action {
+            Action::Define {
+                before: Some(old),
+                after: Some(new),
+            } => self.update(workers, gate, old, new),
+            _ => through_gate(gate, self.edits.clone(), || self.send(workers)),
         }
-        aim(new.target == Target::Running)
     }
 
-    /// Its edits, with the result of [`Step::apply`].
-    pub fn outcomes(&self, end: &Result<(), Error>) -> impl Iterator<Item = Outcome> {
-        let error = end.as_ref().err().map(|e| ApiError::kafka(e.to_string()));
+    /// Changes an existing connector. Its config and its target state take one request each. They are journaled
+    /// separately, because the second request may fail.
+    fn update(&self, workers: &Workers, gate: Option<&Gate>, old: &Definition, new: &Definition) -> Result<(), Error> {
+        let (target_edits, config_edits): (Vec<_>, Vec<_>) = self.edits.iter().cloned().partition(is_target_edit);
+        let changes_target = old.target != new.target;
+        let set_target = || through_gate(gate, target_edits.clone(), || self.send_target(workers, new.target));
+
+        // A connector is paused or stopped before its config changes, so that it does not run with the new config.
+        if changes_target && new.target != Target::Running {
+            set_target()?;
+        }
+        if old.config != new.config {
+            let config = with_name(&self.name, &new.config);
+            through_gate(gate, config_edits, || {
+                self.call(workers, "PUT", "/config", Some(&config))
+            })?;
+        }
+        if changes_target && new.target == Target::Running {
+            set_target()?;
+        }
+        Ok(())
+    }
+
+    /// Pairs each edit of the step with the result of [`Step::apply`].
+    pub fn outcomes(&self, result: &Result<(), Error>) -> impl Iterator<Item = Outcome> {
+        let error = result.as_ref().err().map(|e| ApiError::kafka(e.to_string()));
         self.edits.iter().map(move |edit| Outcome {
             edit: edit.clone(),
             error: error.clone(),
@@ -322,7 +338,7 @@ impl Step {
         matches!(&self.action, Action::Define { after: Some(new), .. } if new.target == Target::Running)
     }
 
-    /// Makes changes until one fails.
+    /// Applies steps in order, and stops after the first failure.
     pub fn apply_all<'a>(
         steps: impl IntoIterator<Item = &'a Self>,
         workers: &Workers,
@@ -330,9 +346,9 @@ impl Step {
     ) -> Vec<Outcome> {
         let mut done = Vec::new();
         for step in steps {
-            let end = step.apply(workers, gate);
-            done.extend(step.outcomes(&end));
-            if end.is_err() {
+            let result = step.apply(workers, gate);
+            done.extend(step.outcomes(&result));
+            if result.is_err() {
                 break;
             }
         }
@@ -345,38 +361,20 @@ impl Step {
             .map(drop)
     }
 
-    /// For changes of one request.
+    /// Sends any step except the update of an existing connector, which [`Step::update`] handles.
     fn send(&self, workers: &Workers) -> Result<(), Error> {
         match &self.action {
             Action::Define { after: Some(new), .. } => self.create(workers, new),
             Action::Define { after: None, .. } => {
-                // An attempt without an answer may have done it.
+                // "Not found" is a success, because an earlier attempt whose response was lost may have deleted it.
                 if_found(self.call(workers, "DELETE", "", None))?;
                 workers.await_end(&self.name);
                 Ok(())
             }
-            Action::Aim(target) => self.send_target(workers, *target),
+            Action::SetTarget(target) => self.send_target(workers, *target),
             Action::Restart(_) | Action::Offsets(Some(_)) if self.edits.is_empty() => Ok(()),
             Action::Restart(Restart::Task(task)) => self.call(workers, "POST", &format!("/tasks/{task}/restart"), None),
-            Action::Restart(which) => {
-                let rest = format!("/restart?includeTasks=true&onlyFailed={}", *which == Restart::Failed);
-                if workers
-                    .call("POST", &path(&self.name, &rest), None, &self.secrets)?
-                    .is_null()
-                {
-                    // Workers before 3.0 ignore the query, and have restarted only the connector.
-                    for edit in &self.edits {
-                        if let Resource::Connector {
-                            part: ConnectorPart::Run(Some(task)),
-                            ..
-                        } = edit.thing
-                        {
-                            self.call(workers, "POST", &format!("/tasks/{task}/restart"), None)?;
-                        }
-                    }
-                }
-                Ok(())
-            }
+            Action::Restart(which) => self.restart_with_tasks(workers, *which == Restart::Failed),
             Action::Offsets(None) => self.call(workers, "DELETE", "/offsets", None),
             Action::Offsets(Some(offsets)) => {
                 self.call(workers, "PATCH", "/offsets", Some(&json!({"offsets": offsets})))
@@ -384,14 +382,34 @@ impl Step {
         }
     }
 
+    fn restart_with_tasks(&self, workers: &Workers, only_failed: bool) -> Result<(), Error> {
+        let rest = format!("/restart?includeTasks=true&onlyFailed={only_failed}");
+        let response = workers.call("POST", &path(&self.name, &rest), None, &self.secrets)?;
+        if !response.is_null() {
+            return Ok(());
+        }
+
+        // An empty response comes from a worker before 3.0, which ignores the query and restarts only the connector.
+        for edit in &self.edits {
+            if let Resource::Connector {
+                part: ConnectorPart::Run(Some(task)),
+                ..
+            } = edit.thing
+            {
+                self.call(workers, "POST", &format!("/tasks/{task}/restart"), None)?;
+            }
+        }
+        Ok(())
+    }
+
     fn create(&self, workers: &Workers, new: &Definition) -> Result<(), Error> {
         let mut body = json!({"name": self.name, "config": with_name(&self.name, &new.config)});
-        // Workers before 3.7 refuse the field.
+        // The field is sent only if it is needed, because workers before 3.7 reject it.
         if new.target != Target::Running {
             body["initial_state"] = new.target.name().to_uppercase().into();
         }
         match workers.call("POST", "/connectors", Some(&body), &self.secrets) {
-            // An attempt without an answer may have done it.
+            // An earlier attempt whose response was lost may have created the connector.
             Err(e) if e.text.ends_with("already exists") && workers.existing(&self.name)?.config == new.config => {}
             created => drop(created?),
         }
@@ -413,6 +431,27 @@ impl Step {
     }
 }
 
+/// Calls `send`, and has the gate journal `edits` if there is one.
+fn through_gate(gate: Option<&Gate>, edits: Vec<Edit>, send: impl FnOnce() -> Result<(), Error>) -> Result<(), Error> {
+    let Some(gate) = gate else { return send() };
+
+    gate.around_unsure(edits, send, |e| e.kind == ErrorKind::Unconfirmed)?;
+    Ok(())
+}
+
+fn is_target_edit(edit: &Edit) -> bool {
+    matches!(&edit.thing, Resource::Connector { part, .. } if *part == ConnectorPart::Target)
+}
+
+/// Returns an offset as the state of an edit, with its secrets hidden. A null offset is absent.
+fn offset_state(entry: &Offset) -> State {
+    match entry.shown().offset {
+        Value::Null => State::Absent,
+        offset => State::Is(offset),
+    }
+}
+
+/// Returns a config value as the state of an edit. A value that contains any secret is hidden as a whole.
 pub(super) fn config_state(secrets: &Secrets, key: &str, value: Option<&String>) -> State {
     match value {
         Some(value) if secrets.shown(key, value) != *value => State::Secret,

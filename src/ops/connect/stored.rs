@@ -1,4 +1,4 @@
-//! Hides the secrets in the records in which Connect workers keep their configs.
+//! Hides the secrets in the records of Connect's config topic, when that topic is consumed.
 
 use serde_json::Value;
 
@@ -6,24 +6,33 @@ use super::Config;
 use super::secrets::Secrets;
 use crate::records::{Decoder, Received};
 
-/// The topic may have any name, so this knows the records by their shape, and secrets only by their keys and values.
+/// A decoder that hides secrets. The config topic may have any name, so its records are recognized by their shape. No
+/// worker is available to say which keys are passwords, so secrets are recognized only by their keys and values.
 #[derive(Clone, Copy, Debug)]
 pub struct HideSecrets;
 
 impl HideSecrets {
-    /// The value without its secrets. `None` if it is no config, or has none.
+    /// Returns the record's value with its secrets hidden. `None` if the record is not a config, or has no secrets.
     pub fn value(record: &Received<'_>) -> Option<String> {
-        record
-            .key
-            .filter(|key| key.starts_with(b"connector-") || key.starts_with(b"task-"))?;
+        let key = record.key?;
+        if !key.starts_with(b"connector-") && !key.starts_with(b"task-") {
+            return None;
+        }
+
         let mut value: Value = serde_json::from_slice(record.value?).ok()?;
         let properties = value.get_mut("properties")?.as_object_mut()?;
-        let texts = properties
+        let config: Config = properties
             .iter()
-            .filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())));
-        let (config, mut secrets) = (Config::from_iter(texts), Secrets::default());
+            .filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())))
+            .collect();
+
+        let mut secrets = Secrets::default();
         secrets.add(&config, []);
-        let shown = Some(secrets.shown_config(&config)).filter(|shown| *shown != config)?;
+        let shown = secrets.shown_config(&config);
+        if shown == config {
+            return None;
+        }
+
         properties.extend(shown.into_iter().map(|(key, text)| (key, text.into())));
         Some(value.to_string())
     }

@@ -1,10 +1,13 @@
-//! The way back from edits of connectors.
+//! Plans the steps that revert the journaled edits of connectors.
+//!
+//! For each connector, the edits are replayed backwards on its current definition. The result is what to restore.
 
 use indexmap::IndexMap;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::offsets::Offset;
+use super::secrets::Secrets;
 use super::step::config_state;
 use super::{Config, Definition, Error, Step, Target, Workers};
 use crate::plan::{ConnectorPart, Edit, Resource, State};
@@ -12,28 +15,31 @@ use crate::plan::{ConnectorPart, Edit, Resource, State};
 #[derive(Debug, Default)]
 pub struct Undo {
     pub steps: Vec<Step>,
-    /// What has changed since, in a sentence each. The steps would overwrite it.
+    /// One sentence for each change that somebody has made since. The steps would overwrite those changes.
     pub conflicts: Vec<String>,
     /// Why the workers would refuse the steps.
     pub objections: Vec<String>,
 }
 
-/// The URLs of the workers that edits were made at, once for each Connect cluster.
+/// Returns the workers' URLs of each Connect cluster that the edits were made in.
 pub fn places(edits: &[Edit]) -> Vec<&str> {
     let urls = edits.iter().filter_map(|edit| match &edit.thing {
         Resource::Connector { workers, .. } => Some(workers.as_str()),
         _ => None,
     });
-    indexmap::IndexSet::<_>::from_iter(urls).into_iter().collect()
+    let distinct: indexmap::IndexSet<_> = urls.collect();
+    distinct.into_iter().collect()
 }
 
+/// The edits of one connector, each with the part that it changes. The latest edit comes first.
 type Parts<'a> = Vec<(&'a ConnectorPart, &'a Edit)>;
 
 impl Undo {
-    /// Plans the way back from the edits that were made at `place`, in their order. Leaves out what is lost. Only reads.
+    /// Plans the undo of the edits that were made in the Connect cluster `place`. `edits` must be in the order in which
+    /// they were made. Edits that cannot be reverted are skipped. Changes nothing.
     ///
     /// # Errors
-    /// The workers do not answer.
+    /// The workers do not respond.
     pub fn plan(workers: &Workers, place: &str, edits: &[Edit]) -> Result<Self, Error> {
         let mut by_name: IndexMap<&str, Parts<'_>> = IndexMap::new();
         for edit in edits.iter().rev() {
@@ -47,77 +53,91 @@ impl Undo {
                 by_name.entry(connector).or_default().push((part, edit));
             }
         }
+
         let mut undo = Self::default();
         for (name, mut parts) in by_name {
-            // Nothing of a connector comes back without the connector.
-            if !parts
+            // If the connector itself cannot be restored, neither can any of its parts.
+            let is_lost = parts
                 .iter()
-                .any(|(part, edit)| **part == ConnectorPart::Whole && edit.loss().is_some())
-            {
-                parts.retain(|(_, edit)| edit.loss().is_none());
-                undo.add(workers, name, &parts)?;
+                .any(|(part, edit)| **part == ConnectorPart::Whole && edit.loss().is_some());
+            if is_lost {
+                continue;
             }
+
+            parts.retain(|(_, edit)| edit.loss().is_none());
+            undo.add(workers, name, &parts)?;
         }
         Ok(undo)
     }
 
-    /// `parts` has the latest edit first.
+    /// Adds the steps, conflicts and objections of one connector.
     fn add(&mut self, workers: &Workers, name: &str, parts: &Parts<'_>) -> Result<(), Error> {
         let now = workers.definition(name)?;
-        let (mut back, mut offsets) = (now.clone(), Vec::new());
-        for (part, edit) in parts {
-            let before = value(&edit.before);
-            match (part, &mut back) {
-                (ConnectorPart::Whole, _) => {
-                    let config = before.and_then(|config| Config::deserialize(config).ok());
-                    back = config.map(|config| Definition {
-                        config,
-                        target: Target::Running,
-                    });
-                }
-                (ConnectorPart::Config(key), Some(back)) => match before.and_then(Value::as_str) {
-                    Some(old) => drop(back.config.insert(key.clone(), old.to_owned())),
-                    None => drop(back.config.remove(key)),
-                },
-                (ConnectorPart::Target, Some(back)) => {
-                    back.target = before
-                        .and_then(Value::as_str)
-                        .and_then(Target::named)
-                        .unwrap_or(back.target);
-                }
-                (ConnectorPart::Offset(partition), _) => {
-                    offsets.extend(serde_json::from_str(partition).ok().map(|partition| Offset {
-                        partition,
-                        offset: before.cloned().unwrap_or_default(),
-                    }))
-                }
-                _ => {}
-            }
-        }
-        let has_offsets = !offsets.is_empty() && now.is_some();
-        let present = if has_offsets {
+        let (restored, old_offsets) = rewind(now.clone(), parts);
+
+        let restores_offsets = !old_offsets.is_empty() && now.is_some();
+        let current_offsets = if restores_offsets {
             workers.offsets(name)?
         } else {
             Vec::new()
         };
-        if back != now || !offsets.is_empty() || now.is_none() {
+        if restored != now || !old_offsets.is_empty() || now.is_none() {
             self.conflicts
-                .extend(conflicts(workers, now.as_ref(), &present, parts)?);
+                .extend(conflicts(workers, now.as_ref(), &current_offsets, parts)?);
         }
-        // The offsets come first, while the connector may still be stopped.
-        let offsets = has_offsets
-            .then(|| Step::offsets(workers, name, Some(offsets)))
-            .transpose()?;
-        for step in offsets.into_iter().chain([Step::define(workers, name, now, back)?]) {
-            if !step.edits.is_empty() {
-                let objections = step.objections(workers)?;
-                self.objections
-                    .extend(objections.iter().map(|why| format!("connector {name}: {why}")));
-                self.steps.push(step);
+
+        // Offsets can change only while the connector is stopped, so they come before a step that may resume it.
+        let mut steps = Vec::new();
+        if restores_offsets {
+            steps.push(Step::offsets(workers, name, Some(old_offsets))?);
+        }
+        steps.push(Step::define(workers, name, now, restored)?);
+
+        for step in steps.into_iter().filter(|step| !step.edits.is_empty()) {
+            for why in step.objections(workers)? {
+                self.objections.push(format!("connector {name}: {why}"));
             }
+            self.steps.push(step);
         }
         Ok(())
     }
+}
+
+/// Reverts the edits in a connector's definition. Returns the earlier definition, and the earlier offsets.
+fn rewind(mut definition: Option<Definition>, parts: &Parts<'_>) -> (Option<Definition>, Vec<Offset>) {
+    let mut offsets = Vec::new();
+
+    for (part, edit) in parts {
+        let before = value(&edit.before);
+        match (part, &mut definition) {
+            (ConnectorPart::Whole, _) => {
+                let config = before.and_then(|config| Config::deserialize(config).ok());
+                definition = config.map(|config| Definition {
+                    config,
+                    target: Target::Running,
+                });
+            }
+            (ConnectorPart::Config(key), Some(definition)) => {
+                match before.and_then(Value::as_str) {
+                    Some(old) => definition.config.insert(key.clone(), old.to_owned()),
+                    None => definition.config.remove(key),
+                };
+            }
+            (ConnectorPart::Target, Some(definition)) => {
+                if let Some(target) = before.and_then(Value::as_str).and_then(Target::named) {
+                    definition.target = target;
+                }
+            }
+            (ConnectorPart::Offset(partition), _) => {
+                if let Ok(partition) = serde_json::from_str(partition) {
+                    let offset = before.cloned().unwrap_or_default();
+                    offsets.push(Offset { partition, offset });
+                }
+            }
+            _ => {}
+        }
+    }
+    (definition, offsets)
 }
 
 fn value(state: &State) -> Option<&Value> {
@@ -127,52 +147,65 @@ fn value(state: &State) -> Option<&Value> {
     }
 }
 
-/// Says what is neither as an edit left it, nor as it was before.
+/// Describes each part of a connector that is now in neither the `before` nor the `after` state of its edit.
 fn conflicts(
     workers: &Workers,
     now: Option<&Definition>,
     offsets: &[Offset],
     parts: &Parts<'_>,
 ) -> Result<Vec<String>, Error> {
-    let whole = parts.iter().find(|(part, _)| **part == ConnectorPart::Whole);
+    let has_whole_edit = parts.iter().any(|(part, _)| **part == ConnectorPart::Whole);
     let Some(now) = now else {
-        let gone = parts.first().filter(|_| whole.is_none());
-        return Ok(Vec::from_iter(
-            gone.map(|(_, edit)| format!("{} is gone with its connector", edit.thing)),
-        ));
+        // A missing connector is a conflict only if the edits have neither created nor deleted it.
+        return Ok(match parts.first() {
+            Some((_, edit)) if !has_whole_edit => vec![format!("{} is gone with its connector", edit.thing)],
+            _ => Vec::new(),
+        });
     };
     let secrets = workers.secrets([&now.config])?;
-    let is_edited = |key: &String| {
+
+    let mut conflicts = Vec::new();
+    for (part, edit) in parts {
+        let state = match part {
+            ConnectorPart::Whole => {
+                conflicts.extend(whole_conflict(edit, now, &secrets, parts));
+                continue;
+            }
+            ConnectorPart::Target if has_whole_edit => continue,
+            ConnectorPart::Target => State::Is(now.target.name().into()),
+            ConnectorPart::Config(key) => config_state(&secrets, key, now.config.get(key)),
+            ConnectorPart::Offset(key) => {
+                let entry = offsets.iter().find(|entry| entry.key() == *key);
+                State::of(entry.map(|entry| entry.offset.clone()))
+            }
+            ConnectorPart::Run(_) => continue,
+        };
+
+        let Edit { thing, before, after } = edit;
+        if state != *after && state != *before {
+            conflicts.push(format!("{thing} was {after} after the change, but is {state} now"));
+        }
+    }
+    Ok(conflicts)
+}
+
+/// Checks an edit that has created or deleted a connector against the connector that exists `now`.
+fn whole_conflict(edit: &Edit, now: &Definition, secrets: &Secrets, parts: &Parts<'_>) -> Option<String> {
+    let thing = &edit.thing;
+    let Some(created_config) = value(&edit.after).and_then(|config| Config::deserialize(config).ok()) else {
+        // The edit has deleted the connector.
+        let is_as_before = edit.before == State::Is(json!(now.config));
+        return (!is_as_before).then(|| format!("{thing} was created again"));
+    };
+
+    // A key that has an edit of its own is checked with that edit.
+    let has_own_edit = |key: &String| {
         parts
             .iter()
             .any(|(part, _)| matches!(part, ConnectorPart::Config(edited) if edited == key))
     };
-    let conflict = |(part, edit): &(&ConnectorPart, &Edit)| {
-        let (thing, after) = (&edit.thing, &edit.after);
-        let state = match part {
-            ConnectorPart::Whole => {
-                let Some(left) = value(after).and_then(|config| Config::deserialize(config).ok()) else {
-                    let is_as_before = edit.before == State::Is(json!(now.config));
-                    return (!is_as_before).then(|| format!("{thing} was created again"));
-                };
-                let shown = secrets.shown_config(&now.config);
-                let mut keys = shown.keys().chain(left.keys());
-                let key = keys.find(|key| shown.get(*key) != left.get(*key) && !is_edited(key))?;
-                return Some(format!("config {key} of {thing} has changed since"));
-            }
-            ConnectorPart::Target if whole.is_some() => return None,
-            ConnectorPart::Target => State::Is(now.target.name().into()),
-            ConnectorPart::Config(key) => config_state(&secrets, key, now.config.get(key)),
-            ConnectorPart::Offset(key) => State::of(
-                offsets
-                    .iter()
-                    .find(|one| one.key() == *key)
-                    .map(|one| one.offset.clone()),
-            ),
-            ConnectorPart::Run(_) => return None,
-        };
-        (state != *after && state != edit.before)
-            .then(|| format!("{thing} was {after} after the change, but is {state} now"))
-    };
-    Ok(parts.iter().filter_map(conflict).collect())
+    let current_config = secrets.shown_config(&now.config);
+    let mut keys = current_config.keys().chain(created_config.keys());
+    let key = keys.find(|key| current_config.get(*key) != created_config.get(*key) && !has_own_edit(key))?;
+    Some(format!("config {key} of {thing} has changed since"))
 }

@@ -1,4 +1,4 @@
-//! Waits until a connector shows a change. Workers have no event for that, and their status lags behind.
+//! Polls a connector's status until it shows a change. Workers have no event for that, and their status lags behind.
 
 use std::time::{Duration, Instant};
 
@@ -6,23 +6,24 @@ use super::status::{Connector, State, Status};
 use super::{Error, Target, Workers};
 
 const INTERVAL: Duration = Duration::from_millis(100);
-/// How long a new target may take to show.
+/// How long a new target state or a deletion may take to show.
 const SETTLE_LIMIT: Duration = Duration::from_secs(10);
 /// How long a state must last to count. Many tasks run for a moment before they fail.
 const STEADY: Duration = Duration::from_secs(2);
-/// The same for a state that has been there all along, and may be from before the change.
+/// How long a state must last if it has not changed since polling began, because it may predate the change.
 const STEADY_IF_OLD: Duration = Duration::from_secs(5);
 
-/// Judges one connector by what is seen of it over time.
+/// Decides from successive polls whether one connector is running.
 #[derive(Debug, Default)]
 struct Watch {
-    /// What was seen last, and since when.
+    /// The result of the last poll, and the time when that status was first seen.
     last: Option<(Connector, Duration)>,
     has_changed: bool,
 }
 
 impl Watch {
-    /// Returns whether the connector runs or why it does not, once that is clear or `limit` has come.
+    /// Takes the result of a poll at the time `now`. Returns whether the connector runs, or why not, once its status is
+    /// steady or `limit` is reached. Returns `None` to keep polling.
     fn see(&mut self, seen: Connector, now: Duration, limit: Duration) -> Option<Result<(), String>> {
         let since = match self.last.take() {
             Some((last, since)) if last.status == seen.status && last.task_count == seen.task_count => since,
@@ -32,21 +33,27 @@ impl Watch {
             }
         };
         let (seen, _) = self.last.insert((seen, since));
-        let (status, is_over) = (&seen.status, now >= limit);
-        let is_steady = is_over || now - since >= if self.has_changed { STEADY } else { STEADY_IF_OLD };
+        let status = &seen.status;
+
+        let is_over = now >= limit;
+        let steady_after = if self.has_changed { STEADY } else { STEADY_IF_OLD };
+        if !is_over && now - since < steady_after {
+            return None;
+        }
+
         let running = status.tasks.iter().filter(|task| task.state == State::Running).count();
         match (status.failure(), &status.connector.state) {
-            _ if !is_steady => None,
             (Some(failure), _) => Some(Err(format!("has failed: {failure}"))),
             (_, State::Running) if running > 0 && running == seen.task_count => Some(Ok(())),
             (_, state @ (State::Paused | State::Stopped)) => Some(Err(format!("is {state}; use 'kt connect resume'"))),
-            (_, state) => is_over.then(|| {
+            (_, state) if is_over => {
                 let limit = humantime::format_duration(limit);
-                Err(format!(
+                Some(Err(format!(
                     "is {state} after {limit}, and {running} of {} tasks run",
                     seen.task_count
-                ))
-            }),
+                )))
+            }
+            _ => None,
         }
     }
 }
@@ -55,15 +62,17 @@ impl Workers {
     /// Waits until each connector and all its tasks run. Returns a sentence for each one that does not.
     ///
     /// # Errors
-    /// A connector is gone, or the workers do not answer.
+    /// A connector is gone, or the workers do not respond.
     pub fn await_running(&self, names: &[String], limit: Duration) -> Result<Vec<String>, Error> {
-        let mut open = Vec::from_iter(names.iter().map(|name| (name, Watch::default())));
-        let (started, mut failures) = (Instant::now(), Vec::new());
-        while !open.is_empty() {
-            for (name, mut watch) in std::mem::take(&mut open) {
+        let mut pending: Vec<_> = names.iter().map(|name| (name, Watch::default())).collect();
+        let mut failures = Vec::new();
+        let started = Instant::now();
+        while !pending.is_empty() {
+            for (name, mut watch) in std::mem::take(&mut pending) {
                 match watch.see(self.connector(name)?, started.elapsed(), limit) {
-                    Some(end) => failures.extend(end.err().map(|why| format!("connector {name} {why}"))),
-                    None => open.push((name, watch)),
+                    Some(Ok(())) => {}
+                    Some(Err(why)) => failures.push(format!("connector {name} {why}")),
+                    None => pending.push((name, watch)),
                 }
             }
             std::thread::sleep(INTERVAL);
@@ -71,7 +80,8 @@ impl Workers {
         Ok(failures)
     }
 
-    /// Waits until a deleted connector has no status. Until then, its tasks would create a deleted topic again.
+    /// Waits until a deleted connector has no status. Until then, its tasks could auto-create a topic that is deleted
+    /// next.
     pub(super) fn await_end(&self, name: &str) {
         let started = Instant::now();
         while self.status(name).is_ok_and(|status| status != Status::default()) && started.elapsed() < SETTLE_LIMIT {
@@ -79,7 +89,8 @@ impl Workers {
         }
     }
 
-    /// Lets the next command find the connector in its target. If that does not show in time, it is set all the same.
+    /// Waits until the connector shows its target state, so that the next command sees that state. A timeout is not an
+    /// error, because the target has been set anyway.
     pub(super) fn settle(&self, name: &str, target: Target) {
         let started = Instant::now();
         while let Ok(status) = self.status(name) {

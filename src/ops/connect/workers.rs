@@ -1,4 +1,8 @@
-//! Requests to the workers of one Connect cluster. Tries the other URLs, and repeats what a rebalance has held up.
+//! Sends requests to the workers of one Connect cluster.
+//!
+//! A request goes to the worker that responded last, and fails over to the other URLs. If no worker serves it, as
+//! during a rebalance, it is retried with backoff until a timeout. An error says whether the request may still take
+//! effect.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -13,32 +17,35 @@ use serde_json::Value;
 use super::secrets::Secrets;
 use super::{Error, ErrorKind};
 
-/// What the names of the settings begin with.
+/// The prefix of the client properties for Connect.
 pub const PREFIX: &str = "connect.";
 /// The setting with the workers' URLs, comma-separated.
 pub const URL: &str = "connect.url";
 
-/// How long a request is waited for and repeated.
-const LIMIT: Duration = Duration::from_secs(90);
-/// The same for a question to a URL that has never answered, which is more likely wrong than busy.
-const FIRST_LIMIT: Duration = Duration::from_secs(10);
+/// How long a request may take, including its retries.
+const TIMEOUT: Duration = Duration::from_secs(90);
+/// The timeout of a GET request before any worker has responded. Such a URL is more likely wrong than busy.
+const FIRST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The least time for one attempt.
-const ATTEMPT_LIMIT: Duration = Duration::from_secs(1);
-const PAUSES: [Duration; 2] = [Duration::from_millis(50), Duration::from_secs(1)];
+const MIN_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
+const MIN_BACKOFF: Duration = Duration::from_millis(50);
+const MAX_BACKOFF: Duration = Duration::from_secs(1);
 
-/// Sends a method, a path and a body to one worker, within a time.
+/// Sends one request to one worker. Takes the method, path, body and timeout, and returns the HTTP status and body.
 pub(super) type Transport =
     Box<dyn Fn(&str, &str, Option<&str>, Duration) -> Result<(u16, String), NoAnswer> + Send + Sync>;
 
 pub struct Workers {
-    all: Vec<(String, Transport)>,
-    patience: Option<Duration>,
-    /// Without `patience`.
+    /// The URL and the transport of each worker.
+    endpoints: Vec<(String, Transport)>,
+    /// The timeout that [`Workers::waiting`] has set. With it, workers that have not started yet are waited for.
+    explicit_timeout: Option<Duration>,
+    /// The timeout if there is no `explicit_timeout`.
     limit: Duration,
-    tell: Box<dyn Fn(&str) + Send + Sync>,
-    /// The worker that answered last.
+    notify: Box<dyn Fn(&str) + Send + Sync>,
+    /// The index of the worker that responded last.
     current: AtomicUsize,
-    has_answered: AtomicBool,
+    has_responded: AtomicBool,
     /// For each plugin, the keys that it declares as passwords.
     pub(super) passwords: Mutex<HashMap<String, Vec<String>>>,
 }
@@ -51,14 +58,24 @@ impl std::fmt::Debug for Workers {
     }
 }
 
-/// A request that no worker has served so far.
+/// Why the attempts of one request have failed. A round is one attempt at each worker.
 #[derive(Default)]
-struct Obstacles {
-    /// Of the last round.
+struct FailedAttempts {
+    /// The causes in the current round.
     causes: Vec<String>,
-    may_pass: bool,
+    /// Whether any failure in the current round may be temporary.
+    is_retriable: bool,
+    /// Whether any server has responded in the current round, but could not serve the request yet.
     is_busy: bool,
+    /// Whether any attempt, in any round, may have been executed.
     may_have_arrived: bool,
+}
+
+/// What an HTTP response means for a request. All kinds but `Final` are retried.
+enum ResponseKind {
+    Final,
+    NotExecuted,
+    MaybeExecuted,
 }
 
 impl Workers {
@@ -67,38 +84,42 @@ impl Workers {
     /// # Errors
     /// There is no URL, or a setting is invalid.
     pub fn from_properties(props: &Properties) -> Result<Self, Error> {
-        let mut all: Vec<(String, Transport)> = Vec::new();
+        let mut endpoints: Vec<(String, Transport)> = Vec::new();
         for url in rest::urls(props.get(URL).unwrap_or_default()) {
             let server = Server::new(url, props, PREFIX)
                 .map_err(|why| Error::new(ErrorKind::Unreachable, format!("cannot use Kafka Connect: {why}")))?;
             let url = server.url().to_owned();
-            all.push((
+            endpoints.push((
                 url,
                 Box::new(move |method, path, body, limit| server.send(method, path, body, limit)),
             ));
         }
-        match all.is_empty() {
-            true => Err(Error::new(ErrorKind::Unreachable, "the URL of Kafka Connect is empty")),
-            false => Ok(Self::over(all)),
+
+        if endpoints.is_empty() {
+            return Err(Error::new(ErrorKind::Unreachable, "the URL of Kafka Connect is empty"));
         }
+        Ok(Self::over(endpoints))
     }
 
-    pub(super) fn over(all: Vec<(String, Transport)>) -> Self {
+    pub(super) fn over(endpoints: Vec<(String, Transport)>) -> Self {
         Self {
-            all,
-            patience: None,
-            limit: LIMIT,
-            tell: Box::new(|_| {}),
+            endpoints,
+            explicit_timeout: None,
+            limit: TIMEOUT,
+            notify: Box::new(|_| {}),
             current: AtomicUsize::new(0),
-            has_answered: AtomicBool::new(false),
+            has_responded: AtomicBool::new(false),
             passwords: Mutex::default(),
         }
     }
 
     /// Waits this long for each request, also for workers that have not started yet.
     #[must_use]
-    pub fn waiting(self, patience: Option<Duration>) -> Self {
-        Self { patience, ..self }
+    pub fn waiting(self, explicit_timeout: Option<Duration>) -> Self {
+        Self {
+            explicit_timeout,
+            ..self
+        }
     }
 
     /// Gives up sooner, unless [`Workers::waiting`] says how long to wait.
@@ -107,24 +128,25 @@ impl Workers {
         Self { limit, ..self }
     }
 
-    /// `tell` gets a line for each request that has to be repeated.
+    /// Sets a callback that gets one line for each request that is still being retried after a few rounds.
     #[must_use]
-    pub fn telling(self, tell: impl Fn(&str) + Send + Sync + 'static) -> Self {
+    pub fn telling(self, notify: impl Fn(&str) + Send + Sync + 'static) -> Self {
         Self {
-            tell: Box::new(tell),
+            notify: Box::new(notify),
             ..self
         }
     }
 
-    /// Comma-separated, and without logins.
+    /// The workers' URLs, comma-separated and without credentials.
     pub fn urls(&self) -> String {
-        Vec::from_iter(self.all.iter().map(|(url, _)| url.as_str())).join(",")
+        let urls: Vec<_> = self.endpoints.iter().map(|(url, _)| url.as_str()).collect();
+        urls.join(",")
     }
 
     /// The id of the Kafka cluster that the workers run on, if they tell it.
     ///
     /// # Errors
-    /// They do not answer.
+    /// They do not respond.
     pub fn cluster_id(&self) -> Result<Option<String>, Error> {
         match self.get::<Value>("/") {
             Ok(about) => Ok(about["kafka_cluster_id"].as_str().map(str::to_owned)),
@@ -137,20 +159,21 @@ impl Workers {
         self.typed(self.call("GET", path, None, &Secrets::default())?)
     }
 
-    pub(super) fn typed<T: DeserializeOwned>(&self, answer: Value) -> Result<T, Error> {
-        // The error would quote a value.
-        serde_json::from_value(answer).map_err(|_| self.is_no_worker("its JSON has other fields"))
+    pub(super) fn typed<T: DeserializeOwned>(&self, response: Value) -> Result<T, Error> {
+        // serde's error is dropped, because it would quote a value, which may be a secret.
+        serde_json::from_value(response).map_err(|_| self.not_a_worker_error("its JSON has other fields"))
     }
 
-    fn is_no_worker(&self, why: &str) -> Error {
-        let url = &self.all[self.current.load(Ordering::Relaxed)].0;
+    fn not_a_worker_error(&self, why: &str) -> Error {
+        let url = &self.endpoints[self.current.load(Ordering::Relaxed)].0;
         Error::new(
             ErrorKind::Unreachable,
             format!("{url} does not seem to be a Connect worker: {why}"),
         )
     }
 
-    /// An empty response counts as null. `secrets` are kept out of errors.
+    /// Sends a request, with failover and retries. An empty response is returned as null. `secrets` are hidden in
+    /// errors.
     pub(super) fn call(
         &self,
         method: &str,
@@ -158,102 +181,132 @@ impl Workers {
         body: Option<&Value>,
         secrets: &Secrets,
     ) -> Result<Value, Error> {
-        let (body, started) = (body.map(Value::to_string), Instant::now());
-        let (mut obstacles, mut pause) = (Obstacles::default(), PAUSES[0]);
-        let limit = || {
-            let is_first = method == "GET" && !self.has_answered.load(Ordering::Relaxed);
-            self.patience.unwrap_or(if is_first {
-                FIRST_LIMIT.min(self.limit)
-            } else {
-                self.limit
-            })
-        };
+        let body = body.map(Value::to_string);
+        let started = Instant::now();
+        let mut failures = FailedAttempts::default();
+        let mut backoff = MIN_BACKOFF;
+
         loop {
             let first = self.current.load(Ordering::Relaxed);
-            for n in (0..self.all.len()).map(|n| (first + n) % self.all.len()) {
-                let left = limit().saturating_sub(started.elapsed()).max(ATTEMPT_LIMIT);
-                let answer = (self.all[n].1)(method, path, body.as_deref(), left);
-                if let Some((status, text)) = self.served(answer, &mut obstacles) {
-                    self.current.store(n, Ordering::Relaxed);
-                    self.has_answered.store(true, Ordering::Relaxed);
+            for attempt in 0..self.endpoints.len() {
+                let index = (first + attempt) % self.endpoints.len();
+                let (_, send) = &self.endpoints[index];
+
+                let time_left = self.timeout(method).saturating_sub(started.elapsed());
+                let response = send(method, path, body.as_deref(), time_left.max(MIN_ATTEMPT_TIMEOUT));
+                if let Some((status, text)) = self.final_response(response, &mut failures) {
+                    self.current.store(index, Ordering::Relaxed);
+                    self.has_responded.store(true, Ordering::Relaxed);
                     return self.read(status, &text, secrets);
                 }
             }
-            obstacles.causes.dedup();
-            let cause = secrets.hide_in(&std::mem::take(&mut obstacles.causes).join("; "));
-            let (urls, is_busy) = (self.urls(), std::mem::take(&mut obstacles.is_busy));
-            let what = match is_busy {
-                true => format!("Kafka Connect at {urls} is not ready: {cause}"),
-                false => format!("no Connect worker responds at {urls}: {cause}"),
+
+            let what = self.describe_round(&mut failures, secrets);
+            if !failures.is_retriable || started.elapsed() + backoff >= self.timeout(method) {
+                let is_change = method != "GET" && !path.ends_with("/validate");
+                if is_change && failures.may_have_arrived {
+                    let text = format!("{what}; the change may still take effect");
+                    return Err(Error::new(ErrorKind::Unconfirmed, text));
+                }
+                return Err(Error::new(ErrorKind::Unreachable, what));
+            }
+
+            // The user is notified once, after the fourth round. Most rebalances are over by then.
+            if backoff == MIN_BACKOFF * 8 {
+                let timeout = humantime::format_duration(self.timeout(method));
+                (self.notify)(&format!("{what}; trying again for up to {timeout}"));
+            }
+            std::thread::sleep(backoff);
+            backoff = (backoff * 2).min(MAX_BACKOFF);
+
+            failures = FailedAttempts {
+                may_have_arrived: failures.may_have_arrived,
+                ..FailedAttempts::default()
             };
-            if !std::mem::take(&mut obstacles.may_pass) || started.elapsed() + pause >= limit() {
-                return Err(
-                    match obstacles.may_have_arrived && method != "GET" && !path.ends_with("/validate") {
-                        true => Error::new(
-                            ErrorKind::Unconfirmed,
-                            format!("{what}; the change may still take effect"),
-                        ),
-                        false => Error::new(ErrorKind::Unreachable, what),
-                    },
-                );
-            }
-            // Most rebalances are over before anybody would wonder.
-            if pause == PAUSES[0] * 8 {
-                (self.tell)(&format!(
-                    "{what}; trying again for up to {}",
-                    humantime::format_duration(limit())
-                ));
-            }
-            std::thread::sleep(pause);
-            pause = (pause * 2).min(PAUSES[1]);
         }
     }
 
-    /// Returns a response that is final, and notes anything else.
-    fn served(&self, answer: Result<(u16, String), NoAnswer>, obstacles: &mut Obstacles) -> Option<(u16, String)> {
-        let is_awaited = self.patience.is_some() || self.has_answered.load(Ordering::Relaxed);
-        let (cause, may_pass, may_have_arrived) = match answer {
-            Err(NoAnswer::Final(cause)) => (cause, false, false),
-            Err(NoAnswer::Away(cause)) => (cause, is_awaited, false),
-            Err(NoAnswer::Lost(cause)) => (cause, is_awaited, true),
-            Ok((status, text)) => {
-                let message = message(&text);
-                let begins = |start: &str| message.as_ref().is_some_and(|message| message.starts_with(start));
-                let is_open = match status {
-                    409 if !message
-                        .as_ref()
-                        .is_some_and(|message| message.ends_with("already exists")) =>
-                    {
-                        false
-                    }
-                    500 if begins("Request cannot be completed because a rebalance") => false,
-                    500 if [
-                        "Request timed out",
-                        "IO Error trying to forward",
-                        "Error trying to forward",
-                    ]
-                    .into_iter()
-                    .any(begins) =>
-                    {
-                        true
-                    }
-                    429 | 503 => false,
-                    502 | 504 => true,
-                    // A worker listens before it has its routes.
-                    404 if message.is_none() && self.patience.is_some() => false,
-                    _ => return Some((status, text)),
-                };
-                obstacles.is_busy = true;
-                self.has_answered.fetch_or(message.is_some(), Ordering::Relaxed);
-                (message.unwrap_or_else(|| format!("HTTP {status}")), true, is_open)
+    /// The timeout of a request. It grows during the retries if a worker responds for the first time.
+    fn timeout(&self, method: &str) -> Duration {
+        match self.explicit_timeout {
+            Some(timeout) => timeout,
+            None if method == "GET" && !self.has_responded.load(Ordering::Relaxed) => FIRST_TIMEOUT.min(self.limit),
+            None => self.limit,
+        }
+    }
+
+    /// Describes why no worker has served a request in the current round.
+    fn describe_round(&self, failures: &mut FailedAttempts, secrets: &Secrets) -> String {
+        failures.causes.dedup();
+        let cause = secrets.hide_in(&failures.causes.join("; "));
+        let urls = self.urls();
+
+        if failures.is_busy {
+            format!("Kafka Connect at {urls} is not ready: {cause}")
+        } else {
+            format!("no Connect worker responds at {urls}: {cause}")
+        }
+    }
+
+    /// Returns the status and body of a response that ends the request. Otherwise adds the attempt to `failures`.
+    fn final_response(
+        &self,
+        response: Result<(u16, String), NoAnswer>,
+        failures: &mut FailedAttempts,
+    ) -> Option<(u16, String)> {
+        let (status, text) = match response {
+            Ok(response) => response,
+            Err(no_response) => {
+                // A worker that is down is waited for only on request, or if the cluster has responded before.
+                let is_awaited = self.explicit_timeout.is_some() || self.has_responded.load(Ordering::Relaxed);
+                failures.is_retriable |= is_awaited && !matches!(no_response, NoAnswer::Final(_));
+                failures.may_have_arrived |= matches!(no_response, NoAnswer::Lost(_));
+
+                let (NoAnswer::Final(cause) | NoAnswer::Away(cause) | NoAnswer::Lost(cause)) = no_response;
+                failures.causes.push(cause);
+                return None;
             }
         };
-        obstacles.causes.push(cause);
-        obstacles.may_pass |= may_pass;
-        obstacles.may_have_arrived |= may_have_arrived;
+
+        let message = message(&text);
+        match self.classify(status, message.as_deref()) {
+            ResponseKind::Final => return Some((status, text)),
+            ResponseKind::NotExecuted => {}
+            ResponseKind::MaybeExecuted => failures.may_have_arrived = true,
+        }
+
+        // Only a worker's own error shows that the URL is right. A bare status may come from a proxy.
+        self.has_responded.fetch_or(message.is_some(), Ordering::Relaxed);
+        failures.is_busy = true;
+        failures.is_retriable = true;
+        failures
+            .causes
+            .push(message.unwrap_or_else(|| format!("HTTP {status}")));
         None
     }
 
+    /// `message` is that of the worker's error, if the body is one.
+    fn classify(&self, status: u16, message: Option<&str>) -> ResponseKind {
+        const AMBIGUOUS_ERRORS: [&str; 3] = [
+            "Request timed out",
+            "IO Error trying to forward",
+            "Error trying to forward",
+        ];
+        let starts_with = |prefix: &str| message.is_some_and(|message| message.starts_with(prefix));
+
+        match status {
+            409 if message.is_some_and(|message| message.ends_with("already exists")) => ResponseKind::Final,
+            409 | 429 | 503 => ResponseKind::NotExecuted,
+            500 if starts_with("Request cannot be completed because a rebalance") => ResponseKind::NotExecuted,
+            500 if AMBIGUOUS_ERRORS.into_iter().any(starts_with) => ResponseKind::MaybeExecuted,
+            502 | 504 => ResponseKind::MaybeExecuted,
+            // A starting worker accepts connections before it has registered its routes.
+            404 if message.is_none() && self.explicit_timeout.is_some() => ResponseKind::NotExecuted,
+            _ => ResponseKind::Final,
+        }
+    }
+
+    /// Turns a final response into its JSON, or into an error with advice.
     fn read(&self, status: u16, text: &str, secrets: &Secrets) -> Result<Value, Error> {
         let denied = |advice: &str| {
             let text = format!(
@@ -265,7 +318,7 @@ impl Workers {
         match (status, message(text)) {
             (200..=299, _) if text.trim().is_empty() => Ok(Value::Null),
             (200..=299, _) => {
-                serde_json::from_str(text).map_err(|_| self.is_no_worker("it does not respond with JSON"))
+                serde_json::from_str(text).map_err(|_| self.not_a_worker_error("it does not respond with JSON"))
             }
             (401, _) => denied("set or correct connect.basic.auth.user.info=USER:PASSWORD"),
             (403, _) => denied("check the permissions of this user"),
@@ -286,8 +339,8 @@ impl Workers {
                     "the workers' web server refuses names with /, \\, % or a control character",
                 ))
             }
-            (404, None) => Err(self.is_no_worker("HTTP 404; if it is still starting, use --wait")),
-            (_, None) => Err(self.is_no_worker(&format!("HTTP {status}"))),
+            (404, None) => Err(self.not_a_worker_error("HTTP 404; if it is still starting, use --wait")),
+            (_, None) => Err(self.not_a_worker_error(&format!("HTTP {status}"))),
         }
     }
 }
@@ -298,7 +351,7 @@ fn message(text: &str) -> Option<String> {
     let message = error["message"]
         .as_str()
         .unwrap_or("the worker gives no reason; see its log");
-    // What follows is long, and of no use to kt's users.
+    // The text after these phrases is long, and of no use to kt's users.
     let ends = ["\nYou can also find the above list", ", available connectors are"];
     let message = ends
         .iter()

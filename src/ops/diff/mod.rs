@@ -1,4 +1,7 @@
-//! The differences between the settings of two clusters: `kt cluster diff`.
+//! Compares the settings of two clusters, for `kt cluster diff`.
+//!
+//! Each cluster is read into a map from [`Subject`] to [`Setting`], and the two maps are compared. `topics` reads the
+//! topics, and `settings` everything else. What cannot be read is reported as unknown, never as equal or missing.
 
 mod settings;
 mod topics;
@@ -44,7 +47,7 @@ impl Kind {
         Self::Feature,
     ];
 
-    /// In the singular or the plural.
+    /// Whether a word names this kind, in the singular or the plural.
     fn is_named(self, word: &str) -> bool {
         word.trim_end_matches('s') == self.name().trim_end_matches('s')
     }
@@ -64,12 +67,13 @@ impl Kind {
     }
 }
 
+/// Identifies one setting, such as the config `retention.ms` of the resource `orders`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct Subject {
     pub kind: Kind,
     pub resource: String,
-    /// Empty if the kind says it all.
+    /// The name of the config, quota or feature. Empty if the kind and the resource identify the setting.
     pub name: String,
 }
 
@@ -77,7 +81,7 @@ pub struct Subject {
 #[non_exhaustive]
 pub struct Setting {
     pub value: String,
-    /// Whether a topic has it from the broker, or a broker from Kafka's defaults.
+    /// Whether the value is inherited: by a topic from the broker, or by a broker from Kafka's defaults.
     pub is_default: bool,
 }
 
@@ -112,7 +116,7 @@ pub struct Comparison {
     /// What could not be compared, and why.
     pub unknown: Vec<String>,
     pub topics_compared: usize,
-    /// Those of `skipped` that name nothing in either cluster.
+    /// The names to skip that match no setting in either cluster.
     pub unmatched: BTreeSet<String>,
     skipped: Vec<String>,
 }
@@ -126,7 +130,7 @@ impl Comparison {
         self.skipped.iter().any(|word| kind.is_named(word))
     }
 
-    /// What one cluster does not show is unknown, and not missing.
+    /// Returns the results of both clusters. If either has failed, records `what` as unknown and returns `None`.
     fn both<T>(&mut self, clusters: &[Cluster; 2], what: &str, results: [Result<T, ApiError>; 2]) -> Option<[T; 2]> {
         for (cluster, result) in clusters.iter().zip(&results) {
             if let Err(e) = result {
@@ -139,6 +143,7 @@ impl Comparison {
         Some([a.ok()?, b.ok()?])
     }
 
+    /// Compares one part of the settings of both clusters, and records the differences.
     fn add(&mut self, [a, b]: [Settings; 2]) {
         for subject in a.0.keys().chain(b.0.keys()) {
             self.unmatched.remove(&subject.name);
@@ -147,7 +152,8 @@ impl Comparison {
             let is_equal = match values {
                 [Some(a), Some(b)] if subject.name.ends_with("cleanup.policy") => policies(a) == policies(b),
                 [Some(a), Some(b)] => mean_the_same(&a.value, &b.value),
-                // Each release of Kafka adds and removes configs.
+                // A default that only one cluster has is not a difference, because Kafka releases add and remove
+                // configs.
                 _ => values.iter().flatten().all(|setting| setting.is_default),
             };
 
@@ -163,13 +169,13 @@ fn policies(setting: &Setting) -> BTreeSet<&str> {
     setting.value.split(',').map(str::trim).collect()
 }
 
-/// The distinct values of a setting that each broker or partition has.
+/// Joins the distinct values that brokers or partitions have for a setting, as in `2 or 3`.
 fn distinct(values: impl IntoIterator<Item = impl ToString>) -> String {
     let values: BTreeSet<_> = values.into_iter().map(|value| value.to_string()).collect();
     values.into_iter().collect::<Vec<_>>().join(" or ")
 }
 
-/// `skipped` has kinds, and names of configs, quotas and features.
+/// Compares two clusters. `skipped` lists what to ignore: kinds, and names of configs, quotas and features.
 #[boxed]
 pub async fn compare(clusters: &[Cluster; 2], topics: &Topics, skipped: Vec<String>) -> Comparison {
     let names = skipped

@@ -1,4 +1,4 @@
-//! Reads the settings that belong to a whole cluster.
+//! Reads the cluster-wide settings for a comparison: broker configs, ACLs, quotas, SCRAM users and feature levels.
 
 use std::collections::BTreeMap;
 
@@ -47,7 +47,8 @@ pub const PARTS: [Part; 5] = [
     },
 ];
 
-/// How the broker configs begin that describe a machine, or its place in a cluster. They differ between any two.
+/// The prefixes of broker configs that describe a machine or its role. They differ between any two clusters, so they
+/// are not compared.
 const LOCAL_PREFIXES: &[&str] = &[
     "advertised.",
     "broker.id",
@@ -114,7 +115,7 @@ async fn brokers(admin: &Admin) -> Result<Settings, ApiError> {
     Ok(settings)
 }
 
-/// The first of the units that is set counts.
+/// Returns a time setting in milliseconds. Of its variants in different units, the first one that is set takes effect.
 fn milliseconds(entries: &[ConfigEntry], stem: &str, units: &[(&str, i64)]) -> Option<i64> {
     units.iter().find_map(|(unit, ms)| {
         let amount: i64 = setting(entries, &format!("{stem}.{unit}"))?.trim().parse().ok()?;
@@ -148,8 +149,13 @@ async fn acls(admin: &Admin) -> Result<Settings, ApiError> {
         if acls.is_some() { "enabled" } else { "disabled" },
     );
     for acl in acls.into_iter().flatten() {
-        let thing = Resource::Acl { acl };
-        settings.add(Kind::Acl, &thing.owner(), &thing.key().unwrap_or_default(), "exists");
+        let resource = Resource::Acl { acl };
+        settings.add(
+            Kind::Acl,
+            &resource.owner(),
+            &resource.key().unwrap_or_default(),
+            "exists",
+        );
     }
     Ok(settings)
 }
@@ -160,11 +166,11 @@ async fn quotas(admin: &Admin) -> Result<Settings, ApiError> {
     for (mut entity, values) in all_quotas(admin).await? {
         entity.0.sort();
         for (key, value) in values {
-            let thing = Resource::Quota {
+            let resource = Resource::Quota {
                 entity: entity.clone(),
                 key: key.clone(),
             };
-            settings.add(Kind::Quota, &thing.owner(), &key, value);
+            settings.add(Kind::Quota, &resource.owner(), &key, value);
         }
     }
     Ok(settings)

@@ -15,7 +15,7 @@ use crate::{Names, lag};
 
 #[non_exhaustive]
 pub enum Topics {
-    /// As in `kt export`, this excludes those that begin with `_`, which belong to Kafka and its services.
+    /// All topics except those that begin with `_`, which belong to Kafka and its services. `kt export` does the same.
     All,
     Matching(Names),
     Named(BTreeSet<String>),
@@ -36,7 +36,8 @@ impl Topics {
         }
     }
 
-    /// Also returns whether the list is complete.
+    /// Lists the selected topics, and returns whether the list is complete. ACLs can hide a topic from the metadata, so
+    /// the brokers' log directories are checked for other topics.
     async fn list(&self, admin: &Admin) -> Result<(BTreeSet<String>, Truth), ApiError> {
         if let Self::Named(names) = self {
             return Ok((names.clone(), Truth::Yes));
@@ -84,9 +85,9 @@ async fn names_in_either(clusters: &[Cluster; 2], topics: &Topics, comparison: &
         return Vec::new();
     };
 
-    let mut all = BTreeSet::new();
+    let mut in_either = BTreeSet::new();
     for (cluster, (names, is_complete)) in clusters.iter().zip(lists) {
-        all.extend(names);
+        in_either.extend(names);
         if let Truth::Unknown(why) = is_complete {
             comparison
                 .unknown
@@ -94,15 +95,15 @@ async fn names_in_either(clusters: &[Cluster; 2], topics: &Topics, comparison: &
         }
     }
 
-    if all.is_empty() && matches!(topics, Topics::Matching(_)) {
+    if in_either.is_empty() && matches!(topics, Topics::Matching(_)) {
         comparison
             .unknown
             .push("no topic in either cluster matches the pattern".to_owned());
     }
-    all.into_iter().collect()
+    in_either.into_iter().collect()
 }
 
-/// `None` for a topic that does not exist.
+/// Reads the settings of topics. The result is `None` for a topic that does not exist.
 async fn read(admin: &Admin, names: &[String]) -> Vec<Result<Option<Settings>, ApiError>> {
     let (definitions, entries) = tokio::join!(definitions(admin, names), configs(admin, ResourceType::Topic, names));
 
@@ -115,6 +116,7 @@ async fn read(admin: &Admin, names: &[String]) -> Vec<Result<Option<Settings>, A
         .collect()
 }
 
+/// Returns settings that only say whether a topic exists. They are compared if just one cluster has the topic.
 fn presence(topic: &str, exists: bool) -> Settings {
     let mut settings = Settings::default();
     if exists {

@@ -1,24 +1,27 @@
-//! The entry of a command that is running.
+//! Writes the journal entry of a running command.
+//!
+//! A failure to write never stops the command. It is reported once, and the rest of the command is not journaled.
 
 use std::fs::File;
 use std::io;
 
 use uuid::Uuid;
 
-use super::{Journal, Line, Origin, VERSION, about, append};
+use super::{Journal, Line, Origin, VERSION, append, error_with_path};
 use crate::identity::Identity;
 use crate::plan::Edit;
 
-/// It gets its file with the first step.
+/// The entry of a running command. Its file is created with the first step.
 #[derive(Debug)]
 pub struct Draft {
-    /// Or why there is none. `None` once that has been told.
+    /// The journal, or the reason why there is none. `None` once a failure has been reported, or the entry is closed.
     journal: Option<Result<Journal, String>>,
     origin: Origin,
     user: Option<String>,
-    /// What has been seen since the last line.
+    /// The ids that have been read since the last line. They are written with the next line.
     identity: Option<Identity>,
     is_identified: bool,
+    /// The number of the entry, and its file.
     file: Option<(u64, File)>,
     /// Whether any edit may have been made, apart from those of an open step.
     has_changed: bool,
@@ -51,7 +54,7 @@ impl Draft {
         }
     }
 
-    /// One whose first step fails for this reason.
+    /// Creates a draft without a journal. Its first step fails with the reason `why`.
     pub fn nowhere(why: String) -> Self {
         Self {
             journal: Some(Err(why)),
@@ -59,7 +62,7 @@ impl Draft {
         }
     }
 
-    /// Returns the number of the entry. If all steps were refused, there is none, and its file goes.
+    /// Ends the entry, and returns its number. If all steps were rejected, removes its file and returns `None`.
     pub(crate) fn close(&mut self) -> Option<u64> {
         let (Some(Ok(journal)), Some((id, _))) = (self.journal.take(), self.file.take()) else {
             return None;
@@ -67,7 +70,7 @@ impl Draft {
         if self.has_changed || self.is_in_step {
             return Some(id);
         }
-        // If it stays, it is an entry without edits, which nobody sees.
+        // A file that cannot be removed does no harm, because readers skip entries without edits.
         let _ = std::fs::remove_file(journal.path(id));
         None
     }
@@ -90,19 +93,19 @@ impl Draft {
         self.is_identified
     }
 
-    /// For the next step.
+    /// Sets the identity that is written with the next step.
     pub(crate) fn set_identity(&mut self, identity: Identity) {
         self.origin.cluster_id.clone_from(&identity.cluster_id);
         self.identity.get_or_insert_default().update(identity);
         self.is_identified = true;
     }
 
-    /// For the answer to the step.
+    /// Adds the id of a new topic, which is written with the response to the current step.
     pub(crate) fn add_created_topic(&mut self, name: &str, id: Uuid) {
         self.identity.get_or_insert_default().add_topic(name, id);
     }
 
-    /// Notes edits that are about to be sent. Only the first failure is returned.
+    /// Writes the edits that are about to be sent. Only the first failure of a draft is returned.
     pub(crate) fn begin_step(&mut self, edits: &[Edit]) -> Result<(), String> {
         if edits.is_empty() {
             return Ok(());
@@ -115,13 +118,13 @@ impl Draft {
         })
     }
 
-    /// Notes for each edit of the step whether it was refused.
+    /// Writes which edits of the current step were rejected.
     pub(crate) fn end_step(&mut self, is_refused: &[bool]) -> Result<(), String> {
         if !std::mem::take(&mut self.is_in_step) {
             return Ok(());
         }
         self.has_changed |= is_refused.contains(&false);
-        let refused = (0..is_refused.len()).filter(|n| is_refused[*n]).collect();
+        let refused = (0..is_refused.len()).filter(|index| is_refused[*index]).collect();
         let seen = self.identity.take();
         self.write(&Line::Answer { refused, seen })
     }
@@ -130,34 +133,37 @@ impl Draft {
         let Some(journal) = self.journal.take() else {
             return Ok(());
         };
-        let written = journal.and_then(|journal| match self.write_to(&journal, line) {
-            Ok(()) => Ok(journal),
-            Err(e) => Err(about(journal.dir(), &e).to_string()),
-        });
-        let unwritten = |why| format!("the journal cannot be written, so kt undo will not know this change: {why}");
-        self.journal = Some(Ok(written.map_err(unwritten)?));
+
+        // On an error, `self.journal` stays `None`, so that the failure is reported only once.
+        let unwritten =
+            |why: String| format!("the journal cannot be written, so kt undo will not know this change: {why}");
+        let journal = journal.map_err(unwritten)?;
+        if let Err(e) = self.write_to(&journal, line) {
+            return Err(unwritten(error_with_path(journal.dir(), &e).to_string()));
+        }
+
+        self.journal = Some(Ok(journal));
         Ok(())
     }
 
     fn write_to(&mut self, journal: &Journal, line: &Line) -> io::Result<()> {
-        let (_, file) = match &mut self.file {
-            Some(open) => open,
-            none => {
-                let open = none.insert(journal.create()?);
-                let (time_ms, origin) = (chrono::Utc::now().timestamp_millis(), self.origin.clone());
-                append(
-                    &mut open.1,
-                    &Line::Start {
-                        version: VERSION,
-                        time_ms,
-                        origin,
-                        user: self.user.clone(),
-                    },
-                )?;
-                open
+        let file = match &mut self.file {
+            Some((_, file)) => file,
+            slot @ None => {
+                let (_, file) = slot.insert(journal.create()?);
+                let start = Line::Start {
+                    version: VERSION,
+                    time_ms: chrono::Utc::now().timestamp_millis(),
+                    origin: self.origin.clone(),
+                    user: self.user.clone(),
+                };
+                append(file, &start)?;
+                file
             }
         };
         append(file, line)?;
+
+        // A step must be on disk before it is sent.
         match line {
             Line::Step { .. } => file.sync_data(),
             _ => Ok(()),

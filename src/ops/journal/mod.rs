@@ -1,7 +1,11 @@
-//! The journal: what was changed from this machine, and the state before.
+//! The journal records each change that was made from this machine, with the state before, for `kt log` and `kt undo`.
 //!
-//! An entry is a file, `NUMBER.jsonl`, that only grows. Creating the file takes the number, so parallel commands need no
-//! lock. Each step is on disk before it is sent, so a command that is killed leaves what it may have changed.
+//! Each step is on disk before it is sent. So even a command that is killed leaves a record of what it may have
+//! changed.
+//!
+//! An entry is one append-only file, `NUMBER.jsonl`. Creating the file reserves the number, so parallel commands need
+//! no lock. This module defines the file format and reads entries. `draft` writes the entry of a running command, and
+//! `recorded` checks that an entry belongs to the cluster at hand.
 
 mod draft;
 mod recorded;
@@ -22,7 +26,7 @@ pub use recorded::{Comparison, Recorded};
 
 /// The version of the format.
 const VERSION: u32 = 1;
-/// The oldest entries are removed beyond either limit. The newest always stays.
+/// Beyond this number of entries, or beyond [`MAX_BYTES`], the oldest entries are removed. The newest always stays.
 pub const MAX_ENTRIES: usize = 1000;
 pub const MAX_BYTES: u64 = 64 << 20;
 
@@ -31,11 +35,11 @@ pub struct Journal {
     dir: PathBuf,
 }
 
-/// A command, and where it made its changes. It has no value of any other option, because those may be secrets.
+/// The command that made an entry, and the cluster that it changed. Other options are not stored: they may be secrets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Origin {
-    /// `configs alter`
+    /// The name of the command, such as `configs alter`.
     pub command: String,
     /// `None` for a schema registry.
     pub cluster_id: Option<String>,
@@ -44,10 +48,11 @@ pub struct Origin {
     pub context: Option<String>,
     /// The file with the client's properties.
     pub command_config: Option<PathBuf>,
-    /// The entry that this one takes back.
+    /// The entry that this entry undoes.
     pub undoes: Option<u64>,
 }
 
+/// One line of an entry's file. A `Start` is followed by pairs of `Step` and `Answer`, and later by any `Mark`s.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 enum Line {
@@ -58,17 +63,17 @@ enum Line {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         user: Option<String>,
     },
-    /// What is about to be sent.
+    /// The edits that are about to be sent.
     Step {
         edits: Vec<Edit>,
-        /// The cluster, and the topics of the edits.
+        /// The identity of the cluster and of the edited topics.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         seen: Option<Identity>,
     },
-    /// The answer to the last step, with the places of the edits that were refused.
+    /// The response to the last step. `refused` has the indexes of the rejected edits, in ascending order.
     Answer {
         refused: Vec<usize>,
-        /// The topics that it has created.
+        /// The ids of the topics that the step has created.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         seen: Option<Identity>,
     },
@@ -80,10 +85,10 @@ enum Line {
 #[serde(rename_all = "snake_case")]
 pub enum Status {
     Done,
-    /// The command got no answer to its last step, or still waits for it.
+    /// The command got no response to its last step, or is still waiting for it.
     Unconfirmed,
     Undone,
-    /// An undo has found nothing in it that can come back.
+    /// `kt undo` has found nothing in the entry that can be restored.
     Final,
 }
 
@@ -92,7 +97,7 @@ pub struct Entry {
     pub id: u64,
     pub time_ms: i64,
     pub origin: Origin,
-    /// One for each thing. Without those that the cluster refused.
+    /// The net edit of each resource, without the edits that the cluster has rejected.
     pub edits: Vec<Edit>,
     pub status: Status,
 }
@@ -144,7 +149,7 @@ impl Journal {
     pub fn ids(&self) -> io::Result<Vec<u64>> {
         let files = match fs::read_dir(&self.dir) {
             Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            files => files.map_err(|e| about(&self.dir, &e))?,
+            files => files.map_err(|e| error_with_path(&self.dir, &e))?,
         };
         let id = |file: fs::DirEntry| file.file_name().to_str()?.strip_suffix(".jsonl")?.parse().ok();
         let mut ids: Vec<u64> = files.flatten().filter_map(id).collect();
@@ -160,7 +165,7 @@ impl Journal {
         Ok(self.recorded(id)?.map(|recorded| recorded.entry))
     }
 
-    /// Like [`Journal::entry`], with what its command has seen.
+    /// Like [`Journal::entry`], with the identity of the cluster and the name of the user.
     ///
     /// # Errors
     /// See [`Journal::entry`].
@@ -171,10 +176,10 @@ impl Journal {
             Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
             bytes => bytes.and_then(|bytes| parse(id, &bytes).map_err(io::Error::other)),
         };
-        entry.map_err(|e| about(&path, &e))
+        entry.map_err(|e| error_with_path(&path, &e))
     }
 
-    /// Notes what an undo has done with an entry.
+    /// Records what an undo has done with an entry.
     ///
     /// # Errors
     /// The file cannot be written.
@@ -185,28 +190,39 @@ impl Journal {
             file.write_all(b"\n")?;
             append(&mut file, &Line::Mark { status })
         });
-        marked.map_err(|e| about(&path, &e))
+        marked.map_err(|e| error_with_path(&path, &e))
     }
 
-    /// Notes that an entry is undone. If it was an undo itself, what it took back counts again, and so on.
+    /// Marks an entry as undone. If the entry was itself an undo, the entry that it undid is in effect again, and so on
+    /// down the chain.
     ///
     /// # Errors
     /// A file cannot be written.
     pub fn mark_undone(&self, entry: &Entry) -> io::Result<()> {
-        let earlier = |entry: &Entry| self.entry(entry.origin.undoes.filter(|id| *id < entry.id)?).ok()?;
-        let chain = std::iter::successors(Some(entry.clone()), earlier);
-        let mut marks = chain.zip([Status::Undone, Status::Done].into_iter().cycle());
-        marks.try_for_each(|(entry, status)| self.mark(entry.id, status))
+        let undone_by = |undo: &Entry| {
+            let id = undo.origin.undoes.filter(|id| *id < undo.id)?;
+            self.entry(id).ok()?
+        };
+        let chain = std::iter::successors(Some(entry.clone()), undone_by);
+        let statuses = [Status::Undone, Status::Done].into_iter().cycle();
+
+        for (entry, status) in chain.zip(statuses) {
+            self.mark(entry.id, status)?;
+        }
+        Ok(())
     }
 
-    /// Takes the next number, and removes the oldest entries.
+    /// Creates the file of a new entry, and removes the oldest entries.
     fn create(&self) -> io::Result<(u64, File)> {
         create_private_dir(&self.dir)?;
         let ids = self.ids()?;
+
         let mut options = OpenOptions::new();
         options.append(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+
+        // If a parallel command has taken a number, the next one is tried.
         let mut id = ids.last().map_or(1, |last| last.saturating_add(1));
         let file = loop {
             match options.open(self.path(id)) {
@@ -214,15 +230,22 @@ impl Journal {
                 file => break file?,
             }
         };
-        let mut bytes = 0;
-        for (n, old) in ids.iter().rev().enumerate() {
-            bytes += fs::metadata(self.path(*old)).map_or(0, |file| file.len());
-            if n + 1 >= MAX_ENTRIES || bytes > MAX_BYTES {
-                // Another command may have removed it.
-                let _ = fs::remove_file(self.path(*old));
+
+        self.remove_oldest(&ids);
+        Ok((id, file))
+    }
+
+    /// Removes the entries beyond the limits, leaving room for one new entry. `ids` has the oldest first.
+    fn remove_oldest(&self, ids: &[u64]) {
+        let mut total_bytes = 0;
+
+        for (newer_entries, id) in ids.iter().rev().enumerate() {
+            total_bytes += fs::metadata(self.path(*id)).map_or(0, |file| file.len());
+            if newer_entries + 1 >= MAX_ENTRIES || total_bytes > MAX_BYTES {
+                // Another command may have removed the file already.
+                let _ = fs::remove_file(self.path(*id));
             }
         }
-        Ok((id, file))
     }
 }
 
@@ -234,7 +257,7 @@ pub fn create_private_dir(dir: &Path) -> io::Result<()> {
     builder.recursive(true).create(dir)
 }
 
-fn about(path: &Path, e: &io::Error) -> io::Error {
+fn error_with_path(path: &Path, e: &io::Error) -> io::Error {
     let remedy = match e.kind() {
         io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem | io::ErrorKind::NotADirectory => {
             "; set KT_JOURNAL to a directory that this user can write to, or to 'off'"
@@ -251,56 +274,71 @@ fn append(file: &mut File, line: &Line) -> io::Result<()> {
     file.write_all(&bytes)
 }
 
+/// Parses the file of an entry. Returns `None` if the entry has no edits.
 fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
     let mut identity: Option<Identity> = None;
-    let mut user = None;
-    let mut see = |seen: Option<Identity>| {
+    let mut update_identity = |seen: Option<Identity>| {
         if let Some(seen) = seen {
             identity.get_or_insert_default().update(seen);
         }
     };
-    let (mut start, mut edits, mut unanswered, mut mark) = (None, Vec::new(), Vec::new(), None);
-    for (n, line) in bytes.split(|byte| *byte == b'\n').enumerate() {
+
+    let mut start = None;
+    let mut edits = Vec::new();
+    // The edits of the last step, until its response is read. Without a response, they count as made.
+    let mut pending = Vec::new();
+    let mut marked_status = None;
+
+    for (index, line) in bytes.split(|byte| *byte == b'\n').enumerate() {
         match serde_json::from_slice(line) {
             Ok(Line::Start {
                 version: VERSION,
                 time_ms,
                 origin,
-                user: name,
-            }) => (start, user) = (Some((time_ms, origin)), name),
+                user,
+            }) => start = Some((time_ms, origin, user)),
             Ok(Line::Start { version, .. }) => return Err(format!("it has format {version}; use a later kt")),
             Ok(Line::Step { edits: step, seen }) => {
-                see(seen);
-                edits.extend(std::mem::replace(&mut unanswered, step));
+                update_identity(seen);
+                edits.append(&mut pending);
+                pending = step;
             }
             Ok(Line::Answer { refused, seen }) => {
-                see(seen);
-                let step = unanswered.drain(..).enumerate();
-                edits.extend(
-                    step.filter(|(n, _)| refused.binary_search(n).is_err())
-                        .map(|(_, edit)| edit),
-                );
+                update_identity(seen);
+                for (position, edit) in pending.drain(..).enumerate() {
+                    if refused.binary_search(&position).is_err() {
+                        edits.push(edit);
+                    }
+                }
             }
-            Ok(Line::Mark { status }) => mark = Some(status),
-            // Half a step was never sent.
+            Ok(Line::Mark { status }) => marked_status = Some(status),
+            // The line is empty or truncated. A step is sent only after its line is complete, so nothing is missing.
             Err(e) if e.is_eof() => {}
-            Err(e) => return Err(format!("line {} is damaged ({e}); remove the file", n + 1)),
+            Err(e) => return Err(format!("line {} is damaged ({e}); remove the file", index + 1)),
         }
     }
-    let status = mark.unwrap_or(if unanswered.is_empty() {
-        Status::Done
-    } else {
-        Status::Unconfirmed
-    });
-    edits.extend(unanswered);
+
+    let status = match marked_status {
+        Some(status) => status,
+        None if pending.is_empty() => Status::Done,
+        None => Status::Unconfirmed,
+    };
+    edits.extend(pending);
     let edits = undo::net(edits);
-    let start = start.filter(|_| !edits.is_empty());
-    let entry = start.map(|(time_ms, origin)| Entry {
+
+    let Some((time_ms, origin, user)) = start else {
+        return Ok(None);
+    };
+    if edits.is_empty() {
+        return Ok(None);
+    }
+
+    let entry = Entry {
         id,
         time_ms,
         origin,
         edits,
         status,
-    });
-    Ok(entry.map(|entry| Recorded { entry, identity, user }))
+    };
+    Ok(Some(Recorded { entry, identity, user }))
 }

@@ -1,4 +1,6 @@
-//! Whether the cluster and the topics of an entry are those that are there now.
+//! Checks that a journal entry belongs to the cluster and the topics that exist now.
+//!
+//! A cluster or a topic may have been created again under the same name. An undo must not apply an old entry to it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,22 +13,22 @@ use super::{Entry, Journal};
 use crate::identity::{Identity, Kinship};
 use crate::plan::{Edit, Resource, State, stale};
 
-/// An entry, with what its command has seen.
+/// An entry, with the identity of the cluster that its command has changed.
 #[derive(Clone, Debug)]
 pub struct Recorded {
     pub entry: Entry,
     /// `None` in entries of release c29ec881, and in those that are not about brokers.
     pub identity: Option<Identity>,
-    /// Who has made it, if that was noted.
+    /// The user who made the change, if that was recorded.
     pub user: Option<String>,
 }
 
-/// In a sentence each.
+/// The result of [`Journal::compare`], as sentences for the user.
 #[derive(Debug, Default)]
 pub struct Comparison {
-    /// What an undo would hit, though it is not what the change was made to.
+    /// The signs that an undo would affect another cluster or topic than the change did.
     pub conflicts: Vec<String>,
-    /// What cannot be told.
+    /// What could not be checked, for lack of ids.
     pub unchecked: Vec<String>,
 }
 
@@ -59,8 +61,15 @@ impl Recorded {
         self.identity.as_ref()?.topics.get(topic)
     }
 
-    /// The topics that it has created or deleted.
-    fn topics(&self, are_deleted: bool) -> impl Iterator<Item = &String> {
+    fn deleted_topics(&self) -> impl Iterator<Item = &String> {
+        self.edited_topics(true)
+    }
+
+    fn created_topics(&self) -> impl Iterator<Item = &String> {
+        self.edited_topics(false)
+    }
+
+    fn edited_topics(&self, are_deleted: bool) -> impl Iterator<Item = &String> {
         self.entry.edits.iter().filter_map(move |edit| match &edit.thing {
             Resource::Topic { topic } if (edit.after == State::Absent) == are_deleted => Some(topic),
             _ => None,
@@ -68,31 +77,46 @@ impl Recorded {
     }
 }
 
+impl Comparison {
+    /// The result for an entry that has only a cluster id, so that `topics` cannot be checked.
+    fn without_identity(topics: BTreeSet<String>) -> Self {
+        let mut unchecked = "it cannot be distinguished from another cluster with the same id".to_owned();
+        if !topics.is_empty() {
+            let topics: Vec<_> = topics.into_iter().collect();
+            let names = list("topic", &topics);
+            unchecked += &format!(", and kt cannot check whether {names} may have been created again");
+        }
+
+        Self {
+            conflicts: Vec::new(),
+            unchecked: vec![format!(
+                "an earlier version of kt recorded only the id of the cluster, so {unchecked}"
+            )],
+        }
+    }
+}
+
 impl Journal {
-    /// Compares what an entry has seen with a cluster. `now` has at least the topics of [`Recorded::read_identity`].
+    /// Compares the ids in an entry with a cluster. `now` has at least the topics of [`Recorded::read_identity`].
     #[doc(hidden)]
     pub fn compare(&self, recorded: &Recorded, now: &Identity) -> Comparison {
+        // Only the topics that the undo would modify matter. A topic that the entry deleted is created anew.
         let is_restored = |edit: &&Edit| edit.loss().is_none();
         let mut topics = stale::topics_of(recorded.entry.edits.iter().filter(is_restored));
-        for deleted in recorded.topics(true) {
+        for deleted in recorded.deleted_topics() {
             topics.remove(deleted);
         }
+
         let Some(mut seen) = recorded.identity.clone() else {
-            let mut unchecked = "it cannot be distinguished from another cluster with the same id".to_owned();
-            if !topics.is_empty() {
-                let names = list("topic", &Vec::from_iter(topics));
-                unchecked += &format!(", and kt cannot check whether {names} may have been created again");
-            }
-            return Comparison {
-                conflicts: Vec::new(),
-                unchecked: vec![format!(
-                    "an earlier version of kt recorded only the id of the cluster, so {unchecked}"
-                )],
-            };
+            return Comparison::without_identity(topics);
         };
         let deleted = self.follow_topics(recorded, &mut seen);
         let mut conflicts = seen.differences(now, &topics);
-        let without_id = Vec::from_iter(topics.iter().filter(|topic| !seen.topics.contains_key(*topic)));
+
+        let without_id: Vec<_> = topics
+            .iter()
+            .filter(|topic| !seen.topics.contains_key(*topic))
+            .collect();
         let mut unchecked = Vec::new();
         if !without_id.is_empty() {
             let names = list("topic", &without_id);
@@ -100,6 +124,8 @@ impl Journal {
                 "the cluster reported no id for {names}, so kt cannot check whether it is the same topic"
             ));
         }
+
+        // Topics that were deleted from this machine are expected to be gone, so they say nothing about the cluster.
         seen.topics.retain(|name, _| !deleted.contains(name));
         if conflicts.is_empty() {
             conflicts.extend(seen.kinship(now).doubt().map(str::to_owned));
@@ -107,16 +133,18 @@ impl Journal {
         Comparison { conflicts, unchecked }
     }
 
-    /// A topic that an undo has brought back stands for the deleted one, so `seen` gets its id. Returns the topics that
-    /// were deleted from this machine and have not come back.
+    /// Follows the topics in `seen` through the later entries. If an undo has recreated a deleted topic, the new topic
+    /// counts as the old one, so `seen` gets its id. Returns the topics that were deleted and not recreated.
     fn follow_topics(&self, recorded: &Recorded, seen: &mut Identity) -> BTreeSet<String> {
         let ids = self.ids().unwrap_or_default().into_iter();
         let later = ids.filter(|id| *id > recorded.entry.id);
-        // An entry that cannot be read leaves a topic another one, which is the safe side.
+        // Unreadable entries are skipped. That is safe: at worst, a recreated topic is reported as a conflict.
         let later = later.filter_map(|id| self.recorded(id).ok()?);
+
+        // For each deleted topic, the entry that has deleted it.
         let mut deleted_by: BTreeMap<String, u64> = BTreeMap::new();
         for change in std::iter::once(recorded.clone()).chain(later) {
-            for topic in change.topics(true) {
+            for topic in change.deleted_topics() {
                 if change
                     .topic_id(topic)
                     .is_some_and(|id| seen.topics.get(topic) == Some(id))
@@ -124,7 +152,8 @@ impl Journal {
                     deleted_by.insert(topic.clone(), change.entry.id);
                 }
             }
-            for topic in change.topics(false) {
+
+            for topic in change.created_topics() {
                 let undoes = change.entry.origin.undoes;
                 if let Some(id) = change.topic_id(topic)
                     && undoes.is_some_and(|undone| deleted_by.get(topic) == Some(&undone))

@@ -1,5 +1,8 @@
-//! Notices comparisons between different types. jq sorts every string after every number, so `"-5" < 0` is false without
-//! an error. Each comparison is replaced by a function that gives the same result, and notes such operands.
+//! Detects jq comparisons between values of different types, so that the user can be warned.
+//!
+//! jq sorts every string after every number, so `"-5" < 0` is false without an error. [`instrumented`] rewrites each
+//! comparison into a call, such as `.a < 0` into `_kt_lt(.a; 0)`. These functions give the same result as the
+//! operators, and record suspicious operands, which [`observe`] returns.
 
 use std::cell::RefCell;
 use std::cmp::Ordering;
@@ -32,15 +35,16 @@ const SEPARATORS: &[&str] = &[
 ];
 
 thread_local! {
-    /// An error in its place would change what `try` and `?` yield.
+    /// The mismatch of the current run. It is not raised as an error, which would change what `try` and `?` yield.
     static MISMATCH: RefCell<Option<Mismatch>> = const { RefCell::new(None) };
 }
 
+/// The operands of a comparison whose types do not match.
 pub struct Mismatch {
-    /// As JSON.
+    /// The operands, as JSON.
     pub left: String,
     pub right: String,
-    /// Whether it only made an `==` false. Another test may still find the record, as in `.n == 5 or .n == "5"`.
+    /// Whether the mismatch only made an `==` false. Another test may still match, as in `.n == 5 or .n == "5"`.
     pub is_missed_match: bool,
 }
 
@@ -50,11 +54,12 @@ pub fn observe<T>(run: impl FnOnce() -> T) -> (T, Option<Mismatch>) {
     (run(), MISMATCH.take())
 }
 
+/// Rewrites the comparisons in an expression into function calls. Returns `None` if it cannot be tokenized.
 pub fn instrumented(code: &str) -> Option<String> {
     Some(rewrite(&Lexer::new(code).lex().ok()?))
 }
 
-/// The number of tokens in the first term. Keywords make one term of several tokens, as brackets do.
+/// Returns the number of tokens in the first term. `if ... end` and `reduce ... as` are one term, like brackets.
 fn term_length(tokens: &[Token<&str>]) -> usize {
     let last_keyword = match tokens[0].0 {
         "if" => "end",
@@ -74,6 +79,7 @@ fn term_length(tokens: &[Token<&str>]) -> usize {
     1
 }
 
+/// Splits the tokens at the operator that binds least tightly, and rewrites both sides recursively.
 fn rewrite(tokens: &[Token<&str>]) -> String {
     let mut terms = Vec::new();
     let mut start = 0;
@@ -116,6 +122,7 @@ pub(super) fn functions() -> impl Iterator<Item = Fun<JustLut<Val>>> {
         .map(|(_, name, code)| native::run::<JustLut<Val>>((name, native::v(2), code)))
 }
 
+/// Records a mismatch. It replaces an earlier one only if that was merely a missed match.
 fn note(left: &Val, right: &Val, is_missed_match: bool) {
     MISMATCH.with_borrow_mut(|first| {
         if first.as_ref().is_none_or(|first| first.is_missed_match) {
@@ -128,10 +135,10 @@ fn note(left: &Val, right: &Val, is_missed_match: bool) {
     });
 }
 
-fn order(mut call: Cv<'_, JustLut<Val>>, is_wanted: fn(Ordering) -> bool) -> ValXs<'_, Val> {
+fn order(mut call: Cv<'_, JustLut<Val>>, is_satisfied: fn(Ordering) -> bool) -> ValXs<'_, Val> {
     let right = call.0.pop_var();
     let left = call.0.pop_var();
-    let holds = is_wanted(left.cmp(&right));
+    let holds = is_satisfied(left.cmp(&right));
 
     if discriminant(&left) != discriminant(&right) && left != Val::Null && right != Val::Null {
         note(&left, &right, false);
@@ -139,20 +146,20 @@ fn order(mut call: Cv<'_, JustLut<Val>>, is_wanted: fn(Ordering) -> bool) -> Val
     bome(Ok(holds.into()))
 }
 
-fn equality(mut call: Cv<'_, JustLut<Val>>, wants_equal: bool) -> ValXs<'_, Val> {
+fn equality(mut call: Cv<'_, JustLut<Val>>, tests_equality: bool) -> ValXs<'_, Val> {
     let right = call.0.pop_var();
     let left = call.0.pop_var();
-    let holds = (left == right) == wants_equal;
+    let holds = (left == right) == tests_equality;
 
-    if may_spell(&left, &right) || may_spell(&right, &left) {
-        note(&left, &right, wants_equal);
+    if may_represent(&left, &right) || may_represent(&right, &left) {
+        note(&left, &right, tests_equality);
     }
     bome(Ok(holds.into()))
 }
 
-/// Whether a value may be another one in a different type: in quotes, as a date, or as the branch of an Avro union.
-fn may_spell(spelling: &Val, value: &Val) -> bool {
-    match (spelling, value) {
+/// Whether `representation` may be `value` in another type: in quotes, as a date, or as the branch of an Avro union.
+fn may_represent(representation: &Val, value: &Val) -> bool {
+    match (representation, value) {
         (Val::TStr(text), Val::Num(_) | Val::Bool(_)) => {
             Json::parse(text).is_ok_and(|parsed| parsed.0 == *value)
                 || std::str::from_utf8(text).ok().and_then(parse_instant).is_some()

@@ -1,4 +1,6 @@
-//! Expressions in jq's language, run by jaq.
+//! Compiles and runs expressions in jq's language, with the jaq crates.
+//!
+//! `comparisons` is an optional addition, which detects comparisons between values of different types.
 
 pub(crate) mod comparisons;
 
@@ -12,7 +14,7 @@ use jaq_core::{Compiler, Ctx, ValT as _, Vars};
 use jaq_json::write::Pp;
 use jaq_json::{Val, read};
 
-/// jaq's parser recurses, and records come from anybody.
+/// The deepest nesting that JSON may have. jaq's parser is recursive, so an untrusted record could overflow the stack.
 pub const MAX_DEPTH: usize = 512;
 
 /// A compiled expression.
@@ -73,7 +75,7 @@ impl Json {
     }
 }
 
-/// Follows the brackets of JSON byte by byte.
+/// Tracks the nesting depth of JSON, one byte at a time.
 #[derive(Debug, Default)]
 pub struct Nesting {
     depth: usize,
@@ -82,7 +84,7 @@ pub struct Nesting {
 }
 
 impl Nesting {
-    /// Returns how many brackets are open after the byte. A string counts as one.
+    /// Returns the depth after this byte. An open string counts as one level.
     pub fn take(&mut self, byte: u8) -> usize {
         match byte {
             _ if std::mem::take(&mut self.is_escaped) => {}
@@ -100,25 +102,13 @@ impl Jq {
     /// # Errors
     /// Says what is wrong with the expression, and where.
     pub fn compile(code: &str) -> Result<Self, String> {
-        let at = |rest: &str| match rest.is_empty() {
-            true => "at the end".to_owned(),
-            false => format!("at '{rest}'"),
-        };
-        let unreadable = |errors: load::Errors<&str, ()>| {
-            let first = errors.iter().find_map(|(_, error)| match error {
-                load::Error::Io(all) => all.first().map(|_| "modules are not supported".to_owned()),
-                load::Error::Lex(all) => all
-                    .first()
-                    .map(|(what, rest)| format!("expected {} {}", what.as_str(), at(rest))),
-                load::Error::Parse(all) => all
-                    .first()
-                    .map(|(what, rest)| format!("expected {} {}", what.as_str(), at(rest))),
-            });
-            first.unwrap_or_default()
-        };
         let arena = Arena::default();
         let loader = Loader::new(jaq_core::defs().chain(jaq_std::defs()).chain(jaq_json::defs()));
-        let modules = loader.load(&arena, File { code, path: () }).map_err(unreadable)?;
+        let modules = loader
+            .load(&arena, File { code, path: () })
+            .map_err(describe_syntax_error)?;
+
+        // jaq's own `fromjson` is replaced by one that enforces `MAX_DEPTH`.
         let from_json = native::run::<JustLut<Val>>(("fromjson", native::v(0), |(_, input)| {
             let parsed = match &input {
                 Val::TStr(text) => Json::parse(text).map(|json| json.0),
@@ -126,21 +116,22 @@ impl Jq {
             };
             bome(parsed.map_err(|why| jaq_core::Error::str(format_args!("fromjson: {why}"))))
         }));
-        let others = jaq_core::funs().chain(jaq_std::funs()).chain(jaq_json::funs());
-        let functions = others
+        let built_in = jaq_core::funs().chain(jaq_std::funs()).chain(jaq_json::funs());
+        let functions = built_in
             .filter(|(name, ..)| *name != "fromjson")
             .chain([from_json])
             .chain(comparisons::functions());
+
         let compiled = Compiler::default().with_funs(functions).compile(modules);
         compiled.map(Self).map_err(|errors| {
-            let unknown = errors.iter().flat_map(|(_, all)| all).next();
-            unknown.map_or_else(String::new, |(name, kind)| {
+            let first_undefined = errors.iter().flat_map(|(_, undefined)| undefined).next();
+            first_undefined.map_or_else(String::new, |(name, kind)| {
                 format!("there is no {} '{name}'", kind.as_str())
             })
         })
     }
 
-    /// The results for one input. An error is the last one.
+    /// Runs the expression on one input, and yields its results. An error is the last result.
     pub fn run(&self, input: Json) -> impl Iterator<Item = Result<Json, String>> {
         let context = Ctx::<JustLut<Val>>::new(&self.0.lut, Vars::new([]));
         self.0.id.run((context, input.0)).map(|result| {
@@ -152,6 +143,24 @@ impl Jq {
                     Err(_) => "it has halted".to_owned(),
                 })
         })
+    }
+}
+
+/// Describes the first error in an expression that could not be parsed.
+fn describe_syntax_error(errors: load::Errors<&str, ()>) -> String {
+    let first = errors.iter().find_map(|(_, error)| match error {
+        load::Error::Io(imports) => imports.first().map(|_| "modules are not supported".to_owned()),
+        load::Error::Lex(errors) => errors.first().map(|(what, rest)| expected(what.as_str(), rest)),
+        load::Error::Parse(errors) => errors.first().map(|(what, rest)| expected(what.as_str(), rest)),
+    });
+    first.unwrap_or_default()
+}
+
+fn expected(what: &str, rest: &str) -> String {
+    if rest.is_empty() {
+        format!("expected {what} at the end")
+    } else {
+        format!("expected {what} at '{rest}'")
     }
 }
 

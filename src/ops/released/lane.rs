@@ -1,5 +1,7 @@
-//! The numbers of an idempotent producer that has at most one batch under way for each partition. With them, a batch
-//! that is sent again is written once.
+//! Assigns the producer ids and sequence numbers of an idempotent producer. Kept for users of earlier releases.
+//!
+//! The caller must have at most one batch in flight per partition. With these numbers, the broker discards the
+//! duplicate if a batch is sent again.
 
 use std::collections::HashMap;
 
@@ -8,7 +10,7 @@ use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 use kt_formats::record::{BatchOptions, batch};
 
-/// A lane that has written to more partitions starts afresh.
+/// Beyond this many partitions, [`Lane::tidy`] drops all state, so that the lane gets a new producer id.
 const MAX_PARTITIONS: usize = 10_000;
 
 #[derive(Debug)]
@@ -31,14 +33,15 @@ impl Lane {
         }
     }
 
-    /// To be called between requests.
+    /// Limits the lane's memory. Call it only while no request is in flight.
     pub fn tidy(&mut self) {
         if self.next.len() > MAX_PARTITIONS {
-            (self.id, self.next) = (None, HashMap::new());
+            self.id = None;
+            self.next = HashMap::new();
         }
     }
 
-    /// Numbers the next batch of a partition.
+    /// Returns the producer id, epoch and sequence number for the next batch of a partition.
     pub async fn number(&mut self, partition: &TopicPartition) -> Result<BatchOptions, ApiError> {
         if !self.is_idempotent {
             return Ok(BatchOptions::default());
@@ -61,15 +64,15 @@ impl Lane {
         })
     }
 
-    /// Uses up the numbers of a batch.
+    /// Advances a partition's sequence number past a batch with this many records.
     pub fn advance(&mut self, partition: &TopicPartition, records: usize) {
         if let Some((_, sequence)) = self.next.get_mut(partition) {
             *sequence = batch::increment_sequence(*sequence, i32::try_from(records).unwrap_or(i32::MAX));
         }
     }
 
-    /// Gives a partition a new producer id. Needed if a batch may or may not have been written: the broker could take
-    /// the next one, with the same numbers, for a duplicate.
+    /// Makes a partition use a new producer id. Call it if a batch may or may not have been written. Otherwise the next
+    /// batch would have the same sequence number, and the broker could discard it as a duplicate.
     pub fn forget(&mut self, partition: &TopicPartition) {
         self.next.remove(partition);
         self.id = None;

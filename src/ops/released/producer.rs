@@ -1,4 +1,4 @@
-//! A producer of whole batches, with one result for each.
+//! A producer of whole batches, with one result for each. Kept for users of earlier releases.
 
 use std::collections::HashMap;
 
@@ -15,7 +15,7 @@ type Result<T = ()> = std::result::Result<T, ApiError>;
 const REQUEST_BYTES: usize = 2 << 20;
 const REQUEST_BATCHES: usize = 500;
 
-/// Whether a broker has refused a batch for what is in it. Then nothing of it was written.
+/// Whether a broker has rejected a batch because of its records. In that case, none of them was written.
 pub fn is_about_the_records(e: &ApiError) -> bool {
     use ErrorCode as E;
     [
@@ -75,30 +75,33 @@ impl Producer {
 }
 
 pub fn leader(topic: &TopicDescription, partition: i32) -> Option<i32> {
-    Some(
-        topic
-            .partitions
-            .get(usize::try_from(partition).ok()?)?
-            .leader
-            .as_ref()?
-            .id,
-    )
+    let info = topic.partitions.get(usize::try_from(partition).ok()?)?;
+    Some(info.leader.as_ref()?.id)
 }
 
-/// Puts batches, each with its leader and a label, into requests of a bounded size.
+/// Groups batches into requests of a bounded size. Each input is a leader, a label and a batch. Each result is a
+/// leader, with the labels and batches of one request.
 pub fn requests<T>(routed: impl IntoIterator<Item = (i32, T, Delivery)>) -> Vec<(i32, Vec<T>, Vec<Delivery>)> {
-    let mut all: Vec<(i32, Vec<T>, Vec<Delivery>)> = Vec::new();
-    // The last request of each leader, and its size.
-    let mut open: HashMap<i32, (usize, usize)> = HashMap::new();
+    let mut requests: Vec<(i32, Vec<T>, Vec<Delivery>)> = Vec::new();
+    // For each leader, the index of its last request, and that request's size in bytes.
+    let mut last_request: HashMap<i32, (usize, usize)> = HashMap::new();
+
     for (leader, label, batch) in routed {
-        let has_room = |(n, bytes): &(usize, usize)| *bytes < REQUEST_BYTES && all[*n].2.len() < REQUEST_BATCHES;
-        let (n, bytes) = open.get(&leader).copied().filter(has_room).unwrap_or((all.len(), 0));
-        if n == all.len() {
-            all.push((leader, Vec::new(), Vec::new()));
-        }
-        open.insert(leader, (n, bytes + batch.2.len()));
-        all[n].1.push(label);
-        all[n].2.push(batch);
+        let (index, bytes) = match last_request.get(&leader) {
+            Some(&(index, bytes)) if bytes < REQUEST_BYTES && requests[index].2.len() < REQUEST_BATCHES => {
+                (index, bytes)
+            }
+            _ => {
+                requests.push((leader, Vec::new(), Vec::new()));
+                (requests.len() - 1, 0)
+            }
+        };
+
+        last_request.insert(leader, (index, bytes + batch.2.len()));
+
+        let (_, labels, batches) = &mut requests[index];
+        labels.push(label);
+        batches.push(batch);
     }
-    all
+    requests
 }

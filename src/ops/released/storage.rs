@@ -1,4 +1,4 @@
-//! The functions of `storage` with a client's errors.
+//! The functions of [`crate::storage`] with the signatures of earlier releases, which return an `ApiError`.
 
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! A member of a consumer group, with the events of a [`crate::records::Reader`].
+//! A member of a consumer group that yields the events of a [`crate::records::Reader`]. Kept for earlier releases.
 
 use kt_client::ApiError;
 use kt_client::consumer::{Consumer, GroupSettings, Settings};

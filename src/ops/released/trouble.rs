@@ -1,9 +1,9 @@
-//! Tells the errors that pass from those that do not.
+//! Distinguishes temporary ("passing") errors from permanent ones. Kept for users of earlier releases.
 
 use kt_client::ApiError;
 use kt_formats::wire::ErrorCode;
 
-/// An error after which the work starts again from the stored positions.
+/// Creates a temporary error, after which the caller should restart from its stored positions.
 pub fn passing(text: impl Into<String>) -> ApiError {
     ApiError::with_text(ErrorCode::NETWORK_EXCEPTION, text)
 }
@@ -18,11 +18,12 @@ pub fn describe(e: &ApiError) -> String {
     e.full_text()
 }
 
-/// Says what an error is about. It passes if the original does.
+/// Prefixes an error with its context. The result is temporary if the original is.
 pub fn about(what: impl std::fmt::Display, e: &ApiError) -> ApiError {
     let text = format!("{what}: {}", describe(e));
-    match passes(e) {
-        true => passing(text),
-        false => ApiError::with_text(e.code, text),
+    if passes(e) {
+        passing(text)
+    } else {
+        ApiError::with_text(e.code, text)
     }
 }

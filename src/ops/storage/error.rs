@@ -34,7 +34,7 @@ impl From<Error> for ApiError {
         match e {
             Error::Kafka(e) => e,
             Error::Write(e) => e.into(),
-            // Either has been waited for in vain.
+            // Both errors mean that waiting has not helped.
             Error::OpenTransaction(_) | Error::Unread(_) => Self::timeout(e.to_string()),
         }
     }

@@ -1,4 +1,7 @@
-//! Topics as the storage of a service: they are created when needed, and read back up to a settled end.
+//! Helps kt's services to keep their state in Kafka topics.
+//!
+//! A service creates its [`Topic`] if it is missing. To load its state, it finds the current offsets with
+//! `settled_extents`, which waits for open transactions, and then reads up to them with `read_committed`.
 
 mod error;
 mod topic;
@@ -27,7 +30,7 @@ pub use crate::released::{lane, producer, trouble};
 
 type Result<T = (), E = ApiError> = std::result::Result<T, E>;
 
-/// Offsets of a partition.
+/// A range of offsets in a partition.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct Extent {
@@ -35,32 +38,34 @@ pub struct Extent {
     pub offsets: Range<i64>,
 }
 
+/// Lists one offset of each partition. Fails if any partition does not report it.
 pub async fn offsets(
     admin: &Admin,
     partitions: impl IntoIterator<Item = TopicPartition>,
     spec: OffsetSpec,
     isolation: IsolationLevel,
 ) -> Result<HashMap<TopicPartition, i64>> {
-    let specs = Vec::from_iter(partitions.into_iter().map(|partition| (partition, spec)));
-    let answers = admin.list_offsets(&specs, isolation).await.into_iter();
-    let silent = |partition: &TopicPartition, e: ApiError| {
-        ApiError::with_text(
-            e.code,
-            format!(
+    let specs: Vec<_> = partitions.into_iter().map(|partition| (partition, spec)).collect();
+
+    let mut offsets = HashMap::new();
+    for (partition, response) in admin.list_offsets(&specs, isolation).await {
+        let found = response.map_err(|e| {
+            let text = format!(
                 "partition {partition} does not report its offsets: {}",
                 wording::obstacle(&e)
-            ),
-        )
-    };
-    answers
-        .map(|(tp, found)| Ok((tp.clone(), found.map_err(|e| silent(&tp, e))?.offset)))
-        .collect()
+            );
+            ApiError::with_text(e.code, text)
+        })?;
+        offsets.insert(partition, found.offset);
+    }
+    Ok(offsets)
 }
 
-/// Waits until the brokers know topics that were just created.
+/// Describes topics that were just created. Retries until the brokers know them, or until the client's timeout.
 #[boxed]
 pub async fn describe_new(admin: &Admin, names: &[String]) -> Result<Vec<TopicDescription>> {
-    let (deadline, mut backoff) = (Instant::now() + admin.timeout(), admin.backoff().for_polling());
+    let deadline = Instant::now() + admin.timeout();
+    let mut backoff = admin.backoff().for_polling();
     loop {
         let described = admin.describe_topics(names, true).await;
         match described.into_iter().map(|(_, topic)| topic).collect::<Result<_>>() {
@@ -70,25 +75,32 @@ pub async fn describe_new(admin: &Admin, names: &[String]) -> Result<Vec<TopicDe
     }
 }
 
-/// The offsets that partitions have now. Waits for the transactions that are open in them.
+/// Returns the current offset range of each partition, once all transactions that are open in those ranges have ended.
+/// A `read_committed` consumer can then read to the end of each range.
 #[doc(hidden)]
 #[boxed]
 pub async fn settled_extents(admin: &Admin, partitions: &[TopicPartition]) -> Result<Vec<Extent>, Error> {
-    let ask = async |spec, isolation| offsets(admin, partitions.iter().cloned(), spec, isolation).await;
-    let ends = ask(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
-    let (deadline, mut backoff) = (Instant::now() + admin.timeout(), admin.backoff().for_polling());
+    let list_offsets_of = async |spec, isolation| offsets(admin, partitions.iter().cloned(), spec, isolation).await;
+    let ends = list_offsets_of(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
+
+    let deadline = Instant::now() + admin.timeout();
+    let mut backoff = admin.backoff().for_polling();
     loop {
-        let stable = ask(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
-        match partitions.iter().find(|tp| stable[*tp] < ends[*tp]) {
-            Some(tp) if Instant::now() > deadline => return Err(Error::OpenTransaction(tp.clone())),
+        let stable = list_offsets_of(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
+        match partitions
+            .iter()
+            .find(|partition| stable[*partition] < ends[*partition])
+        {
+            Some(partition) if Instant::now() > deadline => return Err(Error::OpenTransaction(partition.clone())),
             Some(_) => backoff.wait().await,
             None => break,
         }
     }
-    let firsts = ask(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
+
+    let starts = list_offsets_of(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
     let extent = |partition: &TopicPartition| Extent {
         partition: partition.clone(),
-        offsets: firsts[partition]..ends[partition],
+        offsets: starts[partition]..ends[partition],
     };
     Ok(partitions.iter().map(extent).collect())
 }
@@ -105,26 +117,30 @@ pub async fn read_committed(
         start: offsets.start,
         end: Some(offsets.end),
     };
-    let spans = Vec::from_iter(
-        extents
-            .into_iter()
-            .filter(|extent| !extent.offsets.is_empty())
-            .map(span),
-    );
+    let spans: Vec<_> = extents
+        .into_iter()
+        .filter(|extent| !extent.offsets.is_empty())
+        .map(span)
+        .collect();
     let Some(topic) = spans.first().map(|span| span.partition.topic.to_string()) else {
         return Ok(());
     };
+
     let mut props = consumer.clone();
     props.set("isolation.level", "read_committed");
     let partitions = Partitions::of_topics(&props, &[topic], LeaderTimeouts::default()).await?;
     let mut reader = Reader::of_spans(partitions, spans, true)?;
+
     let mut flow = ControlFlow::Continue(());
     while flow.is_continue() {
         match reader.next().await? {
-            Event::Records(chunk) => drop(chunk.visit(&mut |record| {
-                flow = each(&record.received);
-                flow
-            })?),
+            Event::Records(chunk) => {
+                let _ = chunk.visit(&mut |record| {
+                    flow = each(&record.received);
+                    flow
+                })?;
+            }
+            // Records that have been deleted meanwhile are no longer part of the state.
             Event::Missing(Gap::Offsets {
                 cause: Cause::Deleted, ..
             }) => {}

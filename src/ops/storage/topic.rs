@@ -9,19 +9,19 @@ use super::describe_new;
 
 type Result<T> = std::result::Result<T, ApiError>;
 
-/// A topic, and how it is created if it is missing. -1 is the broker's default.
+/// A topic, and how to create it if it is missing. -1 as a number leaves the choice to the broker.
 #[derive(Clone, Debug)]
 pub struct Topic {
     pub name: String,
     pub partitions: i32,
     pub replication_factor: i16,
-    /// The setting that has the replication factor, for the advice in an error.
+    /// The name of the service's setting for the replication factor. An error advises the user to lower it.
     pub factor_key: String,
     pub configs: Vec<(String, String)>,
 }
 
 impl Topic {
-    /// Creates the topic if it is missing. Returns whether it was.
+    /// Creates the topic if it is missing. Returns whether this call has created it.
     #[boxed]
     pub async fn ensure(&self, admin: &Admin) -> Result<bool> {
         self.create_if_missing(admin, false).await
@@ -34,7 +34,8 @@ impl Topic {
         self.create_if_missing(admin, true).await
     }
 
-    /// Refuses a topic that would lose its `content`. Like Kafka, it lets one pass whose configs it may not see.
+    /// Fails unless the topic is compacted, because retention would delete the service's state. `content` names that
+    /// state in the error. As in Kafka, the check passes if the configs cannot be read.
     #[doc(hidden)]
     #[boxed]
     pub async fn check_compaction(&self, admin: &Admin, content: &str) -> Result<()> {
@@ -55,17 +56,17 @@ impl Topic {
 
     async fn create_if_missing(&self, admin: &Admin, only_validates: bool) -> Result<bool> {
         let name = &self.name;
-        match admin
+        let (_, described) = admin
             .once()
             .describe_topics(std::slice::from_ref(name), false)
             .await
-            .remove(0)
-            .1
-        {
+            .remove(0);
+        match described {
             Ok(_) => return Ok(false),
             Err(e) if e.is_retriable() => {}
             Err(e) => return Err(e.about(format_args!("topic {name}"))),
         }
+
         let topic = NewTopic {
             name: name.clone(),
             partitions: Some(self.partitions),
@@ -77,7 +78,8 @@ impl Topic {
             Ok(_) => Ok(true),
             Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS => Ok(false),
             Err(e) if e.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
-                let (why, key) = (e.full_text(), &self.factor_key);
+                let why = e.full_text();
+                let key = &self.factor_key;
                 Err(ApiError::config(format!(
                     "cannot create topic {name}: {why}; lower {key}"
                 )))
@@ -86,7 +88,7 @@ impl Topic {
         }
     }
 
-    /// How many partitions it really has. Waits until the brokers know a new one.
+    /// Returns the topic's actual number of partitions. For a new topic, waits until the brokers know it.
     #[boxed]
     pub async fn count_partitions(&self, admin: &Admin) -> Result<usize> {
         let described = describe_new(admin, std::slice::from_ref(&self.name)).await;
