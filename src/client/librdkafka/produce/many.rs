@@ -114,6 +114,8 @@ impl Producer {
                 let message = message_at(done);
                 let size = size_upper_bound(record);
                 match rules.limits.error(size) {
+                    // The run ends here, because only the last records of the input can be handed back unqueued.
+                    Some(_) if !run.is_empty() => break,
                     Some(e) => self.fail(name, &message, e),
                     None => run.push(message),
                 }
