@@ -1,6 +1,6 @@
 //! The schemas that the records of a topic need.
 //!
-//! A [`Catalog`] lists those schemas, and a backup stores it with the records. A [`Carrier`] is the interface through
+//! A [`Catalog`] lists those schemas, and a backup stores it with the records. A [`SchemaTranslator`] is the interface through
 //! which a running copy reaches the schema registries. It sees each record's schema id before the record is written, so
 //! no checkpoint has a record without its schema.
 
@@ -11,7 +11,7 @@ use kt_formats::record::Record;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{Result, refused};
-use crate::inventory::{Facts, Schema, Topic};
+use crate::inventory::{Schema, Topic, TopicDetails};
 
 /// The key or the value of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -46,7 +46,7 @@ pub(crate) fn id_of(bytes: &[u8]) -> Option<u32> {
 }
 
 /// Copies schemas along with the records that refer to them. Topics are identified by their index in the inventory.
-pub trait Carrier: Debug {
+pub trait SchemaTranslator: Debug {
     /// Returns the schema id that a key or a value gets in the target, or `None` if it keeps its id.
     ///
     /// # Errors
@@ -93,7 +93,7 @@ impl Schema {
 }
 
 impl Catalog {
-    pub(crate) fn of(topic: &Topic, facts: &Facts) -> Self {
+    pub(crate) fn of(topic: &Topic, facts: &TopicDetails) -> Self {
         Self {
             schemas: topic.schemas.clone().unwrap_or_default(),
             usage: facts.usage.clone(),

@@ -64,7 +64,7 @@ pub struct Topic {
 
 /// More about a topic. [`Topic`] cannot get these fields, because it is released.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Facts {
+pub(crate) struct TopicDetails {
     /// The cleanup policy. `None` if the source does not report it.
     pub cleanup: Option<Cleanup>,
     /// The start offsets of share groups. They are copied whenever consumer groups are.
@@ -84,7 +84,7 @@ pub(crate) struct Cleanup {
     pub tombstone_ms: Option<i64>,
 }
 
-impl Facts {
+impl TopicDetails {
     pub fn expires(&self) -> bool {
         self.cleanup.is_some_and(|cleanup| cleanup.expires)
     }

@@ -45,7 +45,7 @@ use std::path::Path;
 #[doc(hidden)]
 pub use accounting::shortfall::Shortfall;
 #[doc(hidden)]
-pub use catalog::Carrier;
+pub use catalog::SchemaTranslator;
 #[doc(hidden)]
 pub use cluster::restore_groups;
 #[doc(hidden)]
@@ -54,12 +54,11 @@ pub use error::Error;
 pub use hazards::Hazard;
 pub use inventory::{Inventory, Schema, Topic, With};
 #[doc(hidden)]
-pub use options::{NewerKeys, Order, Sequel};
+pub use options::{Handover, JobOptions, NewerKeys};
 pub use options::{Options, Start};
 #[doc(hidden)]
 pub use planning::job::Destination;
 pub use planning::job::{Job, Target};
-#[doc(hidden)]
 pub use released::{Report, Result};
 pub use transfer::mask::Mask;
 pub use transfer::read_loop::{Count, Watcher};

@@ -52,11 +52,11 @@ pub struct Options {
 
 /// Everything that a job is told to do. It extends [`Options`], which cannot get new fields, because it is released.
 #[derive(Debug)]
-pub struct Order {
+pub struct JobOptions {
     pub options: Options,
     /// Set if this job takes over from another job. It then resumes exactly where that job stopped, reads new topics
     /// and partitions from their beginning, and adds missing partitions to the target.
-    pub sequel: Option<Sequel>,
+    pub sequel: Option<Handover>,
     /// Whether the start time is relative to the present, and so differs in each run.
     pub start_moves: bool,
     /// Whether the end time is relative to the present.
@@ -70,7 +70,7 @@ pub struct Order {
     pub offline: BTreeSet<TopicPartition>,
 }
 
-impl Order {
+impl JobOptions {
     /// The end time, if it is relative to the present.
     pub(crate) fn moving_until(&self) -> Option<i64> {
         if self.until_moves { self.options.until } else { None }
@@ -80,12 +80,12 @@ impl Order {
 /// The handover between two jobs. When the source gains a topic or a partition, or a topic is recreated, a job that
 /// follows it ends, and a new job takes over.
 #[derive(Clone, Debug, Default)]
-pub struct Sequel {
+pub struct Handover {
     /// The topics that were deleted or recreated in the source, so that their stored offsets no longer apply.
     pub(crate) recreated: BTreeSet<String>,
 }
 
-impl Sequel {
+impl Handover {
     pub(crate) fn is_recreated(&self, topic: &str) -> bool {
         self.recreated.contains(topic)
     }

@@ -7,11 +7,11 @@ use std::path::Path;
 use kt_client::ApiError;
 use kt_formats::record::Record;
 
-use crate::backup::{Backup, Keys, Place, Storing};
-use crate::catalog::{Carrier, Side, id_of};
+use crate::backup::{Backup, BackupOptions, Keys, Place};
+use crate::catalog::{SchemaTranslator, Side, id_of};
 use crate::meter::Gauge;
 use crate::{
-    Count, Destination, Ending, Inventory, Job, Options, Order, SchemaIds, Sequel, Source, Target, Watcher, With,
+    Count, Destination, Ending, Handover, Inventory, Job, JobOptions, Options, SchemaIds, Source, Target, Watcher, With,
 };
 
 pub type Result<T = ()> = std::result::Result<T, ApiError>;
@@ -24,7 +24,6 @@ pub struct Report {
     pub failure: Option<ApiError>,
 }
 
-#[doc(hidden)]
 impl Source {
     pub fn backup(dir: &Path) -> Result<Self> {
         Ok(Backup::open_blocking(Place::Directory(dir.to_owned()), Keys::default())?.into())
@@ -39,7 +38,6 @@ impl Source {
     }
 }
 
-#[doc(hidden)]
 impl Job {
     pub async fn plan(
         source: Source,
@@ -53,14 +51,14 @@ impl Job {
                 cluster: Box::new(cluster),
                 state,
             },
-            Target::Backup(dir) => Destination::Backup(Storing {
+            Target::Backup(dir) => Destination::Backup(BackupOptions {
                 place: Place::Directory(dir),
                 compresses: None,
                 recipients: Vec::new(),
                 keep: None,
             }),
         };
-        let order = Order {
+        let order = JobOptions {
             options,
             sequel: None,
             start_moves: false,
@@ -84,12 +82,12 @@ impl Job {
         watcher: &dyn Watcher,
         stop: impl Future<Output = ()>,
     ) -> Result<Report> {
-        let carrier = (!ids.is_empty()).then_some(&ids as &dyn Carrier);
+        let carrier = (!ids.is_empty()).then_some(&ids as &dyn SchemaTranslator);
         let summary = self.execute(carrier, None, watcher, Box::pin(stop)).await?;
 
         let failure = match summary.ending {
             Ending::Done | Ending::Stopped => None,
-            Ending::Changed(Sequel { .. }) => Some(ApiError::kafka("the source has changed; run the copy again")),
+            Ending::Changed(Handover { .. }) => Some(ApiError::kafka("the source has changed; run the copy again")),
             Ending::Failed(e) => Some(e.into()),
         };
         Ok(Report {
@@ -101,7 +99,7 @@ impl Job {
 }
 
 /// Translates schema ids through fixed maps, with one entry for each topic.
-impl Carrier for Vec<SchemaIds> {
+impl SchemaTranslator for Vec<SchemaIds> {
     fn new_id(&self, topic: usize, side: Side, record: &Record<'_>) -> std::result::Result<Option<u32>, String> {
         let ids = self.get(topic).and_then(|ids| match side {
             Side::Key => ids.key.as_ref(),

@@ -14,7 +14,7 @@ use kt_ops::groups::Kind;
 use crate::accounting::shortfall::Shortfall;
 use crate::backup::Backup;
 use crate::cluster::groups::{self, Offsets};
-use crate::cluster::prepare::stays_behind;
+use crate::cluster::prepare::is_never_copied;
 use crate::cluster::survey;
 use crate::error::{Result, refused};
 use crate::inventory::Topic;
@@ -107,7 +107,7 @@ impl Restore {
 
     fn new_topic(&self, topic: &Topic, known_configs: &BTreeSet<String>) -> NewTopic {
         let mut configs = topic.configs.clone().unwrap_or_default();
-        configs.retain(|key, _| known_configs.contains(key) && !stays_behind(key));
+        configs.retain(|key, _| known_configs.contains(key) && !is_never_copied(key));
         configs.extend(UNLIMITED_RETENTION.map(|(key, value)| (key.to_owned(), value.to_owned())));
 
         let was_compacted = self.backup.facts(&topic.name).tombstone_ms().is_some();
@@ -143,9 +143,9 @@ impl Restore {
         let mut scan = Source::from(self.backup.clone()).scan(&ranges, &self.topics)?;
         loop {
             match scan.next().await? {
-                Step::Load(load) => {
+                Step::FetchedBatches(load) => {
                     if let Some(last) = load.parsed().last() {
-                        log_ends.insert(scan.own(&load.partition), last.header.next_offset());
+                        log_ends.insert(scan.source_partition(&load.partition), last.header.next_offset());
                     }
                     for batch in load.batches {
                         logs.append(&load.partition, batch).map_err(refused)?;

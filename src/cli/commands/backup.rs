@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use chrono::{DateTime, SecondsFormat};
 use kt_client::wording;
-use kt_copy::backup::{Backup, Holding, Keys, Place};
+use kt_copy::backup::{Backup, Keys, PartitionSummary, Place};
 use kt_java::lang::now_ms;
 use serde_json::{Value, json};
 
@@ -207,7 +207,7 @@ impl Which {
             .await
     }
 
-    fn holdings(&self, backup: &Backup) -> CliResult<Vec<Holding>> {
+    fn holdings(&self, backup: &Backup) -> CliResult<Vec<PartitionSummary>> {
         let topics = if self.topic.is_empty() {
             backup.topics()
         } else {

@@ -8,7 +8,7 @@ use kt_formats::record::{Batch, Record};
 use serde::{Deserialize, Serialize};
 
 use crate::accounting::ranges::Ranges;
-use crate::transfer::source::Load;
+use crate::transfer::source::FetchedBatches;
 
 /// How many leader epochs an account keeps. A truncation to before the oldest of them cannot be located.
 const EPOCHS: usize = 16;
@@ -56,7 +56,7 @@ pub(crate) struct Epoch {
 impl Epoch {
     /// Returns the epochs of the batches in a load. Batches from a backup, or in a format before Kafka 0.11, have no
     /// epoch.
-    pub fn of(load: &Load) -> Vec<Self> {
+    pub fn of(load: &FetchedBatches) -> Vec<Self> {
         let mut epochs = Vec::<Self>::new();
         for batch in load.parsed() {
             let number = batch.header.partition_leader_epoch;
@@ -118,7 +118,7 @@ impl Account {
     }
 
     /// Updates the epochs and the mark with a load that has been read.
-    pub fn observe(&mut self, load: &Load) {
+    pub fn observe(&mut self, load: &FetchedBatches) {
         for epoch in Epoch::of(load) {
             self.epochs.retain(|earlier| earlier.number < epoch.number);
             self.epochs.push(epoch);

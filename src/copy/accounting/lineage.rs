@@ -104,7 +104,7 @@ async fn find_marks(
     let mut scan = source.scan(&ranges, topics)?;
     loop {
         let load = match scan.next().await {
-            Ok(Step::Load(load)) => load,
+            Ok(Step::FetchedBatches(load)) => load,
             Ok(Step::Missing(
                 gap @ Gap::Offsets {
                     cause: Cause::Recreated,
@@ -117,7 +117,7 @@ async fn find_marks(
             Err(Error::Kafka(e)) if e.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED => return Ok(matches),
             Err(e) => return Err(e),
         };
-        let partition = scan.own(&load.partition);
+        let partition = scan.source_partition(&load.partition);
         load.visit(|record| {
             matches.insert(partition, marks[&partition].is(record));
         })?;

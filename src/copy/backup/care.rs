@@ -22,7 +22,7 @@ use crate::transfer::read_loop::Watcher;
 
 /// What a backup holds of a partition. The record count and the timestamps are unknown for files of format version 1.
 #[derive(Debug)]
-pub struct Holding {
+pub struct PartitionSummary {
     pub partition: TopicPartition,
     pub offsets: Range<i64>,
     pub records: Option<i64>,
@@ -76,7 +76,7 @@ pub struct Pruning {
     revision: Revision,
 }
 
-fn holding(view: PartitionView<'_>, stored: &StoredTopic) -> Holding {
+fn holding(view: PartitionView<'_>, stored: &StoredTopic) -> PartitionSummary {
     let segments = &view.partition.segments;
     // This is `None` if any file lacks a summary.
     let contents: Option<Vec<Contents>> = segments.iter().map(|segment| segment.contents).collect();
@@ -100,7 +100,7 @@ fn holding(view: PartitionView<'_>, stored: &StoredTopic) -> Holding {
         ("schemas", topic.schemas.is_some()),
     ];
 
-    Holding {
+    PartitionSummary {
         records: contents.map(|_| total.map_or(0, |total| total.records)),
         oldest_ms: total.map(|total| total.oldest_ms).filter(|ms| *ms >= 0),
         newest_ms: total.map(|total| total.newest_ms).filter(|ms| *ms >= 0),
@@ -123,7 +123,7 @@ impl Backup {
     ///
     /// # Errors
     /// The backup lacks one of the topics.
-    pub fn holdings(&self, topics: &[String]) -> Result<Vec<Holding>> {
+    pub fn holdings(&self, topics: &[String]) -> Result<Vec<PartitionSummary>> {
         let mut holdings = Vec::new();
         for topic in topics {
             let stored = self.stored(topic)?;

@@ -16,7 +16,7 @@ use super::segment::Segment;
 use super::store::{MANIFEST, Revision, Store};
 use crate::accounting::account::Account;
 use crate::error::{Error, Result, about};
-use crate::inventory::{Facts, Topic};
+use crate::inventory::{Topic, TopicDetails};
 
 /// The newest format version. The checksum is computed from the parsed types, so an older kt that drops an unknown
 /// field would see a mismatch. A new field therefore needs a new version.
@@ -42,7 +42,7 @@ pub(super) struct StoredTopic {
     /// The topic under its name in the source cluster. Its partitions have the offsets that have been backed up.
     pub source: Topic,
     #[serde(default)]
-    pub facts: Facts,
+    pub facts: TopicDetails,
     pub partitions: Vec<Partition>,
 }
 

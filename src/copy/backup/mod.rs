@@ -24,10 +24,10 @@ mod store;
 mod unlisted;
 mod write;
 
-pub use care::{Checked, Holding, Pruned, Pruning};
+pub use care::{Checked, PartitionSummary, Pruned, Pruning};
 pub use packing::{Keys, Packing, Recipient};
+pub use prepare::BackupOptions;
 pub(crate) use prepare::Prepared;
-pub use prepare::Storing;
 pub(crate) use read::Reader;
 pub use read::{Backup, Damage};
 pub use store::Place;

@@ -21,15 +21,15 @@ use super::unlisted;
 use super::write::Writer;
 use crate::catalog::Catalog;
 use crate::error::{Error, Result, refused};
-use crate::inventory::{Facts, Groups, Inventory, Topic};
+use crate::inventory::{Groups, Inventory, Topic, TopicDetails};
 use crate::options::Options;
 use crate::planning::read_plan::ReadPlan;
 use crate::transfer::read_loop::Watcher;
-use crate::transfer::sink::{Earlier, SourcePartition};
+use crate::transfer::sink::{ResumePoint, SourcePartition};
 
 /// The options for writing to a backup. Without `compresses` or `recipients`, the settings of the last run apply.
 #[derive(Clone, Debug)]
-pub struct Storing {
+pub struct BackupOptions {
     pub place: Place,
     pub compresses: Option<bool>,
     pub recipients: Vec<Recipient>,
@@ -40,7 +40,7 @@ pub struct Storing {
 /// A backup that has been checked, but not changed.
 #[derive(Debug)]
 pub(crate) struct Prepared {
-    storing: Storing,
+    storing: BackupOptions,
     store: Arc<dyn Store>,
     manifest: Manifest,
     /// The revision of the stored manifest, or `None` for a new backup.
@@ -53,7 +53,12 @@ pub(crate) struct Prepared {
 }
 
 impl Prepared {
-    pub async fn new(storing: Storing, inventory: &Inventory, options: &Options, tell: &dyn Fn(&str)) -> Result<Self> {
+    pub async fn new(
+        storing: BackupOptions,
+        inventory: &Inventory,
+        options: &Options,
+        tell: &dyn Fn(&str),
+    ) -> Result<Self> {
         if options.restarts {
             return Err(refused("--restart does not delete a backup; choose another directory"));
         }
@@ -74,7 +79,7 @@ impl Prepared {
     }
 
     /// Reads the manifest, which must have the origin and the settings of `empty_manifest`, and checks the files.
-    fn open(storing: Storing, empty_manifest: Manifest, names: Vec<String>) -> Result<Self> {
+    fn open(storing: BackupOptions, empty_manifest: Manifest, names: Vec<String>) -> Result<Self> {
         let place = &storing.place;
         let store = place.open()?;
         store.check_writable()?;
@@ -128,7 +133,7 @@ impl Prepared {
         }
 
         // This merge is only a trial. It fails if the registry now has a different schema under a stored id.
-        stored_catalog.merge(Catalog::of(topic, &Facts::default()))
+        stored_catalog.merge(Catalog::of(topic, &TopicDetails::default()))
     }
 
     /// The usual file systems of macOS and Windows ignore case, so two topics could overwrite each other's files.
@@ -243,12 +248,12 @@ impl Prepared {
     }
 
     /// Returns how far earlier runs have backed up a partition, if the backup has it.
-    pub fn earlier(&self, partition: SourcePartition) -> Option<Earlier> {
+    pub fn earlier(&self, partition: SourcePartition) -> Option<ResumePoint> {
         let name = &self.names[partition.topic];
         let view = self
             .manifest
             .view(TopicPartition::new(name.as_str(), partition.number))?;
-        Some(Earlier {
+        Some(ResumePoint {
             topic_id: self.manifest.topics[name].source.id,
             next: view.offsets.end,
             account: view.partition.account.clone(),
@@ -260,7 +265,7 @@ impl Prepared {
     }
 
     /// Returns the existing files that `--keep` will delete. It changes nothing.
-    pub fn expiring(&self, facts: &[Facts]) -> Vec<Pruned> {
+    pub fn expiring(&self, facts: &[TopicDetails]) -> Vec<Pruned> {
         let Some(keep) = self.storing.keep else {
             return Vec::new();
         };
@@ -358,7 +363,7 @@ fn wrong_place(place: &Place, why: &str) -> crate::Error {
 impl StoredTopic {
     /// Takes over the current state of the source topic. If this run does not copy configs, ACLs, groups or schemas,
     /// the stored ones stay.
-    fn update(&mut self, topic: &Topic, facts: &Facts) -> Result {
+    fn update(&mut self, topic: &Topic, facts: &TopicDetails) -> Result {
         let old = std::mem::take(&mut self.source);
         let new = topic.clone();
         self.source = Topic {
@@ -384,7 +389,7 @@ impl StoredTopic {
     }
 
     /// Merges the source's current group offsets into the stored ones.
-    pub fn set_groups(&mut self, topic: &Topic, facts: &Facts) {
+    pub fn set_groups(&mut self, topic: &Topic, facts: &TopicDetails) {
         let Some(current) = &topic.groups else { return };
 
         let partitions = &self.source.partitions;

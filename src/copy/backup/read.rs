@@ -20,8 +20,8 @@ use crate::accounting::account::Account;
 use crate::accounting::ranges::{in_words, overlap};
 use crate::accounting::shortfall::Shortfall;
 use crate::error::{Result, refused};
-use crate::inventory::{Facts, Inventory, Topic, With};
-use crate::transfer::source::{Load, Step};
+use crate::inventory::{Inventory, Topic, TopicDetails, With};
+use crate::transfer::source::{FetchedBatches, Step};
 
 /// Batches are passed on in loads of about this size.
 const LOAD_BYTES: usize = 1 << 20;
@@ -114,7 +114,7 @@ impl Backup {
         Some(&self.manifest.topics.get(name)?.source.name)
     }
 
-    pub(crate) fn facts(&self, name: &str) -> Facts {
+    pub(crate) fn facts(&self, name: &str) -> TopicDetails {
         self.manifest
             .topics
             .get(name)
@@ -296,7 +296,7 @@ impl Loader<'_> {
             return;
         }
 
-        let load = Load {
+        let load = FetchedBatches {
             partition: self.partition.clone(),
             topic_id: uuid::Uuid::nil(),
             offsets: self.next_offset..end,
@@ -304,7 +304,7 @@ impl Loader<'_> {
         };
         self.next_offset = end;
         self.bytes = 0;
-        self.send(Step::Load(load));
+        self.send(Step::FetchedBatches(load));
     }
 
     fn send(&self, step: Step) {

@@ -23,7 +23,7 @@ use super::store::{MANIFEST, run_blocking};
 use crate::accounting::account::Account;
 use crate::catalog::Catalog;
 use crate::error::{Error, Result, about};
-use crate::inventory::{Facts, Topic};
+use crate::inventory::{Topic, TopicDetails};
 use crate::transfer::shape::Piece;
 use crate::transfer::sink::{SourcePartition, Written};
 
@@ -148,7 +148,7 @@ impl Writer {
     }
 
     /// Puts the topics' current configs into the next manifest.
-    pub fn note_configs(&mut self, topics: &[Topic], facts: &[Facts]) {
+    pub fn note_configs(&mut self, topics: &[Topic], facts: &[TopicDetails]) {
         for (index, (topic, facts)) in topics.iter().zip(facts).enumerate() {
             let stored = self.stored_topic(index);
             stored.facts.cleanup = facts.cleanup.or(stored.facts.cleanup);
@@ -161,7 +161,7 @@ impl Writer {
     }
 
     /// Puts the current offsets of the topics' groups into the next manifest.
-    pub fn note_groups(&mut self, topics: &[Topic], facts: &[Facts]) {
+    pub fn note_groups(&mut self, topics: &[Topic], facts: &[TopicDetails]) {
         for (index, (topic, facts)) in topics.iter().zip(facts).enumerate() {
             self.stored_topic(index).set_groups(topic, facts);
         }

@@ -18,7 +18,7 @@ use super::history::History;
 use super::ledger::Run;
 use crate::accounting::ranges::Ranges;
 use crate::error::Result;
-use crate::inventory::{Facts, Topic};
+use crate::inventory::{Topic, TopicDetails};
 use crate::transfer::sink::SourcePartition;
 
 /// Offsets to commit, by group.
@@ -44,7 +44,7 @@ pub(crate) struct Commit<'a> {
 }
 
 /// Returns the commits of all consumer groups and share groups in a partition. There are none unless groups are copied.
-pub(crate) fn commits<'a>(topic: &'a Topic, facts: &'a Facts, partition: i32) -> Vec<Commit<'a>> {
+pub(crate) fn commits<'a>(topic: &'a Topic, facts: &'a TopicDetails, partition: i32) -> Vec<Commit<'a>> {
     let Some(consumer_groups) = &topic.groups else {
         return Vec::new();
     };
@@ -99,7 +99,7 @@ impl<'a> Translation<'a> {
     pub fn new(
         history: &mut History,
         topics: &'a [Topic],
-        facts: &'a [Facts],
+        facts: &'a [TopicDetails],
         partitions: impl Iterator<Item = SourcePartition>,
     ) -> Result<Self> {
         let mut translation = Self(BTreeMap::new());

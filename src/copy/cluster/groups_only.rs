@@ -11,8 +11,8 @@ use super::ledger::Run;
 use super::survey;
 use crate::accounting::shortfall::Shortfall;
 use crate::error::{Result, refused};
-use crate::inventory::{Facts, Inventory, Topic};
-use crate::options::Order;
+use crate::inventory::{Inventory, Topic, TopicDetails};
+use crate::options::JobOptions;
 use crate::transfer::sink::SourcePartition;
 use crate::transfer::source::{Cluster, Source};
 
@@ -29,7 +29,7 @@ pub async fn restore_groups(
     mut inventory: Inventory,
     named: &[String],
     target: &Cluster,
-    order: &Order,
+    order: &JobOptions,
     state: &Path,
     tell: &dyn Fn(&str),
 ) -> Result<Vec<Shortfall>> {
@@ -79,7 +79,7 @@ pub async fn restore_groups(
 }
 
 /// Drops the consumer groups and share groups that are not `named`, unless no group is named.
-fn select_groups(topics: &mut [Topic], facts: &mut [Facts], named: &[String]) -> Result {
+fn select_groups(topics: &mut [Topic], facts: &mut [TopicDetails], named: &[String]) -> Result {
     let mut found = BTreeSet::new();
     for (topic, facts) in topics.iter_mut().zip(facts) {
         for groups in topic.groups.iter_mut().chain([&mut facts.share_groups]) {

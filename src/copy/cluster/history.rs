@@ -21,9 +21,9 @@ use crate::accounting::ranges::{Ranges, overlap};
 use crate::accounting::shortfall::restart_advice;
 use crate::error::{Result, refused};
 use crate::inventory::{Inventory, Topic};
-use crate::options::Order;
+use crate::options::JobOptions;
 use crate::planning::read_plan::{OffsetsToRead, Present, ReadPlan};
-use crate::transfer::sink::{Earlier, SourcePartition};
+use crate::transfer::sink::{ResumePoint, SourcePartition};
 use crate::transfer::source::{Cluster, Kind, Source};
 
 /// The source and the target of the copy, with their topics as they are now.
@@ -79,7 +79,12 @@ pub(crate) struct History {
 
 /// Opens and locks the ledger of a copy. Read the offsets of the target only after this, when no other run can move
 /// them any more.
-pub(super) async fn open_ledger(target: &Cluster, inventory: &Inventory, order: &Order, dir: &Path) -> Result<Ledger> {
+pub(super) async fn open_ledger(
+    target: &Cluster,
+    inventory: &Inventory,
+    order: &JobOptions,
+    dir: &Path,
+) -> Result<Ledger> {
     let copy = format!(
         "{} to {} {}",
         inventory.origin,
@@ -111,7 +116,7 @@ impl History {
         dir: &Path,
         (source, inventory): (&Source, &Inventory),
         (target, copies): (&Cluster, Vec<Topic>),
-        order: &Order,
+        order: &JobOptions,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
         let topics = &inventory.topics;
@@ -172,11 +177,11 @@ impl History {
     }
 
     /// Returns how far earlier runs of this copy have come in a partition.
-    pub fn earlier(&self, partition: SourcePartition) -> Option<Earlier> {
+    pub fn earlier(&self, partition: SourcePartition) -> Option<ResumePoint> {
         let position = self.position(partition)?;
         let (pair, _) = self.key(partition)?;
 
-        Some(Earlier {
+        Some(ResumePoint {
             topic_id: self.ledger.state.pairs[&pair].source_id,
             next: position.next,
             account: position.account.clone(),
@@ -532,7 +537,7 @@ impl History {
 }
 
 /// Decides how this run relates to the earlier runs from `topic` to `copy`.
-fn past(ledger: &Ledger, topic: &Topic, copy: &Topic, order: &Order) -> Past {
+fn past(ledger: &Ledger, topic: &Topic, copy: &Topic, order: &JobOptions) -> Past {
     let namesakes: Vec<_> = ledger
         .state
         .pairs

@@ -28,7 +28,7 @@ use super::ledger::{Ledger, Run};
 use super::survey::{self, setting};
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Inventory, Topic};
-use crate::options::Order;
+use crate::options::JobOptions;
 use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
 use crate::transfer::source::{Cluster, Source};
 
@@ -38,7 +38,7 @@ pub(crate) const DEFAULT_MAX_BYTES: usize = 1_048_588;
 
 /// Whether a topic config is not copied, because it depends on the source's brokers, or would change or reject the
 /// timestamps of records.
-pub(crate) fn stays_behind(key: &str) -> bool {
+pub(crate) fn is_never_copied(key: &str) -> bool {
     let prefixes = [
         "message.timestamp.",
         "message.format.",
@@ -154,7 +154,7 @@ async fn find_targets(
     admin: &Admin,
     topics: &[Topic],
     ledger: &Ledger,
-    order: &Order,
+    order: &JobOptions,
     tell: &dyn Fn(&str),
 ) -> Result<Vec<Option<TopicDescription>>> {
     let described = admin.describe_topics(&order.options.names, true).await;
@@ -194,7 +194,7 @@ impl Changes {
     fn configs_to_copy(&mut self, topic: &Topic, is_known: impl Fn(&String) -> bool) -> BTreeMap<String, String> {
         let mut desired = BTreeMap::new();
         for (key, value) in topic.configs.iter().flatten() {
-            if stays_behind(key) {
+            if is_never_copied(key) {
                 continue;
             }
 
@@ -309,7 +309,7 @@ impl Prepared {
         cluster: Cluster,
         source: &Source,
         inventory: &Inventory,
-        order: &Order,
+        order: &JobOptions,
         state: &Path,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {

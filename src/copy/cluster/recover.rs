@@ -11,7 +11,7 @@ use kt_ops::records::{Cause, Gap, Span};
 
 use super::ledger::{Entry, Key, Ledger, NO_PRODUCER};
 use crate::error::{Result, refused};
-use crate::transfer::source::{Cluster, Load, Step};
+use crate::transfer::source::{Cluster, FetchedBatches, Step};
 
 /// Adds the batches that have arrived to the ledger. `ends` has the ledger key and the end offset of each partition of
 /// the target.
@@ -29,7 +29,7 @@ pub(super) async fn recover(
     let mut stream = target.read(spans, &[], None, "read_uncommitted")?;
     loop {
         match stream.next().await? {
-            Step::Load(load) => {
+            Step::FetchedBatches(load) => {
                 let (key, _) = ends[&load.partition];
                 confirm_batches(ledger, key, &load)?;
             }
@@ -83,7 +83,7 @@ fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, (Key, i64)>, 
 }
 
 /// Records the arrival of each batch in `load` that has the ledger's producer id.
-fn confirm_batches(ledger: &mut Ledger, key: Key, load: &Load) -> Result {
+fn confirm_batches(ledger: &mut Ledger, key: Key, load: &FetchedBatches) -> Result {
     let (producer_id, _) = ledger.state.positions[&key].producer;
     let headers = load
         .batches

@@ -15,7 +15,7 @@ use kt_ops::lag::Visibility;
 pub(crate) use kt_ops::storage::{describe_new, offsets};
 
 use crate::error::{Error, Result, refused};
-use crate::inventory::{Cleanup, Facts, Groups, Inventory, Topic, With};
+use crate::inventory::{Cleanup, Groups, Inventory, Topic, TopicDetails, With};
 use crate::transfer::source::{Source, offsets_of};
 
 fn names_of(topics: &[Topic]) -> Vec<String> {
@@ -70,7 +70,7 @@ fn cleanup(configs: &[ConfigEntry]) -> Option<Cleanup> {
 
 /// Updates the configs in `topics` and `facts`. Returns false if they may be stale, because the source has not
 /// responded or a topic was recreated. A deleted topic keeps its last configs.
-pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], facts: &mut [Facts]) -> bool {
+pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], facts: &mut [TopicDetails]) -> bool {
     let described = configs(admin, ResourceType::Topic, &names_of(topics)).await;
 
     // The configs of a recreated topic do not apply to the records that were copied from the old one.
@@ -223,13 +223,13 @@ async fn read_offsets(
 }
 
 /// Reads the cleanup policy, the share groups and the offset metadata of each topic.
-pub(crate) async fn facts(admin: &Admin, topics: &[Topic]) -> Result<Vec<Facts>> {
+pub(crate) async fn facts(admin: &Admin, topics: &[Topic]) -> Result<Vec<TopicDetails>> {
     let described = configs(admin, ResourceType::Topic, &names_of(topics)).await;
     let mut facts: Vec<_> = described
         .into_iter()
-        .map(|configs| Facts {
+        .map(|configs| TopicDetails {
             cleanup: configs.ok().as_deref().and_then(cleanup),
-            ..Facts::default()
+            ..TopicDetails::default()
         })
         .collect();
 
@@ -248,7 +248,7 @@ async fn list_groups(admin: &Admin, protocols: &[&str]) -> Result<Vec<String>> {
 }
 
 /// Updates the start offsets of share groups, in the topics whose groups are copied.
-pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], facts: &mut [Facts]) -> Result {
+pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], facts: &mut [TopicDetails]) -> Result {
     let mut groups_by_topic: BTreeMap<_, _> = topics
         .iter()
         .zip(facts)
@@ -275,7 +275,7 @@ pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], facts: &m
 
 /// Reads the metadata of the committed offsets in `topics`. If a group has committed another offset since, its metadata
 /// is omitted.
-pub(crate) async fn read_offset_metadata(admin: &Admin, topics: &[Topic], facts: &mut [Facts]) -> Result {
+pub(crate) async fn read_offset_metadata(admin: &Admin, topics: &[Topic], facts: &mut [TopicDetails]) -> Result {
     let indexes: HashMap<&str, usize> = topics.iter().map(|topic| topic.name.as_str()).zip(0..).collect();
     let groups: BTreeSet<&String> = topics
         .iter()

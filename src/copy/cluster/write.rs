@@ -15,7 +15,7 @@ use super::ledger::{Entry, Key, NO_PRODUCER, Position, Sent};
 use super::prepare::replaced_timestamps;
 use crate::accounting::account::{Account, Mark};
 use crate::error::{Error, Result, refused};
-use crate::inventory::{Facts, Topic};
+use crate::inventory::{Topic, TopicDetails};
 use crate::planning::read_plan::OffsetsToRead;
 use crate::transfer::shape::{Piece, count};
 use crate::transfer::sink::{SourcePartition, Written};
@@ -318,7 +318,7 @@ impl Writer {
     }
 
     /// Translates the source's committed offsets, and commits them in the target.
-    pub async fn move_groups(&mut self, topics: &[Topic], facts: &[Facts]) -> Result<Remarks> {
+    pub async fn move_groups(&mut self, topics: &[Topic], facts: &[TopicDetails]) -> Result<Remarks> {
         let translation = Translation::new(&mut self.history, topics, facts, self.queues.keys().copied())?;
         translation.apply(&self.admin, false).await
     }

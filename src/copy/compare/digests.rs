@@ -105,7 +105,7 @@ impl Digests<'_> {
     pub async fn next(&mut self) -> Result<Option<Digest>> {
         while self.ready.is_empty() {
             match self.scan.next().await? {
-                Step::Load(mut load) => {
+                Step::FetchedBatches(mut load) => {
                     if let Some(shaper) = self.shaper
                         && shaper.looks_at_records()
                     {

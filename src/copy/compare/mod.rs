@@ -23,11 +23,11 @@ use kt_formats::check::Truth;
 
 use self::align::{Alignment, SOURCE, TARGET, Tally};
 use self::digests::Log;
-use crate::catalog::Carrier;
+use crate::catalog::SchemaTranslator;
 use crate::cluster::groups::{Commit, commits};
 use crate::cluster::survey;
 use crate::error::{Result, refused};
-use crate::inventory::{Facts, Topic, With};
+use crate::inventory::{Topic, TopicDetails, With};
 use crate::options::Options;
 use crate::transfer::read_loop::Watcher;
 use crate::transfer::shape::Shaper;
@@ -64,7 +64,7 @@ pub struct Comparison<'a> {
     pub target: &'a Source,
     pub options: &'a Options,
     /// Translates the schema ids. It must be in dry-run mode, so that it registers nothing.
-    pub carrier: Option<&'a dyn Carrier>,
+    pub carrier: Option<&'a dyn SchemaTranslator>,
     pub watcher: &'a dyn Watcher,
 }
 
@@ -80,8 +80,8 @@ impl fmt::Debug for Comparison<'_> {
 struct ClusterSnapshot {
     /// The topics in the target. A topic that the target lacks has no partitions.
     copies: Vec<Topic>,
-    source_facts: Vec<Facts>,
-    target_facts: Vec<Facts>,
+    source_facts: Vec<TopicDetails>,
+    target_facts: Vec<TopicDetails>,
     /// The source offsets at which the options let a copy start.
     starts: HashMap<TopicPartition, i64>,
     /// The groups to compare. If the list is empty, all groups are compared.
@@ -397,7 +397,7 @@ impl<'a> Comparison<'a> {
 
 impl ClusterSnapshot {
     /// The committed offsets in one partition of the groups that are compared.
-    fn selected_commits<'t>(&self, topic: &'t Topic, facts: &'t Facts, partition: i32) -> Vec<Commit<'t>> {
+    fn selected_commits<'t>(&self, topic: &'t Topic, facts: &'t TopicDetails, partition: i32) -> Vec<Commit<'t>> {
         let mut selected = commits(topic, facts, partition);
         if !self.named_groups.is_empty() {
             selected.retain(|commit| self.named_groups.iter().any(|group| group == commit.group));

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::admin::{Admin, ResourceType};
 
-use crate::cluster::prepare::{MAX_BYTES, stays_behind};
+use crate::cluster::prepare::{MAX_BYTES, is_never_copied};
 use crate::cluster::survey;
 use crate::error::Result;
 use crate::inventory::Topic;
@@ -69,7 +69,7 @@ async fn config_differences([topic, copy]: [&Topic; 2], [source, target]: [&Sour
     }
 
     let overrides = topic.configs.iter().chain(&copy.configs).flat_map(BTreeMap::keys);
-    let overrides: BTreeSet<_> = overrides.filter(|key| !stays_behind(key)).collect();
+    let overrides: BTreeSet<_> = overrides.filter(|key| !is_never_copied(key)).collect();
     let common: BTreeSet<_> = in_source.keys().filter(|key| in_target.contains_key(*key)).collect();
 
     let mut differences = Vec::new();

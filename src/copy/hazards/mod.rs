@@ -294,7 +294,7 @@ async fn too_large(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<B
     let mut topics = BTreeSet::new();
 
     while let Some(load) = scan.next_load().await? {
-        let partition = scan.own(&load.partition);
+        let partition = scan.source_partition(&load.partition);
         let bytes: usize = load.parsed().map(|batch| batch.bytes().len()).sum();
         let offsets: i64 = load
             .parsed()

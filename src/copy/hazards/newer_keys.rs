@@ -10,7 +10,7 @@ use kt_ops::words::count;
 use super::{Hazard, Overlap};
 use crate::accounting::ranges::Ranges;
 use crate::error::{Error, Result, refused};
-use crate::options::{NewerKeys, Order};
+use crate::options::{JobOptions, NewerKeys};
 use crate::transfer::sink::SourcePartition;
 
 /// The number of keys that are held in memory at once, in a table of 17 MiB. With more keys, both logs are read once
@@ -37,7 +37,7 @@ struct Conflicts {
 /// Checks the overlaps of compacted topics, and acts on the conflicts as `--newer-keys` says. Returns the offsets of
 /// the source that the copy has to skip.
 pub(super) async fn check(
-    order: &Order,
+    order: &JobOptions,
     overlaps: &[Overlap<'_>],
     hazards: &mut Vec<Hazard>,
     tell: &dyn Fn(&str),

@@ -9,14 +9,14 @@ use std::collections::HashSet;
 use super::{Hazard, Overlap};
 use crate::compare::digests::Log;
 use crate::error::{Error, Result, refused};
-use crate::options::{Order, Start};
+use crate::options::{JobOptions, Start};
 use crate::planning::look_ahead::SAMPLE;
 
 /// How many partitions of each topic are sampled.
 const PARTITIONS: usize = 3;
 
 /// Returns a hazard for each topic that would get duplicates. For a copy from the beginning, that is an error instead.
-pub(super) async fn check(order: &Order, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
+pub(super) async fn check(order: &JobOptions, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
     let mut hazards = Vec::new();
     if order.options.restarts || order.sequel.is_some() {
         return Ok(hazards);

@@ -118,5 +118,4 @@ pub async fn dry_run(flow: &Flow) -> Result<Vec<Listed>> {
 }
 
 /// The name that earlier releases had for [`dry_run`].
-#[doc(hidden)]
 pub use dry_run as rehearse;

@@ -13,7 +13,7 @@ use super::{Flow, Hooks};
 use crate::cluster::prepare::{DEFAULT_MAX_BYTES, MAX_BYTES};
 use crate::cluster::survey;
 use crate::error::{Result, refused};
-use crate::transfer::source::Load;
+use crate::transfer::source::FetchedBatches;
 
 /// The cache of topics is cleared at this size, because a transform may choose new topics forever, such as one per day.
 const MAX_CACHED_TOPICS: usize = 10_000;
@@ -22,7 +22,7 @@ const MAX_CACHED_TOPICS: usize = 10_000;
 #[derive(Debug)]
 pub struct Rewritten {
     /// Consecutive ranges of source offsets, each with the topic that its records go to. This is never empty.
-    parts: Vec<(Arc<str>, Load)>,
+    parts: Vec<(Arc<str>, FetchedBatches)>,
     /// The batch that is being built for the last part.
     open_batch: Option<OpenBatch>,
     /// The source offset of the record that is being transformed.
@@ -38,8 +38,12 @@ struct OpenBatch {
 
 impl Rewritten {
     /// Transforms the records of a load whose copy is `remote`. Returns at least one part, even if all are dropped.
-    pub(super) fn of(hooks: &dyn Hooks, remote: &TopicPartition, load: &Load) -> Result<Vec<(Arc<str>, Load)>> {
-        let first_part = Load {
+    pub(super) fn of(
+        hooks: &dyn Hooks,
+        remote: &TopicPartition,
+        load: &FetchedBatches,
+    ) -> Result<Vec<(Arc<str>, FetchedBatches)>> {
+        let first_part = FetchedBatches {
             partition: load.partition.clone(),
             topic_id: load.topic_id,
             offsets: load.offsets.clone(),
@@ -88,7 +92,7 @@ impl Rewritten {
                 *last_topic = topic.clone();
             } else {
                 // The last part ends at this record, and a new part takes over the rest of its offsets.
-                let rest = Load {
+                let rest = FetchedBatches {
                     partition: last_load.partition.clone(),
                     topic_id: last_load.topic_id,
                     offsets: offset..last_load.offsets.end,

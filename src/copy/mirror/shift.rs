@@ -29,7 +29,7 @@ use crate::accounting::account::Epoch;
 use crate::error::{Error, Result};
 use crate::options::BATCH_BYTES;
 use crate::transfer::shape::{Piece, Shaper};
-use crate::transfer::source::Load;
+use crate::transfer::source::FetchedBatches;
 
 /// The limit on records that have been read but not yet written, in KiB.
 const QUEUE_KIB: u32 = 6 << 10;
@@ -300,7 +300,7 @@ impl<'a> Shift<'a> {
         transform_targets: &mut TransformTargets,
         memory: &'b Semaphore,
     ) -> Result {
-        let load = Load::of(&chunk)?;
+        let load = FetchedBatches::of(&chunk)?;
         let route = &routes[&load.partition];
         let topic = route.topic;
         let number = load.partition.partition;
@@ -352,7 +352,7 @@ impl<'a> Shift<'a> {
     }
 
     /// Fits the batches to the target's size limit and codec, without filtering or changing any record.
-    fn shape(&self, load: &Load, max_batch_bytes: usize) -> Result<Vec<Piece>> {
+    fn shape(&self, load: &FetchedBatches, max_batch_bytes: usize) -> Result<Vec<Piece>> {
         let shaper = Shaper {
             selection: &Selection::default(),
             times: Times::ALL,

@@ -78,7 +78,7 @@ impl ReadPlan {
         let mut horizons = HashMap::new();
         loop {
             let load = match scan.next().await? {
-                Step::Load(load) => load,
+                Step::FetchedBatches(load) => load,
                 Step::Missing(Gap::Offsets {
                     cause: Cause::Deleted, ..
                 })
@@ -88,7 +88,7 @@ impl ReadPlan {
                 Step::End => return Ok(horizons),
             };
 
-            let partition = scan.own(&load.partition);
+            let partition = scan.source_partition(&load.partition);
             let mut horizon: Option<Horizon> = horizons.remove(&partition);
             load.visit(|record| {
                 let is_due = record.timestamp < until;

@@ -13,14 +13,14 @@ use kt_ops::plan::Edit;
 use kt_ops::records::{Filter, Pattern};
 
 use crate::accounting::shortfall::Shortfall;
-use crate::catalog::Carrier;
+use crate::catalog::SchemaTranslator;
 use crate::error::{Result, about, refused};
 use crate::hazards::{self, Hazard};
 use crate::inventory::{Inventory, Topic};
-use crate::options::Order;
+use crate::options::JobOptions;
 use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
 use crate::transfer::read_loop::{ReadLoop, Summary, Watcher};
-use crate::transfer::sink::{Earlier, Sink, SourcePartition};
+use crate::transfer::sink::{ResumePoint, Sink, SourcePartition};
 use crate::transfer::source::{Cluster, Kind, Source};
 use crate::{backup, cluster};
 
@@ -31,7 +31,7 @@ pub enum Destination {
         cluster: Box<Cluster>,
         state: Option<PathBuf>,
     },
-    Backup(backup::Storing),
+    Backup(backup::BackupOptions),
 }
 
 /// Where a job copies to.
@@ -55,7 +55,7 @@ pub(crate) enum Prepared {
 
 impl Prepared {
     /// Returns how far earlier runs have come in a partition.
-    pub fn earlier(&self, partition: SourcePartition) -> Option<Earlier> {
+    pub fn earlier(&self, partition: SourcePartition) -> Option<ResumePoint> {
         match self {
             Self::Cluster(target) => target.history.earlier(partition),
             Self::Backup(target) => target.earlier(partition),
@@ -130,7 +130,7 @@ impl Job {
         source: Source,
         inventory: Inventory,
         target: Destination,
-        order: Order,
+        order: JobOptions,
         tell: &dyn Fn(&str),
     ) -> LocalBoxFuture<'_, Result<Self>> {
         Self::plan_and_check(source, inventory, target, order, tell).boxed_local()
@@ -140,7 +140,7 @@ impl Job {
         source: Source,
         inventory: Inventory,
         target: Destination,
-        order: Order,
+        order: JobOptions,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
         let began_ms = kt_java::lang::now_ms();
@@ -261,7 +261,7 @@ impl Job {
     #[doc(hidden)]
     pub fn execute<'a>(
         self,
-        carrier: Option<&'a dyn Carrier>,
+        carrier: Option<&'a dyn SchemaTranslator>,
         pattern: Option<Pattern>,
         watcher: &'a dyn Watcher,
         stop: LocalBoxFuture<'a, ()>,

@@ -10,7 +10,7 @@ use futures_util::future::LocalBoxFuture;
 use kt_formats::record::Batch;
 
 use crate::accounting::shortfall::{Shortfall, restart_advice};
-use crate::catalog::Carrier;
+use crate::catalog::SchemaTranslator;
 use crate::cluster;
 use crate::error::{Result, refused};
 use crate::options::Start;
@@ -43,7 +43,7 @@ impl Job {
     #[doc(hidden)]
     pub fn dry_run<'a>(
         self,
-        carrier: Option<&'a dyn Carrier>,
+        carrier: Option<&'a dyn SchemaTranslator>,
         tell: &'a dyn Fn(&str),
     ) -> LocalBoxFuture<'a, Result<Vec<Shortfall>>> {
         async move {
@@ -64,8 +64,8 @@ impl Job {
             let mut scan = read_plan.source.scan(&ranges, &read_plan.topics)?;
             loop {
                 match scan.next().await? {
-                    Step::Load(load) => {
-                        let topic = scan.own(&load.partition).topic;
+                    Step::FetchedBatches(load) => {
+                        let topic = scan.source_partition(&load.partition).topic;
                         shapers[topic].shape(&load, &mut vec![false; options.masks.len()])?;
                     }
                     Step::Missing(gap) => gaps.push(Shortfall::Unread(gap)),
@@ -124,7 +124,7 @@ impl ReadPlan {
             let Some(load) = scan.next_load().await? else { break };
 
             // Shaping fails for a record that is too large.
-            let pieces = shapers[scan.own(&load.partition).topic].shape(&load, &mut mask_hits)?;
+            let pieces = shapers[scan.source_partition(&load.partition).topic].shape(&load, &mut mask_hits)?;
             has_records |= pieces.iter().any(|piece| piece.batch.is_some());
         }
 
@@ -154,7 +154,7 @@ impl ReadPlan {
         while found != candidates
             && let Some(load) = scan.next_load().await?
         {
-            let topic = scan.own(&load.partition).topic;
+            let topic = scan.source_partition(&load.partition).topic;
             let pieces = shapers[topic].shape(&load, &mut mask_hits)?;
             let mut batches = pieces
                 .iter()

@@ -16,11 +16,11 @@ use crate::error::{Error, Result, refused};
 use crate::options::Start;
 use crate::planning::job::{Job, Prepared};
 use crate::planning::read_plan::ReadPlan;
-use crate::transfer::sink::{Earlier, OffsetRange, SourcePartition};
+use crate::transfer::sink::{OffsetRange, ResumePoint, SourcePartition};
 use crate::transfer::source::Kind;
 
 /// How far earlier runs have come, in the partitions that they have copied.
-type ResumePoints = BTreeMap<SourcePartition, Earlier>;
+type ResumePoints = BTreeMap<SourcePartition, ResumePoint>;
 
 impl Job {
     /// Fills in the ranges and the accounts of the read plan.
@@ -90,7 +90,7 @@ impl Job {
     }
 
     /// Rewinds a partition whose log was truncated at a known offset. Fails if the log has changed in any other way.
-    fn check_log(&mut self, partition: SourcePartition, earlier: &mut Earlier, lineage: Lineage) -> Result {
+    fn check_log(&mut self, partition: SourcePartition, earlier: &mut ResumePoint, lineage: Lineage) -> Result {
         let name = partition.named(&self.read_plan.topics);
         let cause = if earlier.topic_id.is_nil() {
             "truncated, or deleted and created again"
@@ -134,7 +134,7 @@ impl Job {
         Ok(())
     }
 
-    fn check_topic(&self, partition: SourcePartition, earlier: &Earlier) -> Result {
+    fn check_topic(&self, partition: SourcePartition, earlier: &ResumePoint) -> Result {
         let topic = &self.read_plan.topics[partition.topic];
         let order = &self.read_plan.order;
         let name = &topic.name;
@@ -156,7 +156,7 @@ impl Job {
 
     /// Moves a resume point back to `end`, where the source was truncated. A backup keeps the source's offsets, so it
     /// cannot take other records at offsets that it already has.
-    fn rewind(&mut self, partition: SourcePartition, earlier: &mut Earlier, mut end: i64) -> Result {
+    fn rewind(&mut self, partition: SourcePartition, earlier: &mut ResumePoint, mut end: i64) -> Result {
         if let Some(read_end) = earlier.account.end()
             && end < read_end
         {

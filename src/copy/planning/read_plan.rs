@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, HashMap};
 use crate::accounting::account::Account;
 use crate::accounting::ranges::Ranges;
 use crate::accounting::shortfall::Shortfall;
-use crate::catalog::Carrier;
-use crate::inventory::{Facts, Topic};
-use crate::options::Order;
+use crate::catalog::SchemaTranslator;
+use crate::inventory::{Topic, TopicDetails};
+use crate::options::JobOptions;
 use crate::transfer::shape::Shaper;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::Source;
@@ -18,8 +18,8 @@ pub(crate) struct ReadPlan {
     pub source: Source,
     pub topics: Vec<Topic>,
     /// One entry for each topic.
-    pub facts: Vec<Facts>,
-    pub order: Order,
+    pub facts: Vec<TopicDetails>,
+    pub order: JobOptions,
     pub to_read: OffsetsToRead,
     /// For each topic, the size of the largest batch that the target cluster accepts. `None` if the target is a backup.
     pub limits: Option<Vec<usize>>,
@@ -29,7 +29,7 @@ pub(crate) struct ReadPlan {
 
 impl ReadPlan {
     /// Creates a shaper for each topic.
-    pub fn shapers<'a>(&'a self, carrier: Option<&'a dyn Carrier>) -> Vec<Shaper<'a>> {
+    pub fn shapers<'a>(&'a self, carrier: Option<&'a dyn SchemaTranslator>) -> Vec<Shaper<'a>> {
         let mut shapers: Vec<_> = (0..self.topics.len())
             .map(|topic| Shaper::of(&self.order.options, topic, carrier))
             .collect();

@@ -17,7 +17,7 @@ use kt_schemas::record::{Dialect, Framed};
 
 use super::register::{Mode, Placed, Registrar};
 use super::subject_of;
-use crate::catalog::{Carrier, Catalog, Side, id_of};
+use crate::catalog::{Catalog, SchemaTranslator, Side, id_of};
 use crate::error::{Result, refused};
 use crate::inventory::Topic;
 use crate::transfer::source::Source;
@@ -272,7 +272,7 @@ impl<'a> SchemaCopier<'a> {
     }
 }
 
-impl Carrier for SchemaCopier<'_> {
+impl SchemaTranslator for SchemaCopier<'_> {
     fn new_id(&self, topic: usize, side: Side, record: &Record<'_>) -> Result<Option<u32>, String> {
         self.translate(&mut self.topics[topic].borrow_mut(), side, record)
             .map_err(|e| e.to_string())

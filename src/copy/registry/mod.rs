@@ -20,7 +20,7 @@ pub(crate) use self::register::{Mode, Registrar};
 use crate::Result;
 use crate::catalog::{Catalog, Side};
 use crate::error::{Error, refused};
-use crate::inventory::{Facts, Topic};
+use crate::inventory::{Topic, TopicDetails};
 use crate::transfer::shape::SchemaIds;
 
 impl From<ClientError> for Error {
@@ -58,7 +58,7 @@ pub fn write(
     gate: Option<&Gate>,
     is_dry_run: bool,
 ) -> Result<(SchemaIds, Vec<Edit>)> {
-    let catalog = Catalog::of(topic, &Facts::default());
+    let catalog = Catalog::of(topic, &TopicDetails::default());
     let mode = if is_dry_run { Mode::DryRun } else { Mode::Register };
     let mut registrar = Registrar::new(registry, gate, mode);
     let mut placed = Placed::new();

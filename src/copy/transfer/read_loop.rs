@@ -14,15 +14,15 @@ use tokio::time::Instant;
 use crate::accounting::account::{Account, Ids};
 use crate::accounting::ranges::overlap;
 use crate::accounting::shortfall::Shortfall;
-use crate::catalog::Carrier;
+use crate::catalog::SchemaTranslator;
 use crate::cluster::survey;
 use crate::error::{Error, Result, refused};
-use crate::inventory::{Facts, Topic};
-use crate::options::Sequel;
+use crate::inventory::{Topic, TopicDetails};
+use crate::options::Handover;
 use crate::planning::read_plan::ReadPlan;
 use crate::transfer::shape::{Piece, Shaper};
 use crate::transfer::sink::{Sink, SourcePartition, Written};
-use crate::transfer::source::{Change, Kind, Load, Scan, Step};
+use crate::transfer::source::{Change, FetchedBatches, Kind, Scan, Step};
 
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a copy that ends early waits for the batches that are in flight.
@@ -52,7 +52,7 @@ pub enum Ending {
     Stopped,
     /// The source has a new partition, a new topic or a recreated topic, so another job has to take over. All records
     /// that were read have been written.
-    Changed(Sequel),
+    Changed(Handover),
     Failed(Error),
 }
 
@@ -77,8 +77,8 @@ pub(crate) struct ReadLoop<'a> {
     read_plan: &'a ReadPlan,
     /// The read plan's topics, updated with the latest configs and offsets of groups.
     topics: Vec<Topic>,
-    facts: Vec<Facts>,
-    carrier: Option<&'a dyn Carrier>,
+    facts: Vec<TopicDetails>,
+    carrier: Option<&'a dyn SchemaTranslator>,
     shapers: Vec<Shaper<'a>>,
     sink: Sink,
     watcher: &'a dyn Watcher,
@@ -92,13 +92,13 @@ pub(crate) struct ReadLoop<'a> {
     /// The warnings that were shown already, and are not repeated.
     reported_lines: BTreeSet<String>,
     /// What to hand over to the next job, if the source changes.
-    sequel: Sequel,
+    sequel: Handover,
     configs_read_at: Instant,
 }
 
 /// Whether some offsets of a load have no record, so that compaction may have removed one. Transaction markers leave
 /// the same holes.
-fn has_holes(load: &Load) -> bool {
+fn has_holes(load: &FetchedBatches) -> bool {
     let mut covered = 0;
     for batch in load.parsed() {
         let header = batch.header;
@@ -114,7 +114,7 @@ impl<'a> ReadLoop<'a> {
     pub fn new(
         read_plan: &'a ReadPlan,
         sink: Sink,
-        carrier: Option<&'a dyn Carrier>,
+        carrier: Option<&'a dyn SchemaTranslator>,
         watcher: &'a dyn Watcher,
     ) -> Self {
         // This job handles the recreated topics that exist again. The topics that are still missing are left for a
@@ -285,15 +285,15 @@ impl<'a> ReadLoop<'a> {
         shaped: &mut VecDeque<(SourcePartition, Piece)>,
     ) -> Result<Option<Ending>> {
         match step {
-            Step::Load(load) => {
-                let from = scan.own(&load.partition);
+            Step::FetchedBatches(load) => {
+                let from = scan.source_partition(&load.partition);
                 let pieces = self.shape(from, &load)?;
                 shaped.extend(pieces.into_iter().map(|piece| (from, piece)));
             }
             Step::Missing(gap) => self.handle_gap(&gap, scan)?,
             Step::Damaged(damage) => {
                 self.report(Shortfall::DamagedSource(damage.clone()));
-                self.record_loss(scan.own(&damage.partition), damage.offsets)?;
+                self.record_loss(scan.source_partition(&damage.partition), damage.offsets)?;
             }
             Step::Changed(change) => return Ok(self.handle_change(change)),
             Step::End => return Ok(Some(Ending::Done)),
@@ -302,7 +302,7 @@ impl<'a> ReadLoop<'a> {
     }
 
     /// Turns a load into pieces, and updates the account of its partition.
-    fn shape(&mut self, from: SourcePartition, load: &Load) -> Result<Vec<Piece>> {
+    fn shape(&mut self, from: SourcePartition, load: &FetchedBatches) -> Result<Vec<Piece>> {
         let order = &self.read_plan.order;
         let mut mask_hits = vec![false; order.options.masks.len()];
         let pieces = self.shapers[from.topic].shape(load, &mut mask_hits)?;
@@ -334,7 +334,7 @@ impl<'a> ReadLoop<'a> {
 
     /// Whether compaction may have removed tombstones from a load before the copy got to it. A broker keeps a tombstone
     /// only for `delete.retention.ms`. The partition's account must not include the load yet.
-    fn may_have_missed_tombstones(&self, from: SourcePartition, load: &Load) -> bool {
+    fn may_have_missed_tombstones(&self, from: SourcePartition, load: &FetchedBatches) -> bool {
         let Some(tombstone_ms) = self.facts[from.topic].tombstone_ms() else {
             return false;
         };
@@ -389,7 +389,7 @@ impl<'a> ReadLoop<'a> {
                 partition,
                 offsets,
                 cause: Cause::Deleted,
-            } => self.record_loss(scan.own(partition), offsets.clone())?,
+            } => self.record_loss(scan.source_partition(partition), offsets.clone())?,
             Gap::Offsets { .. } | Gap::Partitions { .. } | Gap::Recreated { .. } => {}
         }
         self.report(Shortfall::Unread(gap.clone()));

@@ -15,11 +15,11 @@ use kt_ops::records::{self, Selection, Times};
 
 use crate::accounting::ranges::Ranges;
 use crate::backup::FILE_MS;
-use crate::catalog::{Carrier, Side};
+use crate::catalog::{SchemaTranslator, Side};
 use crate::error::{Error, Result, refused};
 use crate::options::{BATCH_BYTES, Options};
 use crate::transfer::mask::Mask;
-use crate::transfer::source::Load;
+use crate::transfer::source::FetchedBatches;
 
 /// The bytes that a rebuilt record may need besides its key, value and headers.
 const RECORD_OVERHEAD: usize = 32;
@@ -44,7 +44,7 @@ pub(crate) struct Shaper<'a> {
     pub times: Times,
     pub masks: &'a [Mask],
     /// Translates schema ids. The number is the topic's index in the inventory.
-    pub carrier: Option<(&'a dyn Carrier, usize)>,
+    pub carrier: Option<(&'a dyn SchemaTranslator, usize)>,
     /// By partition, the offsets whose records the target has already.
     pub present: HashMap<i32, &'a Ranges>,
     /// The size of the largest batch that the target takes.
@@ -140,7 +140,7 @@ struct OpenBatch {
 /// The state while one load is turned into pieces.
 struct Rebuild<'a> {
     shaper: &'a Shaper<'a>,
-    load: &'a Load,
+    load: &'a FetchedBatches,
     /// Whether each mask has found its field.
     mask_hits: &'a mut [bool],
     open: Option<OpenBatch>,
@@ -149,7 +149,7 @@ struct Rebuild<'a> {
 
 impl<'a> Shaper<'a> {
     /// Creates the shaper for one topic, with the settings for a backup: it keeps offsets, and has no size limit.
-    pub fn of(options: &'a Options, topic: usize, carrier: Option<&'a dyn Carrier>) -> Self {
+    pub fn of(options: &'a Options, topic: usize, carrier: Option<&'a dyn SchemaTranslator>) -> Self {
         // Under a rate limit, records are joined only up to what may be sent in a tenth of a second.
         let tenth = options.rate.and_then(|rate| usize::try_from(rate / 10).ok());
 
@@ -184,7 +184,7 @@ impl<'a> Shaper<'a> {
     /// Turns a load into at least one piece. Sets the entry in `mask_hits` of each mask that finds its field.
     ///
     /// Fails if a record cannot be read, filtered, masked or translated, or is too large.
-    pub fn shape(&self, load: &Load, mask_hits: &mut [bool]) -> Result<Vec<Piece>> {
+    pub fn shape(&self, load: &FetchedBatches, mask_hits: &mut [bool]) -> Result<Vec<Piece>> {
         let mut rebuild = Rebuild {
             shaper: self,
             load,

@@ -54,7 +54,7 @@ pub(crate) struct OffsetRange {
 
 /// How far an earlier run has come in a partition of the source.
 #[derive(Clone, Debug)]
-pub(crate) struct Earlier {
+pub(crate) struct ResumePoint {
     /// The id that the source's topic had in that run.
     pub topic_id: uuid::Uuid,
     /// The offset to resume at.

@@ -1,7 +1,7 @@
 //! One interface for reading from a cluster or from a backup.
 //!
 //! A [`Source`] lists and describes its topics, and opens a [`Scan`] over ranges of offsets. The scan yields [`Step`]s:
-//! mostly a [`Load`] of batches, and otherwise news about missing records or changed topics.
+//! mostly a [`FetchedBatches`] of batches, and otherwise news about missing records or changed topics.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
@@ -20,7 +20,7 @@ use uuid::Uuid;
 use crate::backup::{self, Backup, Damage};
 use crate::cluster;
 use crate::error::{Result, refused};
-use crate::inventory::{Facts, Inventory, Topic, With};
+use crate::inventory::{Inventory, Topic, TopicDetails, With};
 use crate::options::Start;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 
@@ -46,7 +46,7 @@ pub(crate) enum Kind {
 
 /// The batches that hold a range of offsets of one partition. The first and the last batch may reach beyond that range.
 #[derive(Debug)]
-pub(crate) struct Load {
+pub(crate) struct FetchedBatches {
     pub partition: TopicPartition,
     pub topic_id: Uuid,
     pub offsets: Range<i64>,
@@ -54,7 +54,7 @@ pub(crate) struct Load {
     pub batches: Vec<Bytes>,
 }
 
-impl Load {
+impl FetchedBatches {
     pub fn of(chunk: &Chunk) -> Result<Self> {
         Ok(Self {
             partition: chunk.partition().clone(),
@@ -89,7 +89,7 @@ impl Load {
 /// The next event while reading a source.
 #[derive(Debug)]
 pub(crate) enum Step {
-    Load(Load),
+    FetchedBatches(FetchedBatches),
     /// Some records could not be read, for example because retention has deleted them.
     Missing(Gap),
     /// A file of a backup is damaged. A load without its records follows.
@@ -213,7 +213,7 @@ impl Source {
         }
     }
 
-    pub(crate) async fn facts(&self, topics: &[Topic]) -> Result<Vec<Facts>> {
+    pub(crate) async fn facts(&self, topics: &[Topic]) -> Result<Vec<TopicDetails>> {
         match &self.0 {
             Kind::Cluster(cluster) => cluster::survey::facts(&cluster.admin, topics).await,
             Kind::Backup(backup) => Ok(topics.iter().map(|topic| backup.facts(&topic.name)).collect()),
@@ -225,7 +225,7 @@ impl Source {
     #[cfg(feature = "schemas")]
     pub(crate) fn catalog(&self, topic: &Topic) -> (String, crate::catalog::Catalog) {
         let (name, facts) = match &self.0 {
-            Kind::Cluster(_) => (None, Facts::default()),
+            Kind::Cluster(_) => (None, TopicDetails::default()),
             Kind::Backup(backup) => (backup.original_name(&topic.name), backup.facts(&topic.name)),
         };
         (
@@ -374,10 +374,10 @@ impl Scan {
     }
 
     /// Returns the next load, and skips whatever cannot be read.
-    pub async fn next_load(&mut self) -> Result<Option<Load>> {
+    pub async fn next_load(&mut self) -> Result<Option<FetchedBatches>> {
         loop {
             match self.next().await? {
-                Step::Load(load) => return Ok(Some(load)),
+                Step::FetchedBatches(load) => return Ok(Some(load)),
                 Step::Missing(_) | Step::Damaged(_) | Step::Changed(_) => {}
                 Step::End => return Ok(None),
             }
@@ -385,7 +385,7 @@ impl Scan {
     }
 
     /// Looks up a partition of this scan by its name. This is the inverse of [`SourcePartition::named`].
-    pub fn own(&self, partition: &TopicPartition) -> SourcePartition {
+    pub fn source_partition(&self, partition: &TopicPartition) -> SourcePartition {
         SourcePartition {
             topic: self.indexes[&*partition.topic],
             number: partition.partition,
@@ -406,7 +406,7 @@ impl Stream {
         match self {
             Self::Backup(reader) => reader.next().await,
             Self::Cluster(consumer) => Ok(match consumer.next().await? {
-                Event::Records(chunk) => Step::Load(Load::of(&chunk)?),
+                Event::Records(chunk) => Step::FetchedBatches(FetchedBatches::of(&chunk)?),
                 Event::Gap(gap) => Step::Missing(gap),
                 Event::NewPartition(change) | Event::NewTopic(change) => Step::Changed(Change::Grown(change)),
                 Event::Recreated(change) => Step::Changed(Change::Recreated(change)),

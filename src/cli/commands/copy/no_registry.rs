@@ -1,6 +1,6 @@
 //! Stands in for `registry.rs` in a build without the feature `schemas`.
 
-use kt_copy::{Carrier, Source, Topic};
+use kt_copy::{SchemaTranslator, Source, Topic};
 use kt_ops::records::Decoder;
 
 use super::{Args, Side};
@@ -41,7 +41,13 @@ impl Registries {
         false
     }
 
-    pub fn carrier(&self, _: &Args, _: &Source, _: &[Topic], _: &[String]) -> CliResult<Option<Box<dyn Carrier + '_>>> {
+    pub fn carrier(
+        &self,
+        _: &Args,
+        _: &Source,
+        _: &[Topic],
+        _: &[String],
+    ) -> CliResult<Option<Box<dyn SchemaTranslator + '_>>> {
         Ok(None)
     }
 }

@@ -4,7 +4,7 @@ use kt_client::admin::Admin;
 use kt_client::net::route;
 use kt_client::props::Properties;
 use kt_copy::registry::{Route, SchemaCopier};
-use kt_copy::{Carrier, Source, Topic};
+use kt_copy::{SchemaTranslator, Source, Topic};
 use kt_ops::plan::Gate;
 use kt_ops::records::Decoder;
 use kt_ops::records::decode::SchemaDecoder;
@@ -123,7 +123,7 @@ impl Registries {
         source: &Source,
         topics: &[Topic],
         names: &[String],
-    ) -> CliResult<Option<Box<dyn Carrier + '_>>> {
+    ) -> CliResult<Option<Box<dyn SchemaTranslator + '_>>> {
         let route = Route {
             from: self.from.as_ref(),
             to: self.to.as_ref().map(|(client, _)| client),

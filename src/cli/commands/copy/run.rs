@@ -5,10 +5,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use kt_copy::backup::Storing;
+use kt_copy::backup::BackupOptions;
 use kt_copy::meter::Gauge;
 use kt_copy::{
-    Carrier, Destination, Ending, Job, NewerKeys, Order, SCHEMAS_TOPIC, Sequel, Shortfall, Source, Summary, Watcher,
+    Destination, Ending, Handover, Job, JobOptions, NewerKeys, SCHEMAS_TOPIC, SchemaTranslator, Shortfall, Source,
+    Summary, Watcher,
 };
 use kt_ops::records::Pattern;
 use serde_json::json;
@@ -53,7 +54,7 @@ struct Row {
 struct Planned<'a> {
     job: Job,
     names: Vec<String>,
-    carrier: Option<Box<dyn Carrier + 'a>>,
+    carrier: Option<Box<dyn SchemaTranslator + 'a>>,
 }
 
 impl From<kt_copy::Error> for CliError {
@@ -223,7 +224,7 @@ impl<'a> Run<'a> {
         Ok(names)
     }
 
-    fn order(&self, names: &[String], sequel: Option<Sequel>) -> CliResult<Order> {
+    fn order(&self, names: &[String], sequel: Option<Handover>) -> CliResult<JobOptions> {
         let args = self.args;
         let is_first = sequel.is_none();
 
@@ -240,7 +241,7 @@ impl<'a> Run<'a> {
             Some(_) | None => NewerKeys::Overwrite,
         };
 
-        Ok(Order {
+        Ok(JobOptions {
             options,
             sequel,
             start_moves: args.last.is_some() || is_relative(args.from_time.as_deref(), self.started),
@@ -255,7 +256,7 @@ impl<'a> Run<'a> {
     fn destination(&self, state: Option<PathBuf>) -> CliResult<Destination> {
         Ok(match self.to.clone() {
             Side::Cluster(cluster) => Destination::Cluster { cluster, state },
-            Side::Backup(place) => Destination::Backup(Storing {
+            Side::Backup(place) => Destination::Backup(BackupOptions {
                 place,
                 compresses: self.args.compress.as_ref().map(|codec| codec != "none"),
                 recipients: self.args.recipients()?,
@@ -265,7 +266,7 @@ impl<'a> Run<'a> {
     }
 
     /// Chooses the topics, and checks both sides. A backup continues without the topics that it cannot take.
-    async fn prepare(&mut self, ui: &mut Ui, state: Option<PathBuf>, sequel: Option<Sequel>) -> CliResult<Job> {
+    async fn prepare(&mut self, ui: &mut Ui, state: Option<PathBuf>, sequel: Option<Handover>) -> CliResult<Job> {
         loop {
             let source = ui
                 .waiting("opening the source", self.from.source(&self.args.keys))
@@ -318,7 +319,7 @@ impl<'a> Run<'a> {
     }
 
     /// Prepares a job, shows what it changes and destroys, and registers the schemas.
-    async fn plan(&mut self, ui: &mut Ui, state: Option<PathBuf>, sequel: Option<Sequel>) -> CliResult<Planned<'a>> {
+    async fn plan(&mut self, ui: &mut Ui, state: Option<PathBuf>, sequel: Option<Handover>) -> CliResult<Planned<'a>> {
         let asks = sequel.is_none() && !self.args.dry_run && ui.can_ask() && !ui.has_yes();
         let job = self.prepare(ui, state, sequel).await?;
 
