@@ -1,5 +1,8 @@
 //! Prints the files of a log directory (Kafka: `DumpLogSegments`), [`verify`]s them, and [`salvage`]s their records.
 //!
+//! `scan` divides a segment into intact runs and damage in one pass, and both build on that. A salvaged copy consists of
+//! the intact bytes, plus empty batches for the lost offsets. The broker's own recovery builds its indexes.
+//!
 //! This package is an internal of `kt`, and may change with any release.
 #![doc(hidden)]
 #![warn(unused_crate_dependencies)]

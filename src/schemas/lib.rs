@@ -8,6 +8,10 @@
 //! - [`framing`]: which schema a record was written with
 //! - [`kind`]: what records hold, whatever the type of their schema
 //! - [`value`]: JSON as Java's tools read and print it
+//!
+//! The `direct` encoders of Avro and Protobuf go from JSON to bytes without a tree. They have no errors: input that
+//! they do not take goes through the tree, so the rules and their messages exist once. Decoding reports bytes that no
+//! serializer would write as a flaw, which lets a caller tell records with and without a schema id apart.
 #![warn(unused_crate_dependencies)]
 
 #[cfg(test)]

@@ -15,6 +15,13 @@
 //! ```
 //!
 //! It needs a runtime with several threads, whose stacks have [`STACK_BYTES`]. No type of DataFusion is part of its interface.
+//!
+//! `syntax` takes ksqlDB's statements and clauses out of the tokens. `planner` finds the topics and files, and has
+//! DataFusion plan the rest. `session` has a file for each kind of statement. `topic` is DataFusion's table: it samples
+//! the layout, turns conditions into offsets, and has `decode` write JSON, CSV and Avro straight into columns.
+//!
+//! DataFusion's operators wait for the end of their input, and their state cannot be stored. So `follow` runs the steps
+//! of an optimized plan itself, with DataFusion's expressions and accumulators.
 
 #![warn(unused_crate_dependencies)]
 

@@ -1,5 +1,8 @@
 //! The APIs of Kafka, in the same versions. Each API has a row in [`TABLE`], which is what ApiVersions
 //! advertises, and a module with its handler.
+//!
+//! A handler is called by a connection, or by the node itself if it is the active controller. `faults` can make any API
+//! fail: the handler then sees a client without permissions, and reports the injected error instead.
 
 pub(crate) mod fault_rule;
 pub mod faults;

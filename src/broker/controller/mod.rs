@@ -4,6 +4,9 @@
 //! - [`brokers`]: registration, heartbeats, fencing, controlled shutdown
 //! - `partition_change`: a partition's next leader, ISR and replicas
 //! - [`isr`], [`elections`], [`reassign`], [`directories`]: what brokers and administrators ask for
+//!
+//! Every change goes through `change(|image| ...)`, which plans records against the latest image and returns once they
+//! are committed.
 
 pub mod brokers;
 pub mod directories;

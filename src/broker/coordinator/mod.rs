@@ -4,6 +4,14 @@
 //! - [`shard`]: what the runtime expects of a shard
 //! - [`topic`]: the topic, on the replicas of this node
 //! - `alarm`: when a timer task wakes up next
+//!
+//! A shard is a state machine. It takes the time and an event, and returns responses, records to append and timers, so
+//! its tests need no socket. The runtime responds once the replicas have the records. When a partition moves, its new
+//! leader loads the shard from the log.
+//!
+//! Partitions and coordinators may be on other brokers, which `link::leaders` finds and calls. That is how
+//! `txn::markers` ends a transaction in its partitions, `txn::verify` asks the coordinator before one begins, and
+//! `share::persister` stores the state of share partitions.
 
 pub(crate) mod alarm;
 mod log;

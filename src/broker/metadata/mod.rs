@@ -1,4 +1,7 @@
 //! The cluster's metadata: an immutable [`MetadataImage`], the records that change it, and their log (KIP-500, KIP-631).
+//!
+//! Committed records produce a new image, which shares the unchanged parts with the previous one (`builder`).
+//! `placement` places replicas, also for `reassign-partitions`.
 
 pub mod bootstrap;
 pub(crate) mod builder;

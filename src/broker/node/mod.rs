@@ -1,4 +1,12 @@
 //! One broker of a cluster: its configuration, its partitions and its view of the metadata (Kafka: `BrokerServer`).
+//!
+//! `Node` only holds the parts of a node. `assembly` builds them, and the tasks that use a node are kept apart from the
+//! types that it holds. Coordinators see the node through traits; only share partitions refer to it directly.
+//!
+//! A broker registers and sends heartbeats in `lifecycle`. It forwards a client's request to the active controller in
+//! an Envelope, with the client's own identity (`forwarding`). The partitions that a new metadata image assigns to the
+//! node are opened before anybody sees that image (`publishing`). If a log directory fails, its partitions get other
+//! leaders and the broker serves the rest (`storage`).
 
 pub(crate) mod assembly;
 pub(crate) mod background;

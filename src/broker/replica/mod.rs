@@ -1,5 +1,15 @@
 //! The partitions on this broker: their logs, waiting requests and fetch sessions (Kafka: `ReplicaManager`,
 //! `Partition`).
+//!
+//! Each partition's log has its own lock, which is never held across an await. The locks of a partition are taken in
+//! the order `leadership`, `log`, `progress`.
+//!
+//! A leader tracks its followers' offsets and moves the high watermark (`progress`), and asks the controller to change
+//! the ISR (`isr`). A follower copies from its leader in `fetcher`.
+//!
+//! A replica belongs to the log directory that contains its files. To move one, `mover` copies it into a `-future` log
+//! and swaps the two under the log's lock. Closed segments are opened on demand, and partitions close their files if
+//! the process runs out of descriptors (`open_files`).
 
 pub(crate) mod checkpoints;
 pub(crate) mod cleaner;

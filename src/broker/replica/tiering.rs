@@ -1,4 +1,7 @@
 //! Keeps the partitions of this broker in step with the remote tier (Kafka: `RemoteLogManager`).
+//!
+//! Leaders copy closed segments to a shared directory, whose listing is the only record of what is tiered. A replica
+//! uses a remote segment only if its own log has the same leader epoch at the segment's last offset.
 
 use std::collections::HashMap;
 use std::sync::Arc;

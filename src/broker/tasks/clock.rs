@@ -1,4 +1,6 @@
 //! The time, as all parts of a cluster see it. Tests can step it.
+//!
+//! A clock has two times. `now_ms` can be stepped, and `steady_ms` measures how long another node has been silent.
 
 use std::fmt;
 use std::sync::Arc;

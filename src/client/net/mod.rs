@@ -15,6 +15,11 @@
 //! | [`route`] | Opens TCP connections through the tunnels of `--via` and to the addresses of `--map`. |
 //! | [`relay`] | Adds TLS and SASL to the connections of librdkafka and `kt proxy`. |
 //! | `thread` | Runs a Tokio runtime on a separate thread. |
+//!
+//! Connections run on one network thread, so they can pass between clients. Requests are pipelined, and time out only
+//! without progress. A long poll takes a connection for itself. Cached leaders route only a first attempt; retries and
+//! printed results use fresh metadata. A fallback for old brokers must call `Admin::tolerates`, so that the refused
+//! request is not reported to the user.
 
 pub mod backoff;
 pub(crate) mod cache;

@@ -3,6 +3,9 @@
 //! `targets` tells what the paths are. `node` checks the directories of one node together, `partition` one
 //! partition, and `segment` reads one segment. `loader` has Kafka's rules for damaged segments. The rules are those
 //! of Kafka 4.3, and `tests/fixtures/log-directory` has its recorded behaviour.
+//!
+//! The facts that are read first do not depend on how the broker stopped. `kt broker` has a loader of its own, which is
+//! more lenient. A new rule needs a case in `damage.txt` of those fixtures, with what real Kafka did.
 
 mod aborts;
 mod checkpoint;

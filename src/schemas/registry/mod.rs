@@ -11,6 +11,10 @@
 //! - `state`: subjects, versions, ids, configurations and modes, without I/O
 //! - `http`: requests and answers
 //! - `topic`: `_schemas`, and which registry of a cluster writes to it
+//!
+//! The state changes only through records of `_schemas`. All waiting changes are written in one batch, and answered
+//! once they have been read back. A registry takes over by writing to the topic with the next producer epoch, so that
+//! the broker refuses all others.
 
 mod http;
 mod options;
