@@ -1,29 +1,20 @@
 //! The command line. [`main`] runs it.
 //!
-//! The hidden items are its internals, at the paths that releases have had.
+//! The modules are at the paths that releases have had. They keep working, but new programs should run the binary.
 
 pub use kt_cli::{CliError, CliResult, Invocation, Opt, Parsed, Tool, Ui, main};
 
-#[doc(hidden)]
 pub use crate::old_names::cli::ui::Manner;
-#[doc(hidden)]
 pub use crate::old_names::cli::{
     argv, connect, context, multicall, perf_test, reassign_partitions, ui, verifiable_events,
 };
-#[doc(hidden)]
 pub use kt_cli::args::{extensions, spelling};
-#[doc(hidden)]
 pub use kt_cli::commands::{broker, broker_ctl, container, dev, install_links, ready, status, tour};
 #[cfg(feature = "schemas")]
-#[doc(hidden)]
 pub use kt_cli::commands::{schema, schema_registry};
-#[doc(hidden)]
 pub use kt_cli::connect::{contexts_file, patience, properties_file, protection};
-#[doc(hidden)]
 pub use kt_cli::dispatch::{completions, generate, lookup as commands, native, old_options, overview, reference, tool};
-#[doc(hidden)]
 pub use kt_cli::process::{files, runtime, shutdown, system};
-#[doc(hidden)]
 pub use kt_cli::scripts::{
     acls, broker_api_versions, client_metrics, cluster, configs, console_consumer, console_producer,
     console_share_consumer, consumer_groups, delegation_tokens, delete_records, dump_log, features, get_offsets,
@@ -31,14 +22,10 @@ pub use kt_cli::scripts::{
     schema_console, server_start, server_stop, share_groups, storage, streams_application_reset, streams_groups,
     topics, transactions, verifiable_consumer, verifiable_producer, verifiable_share_consumer,
 };
-#[doc(hidden)]
 pub use kt_cli::shared::{feature_levels, group_tools};
-#[doc(hidden)]
 pub use kt_cli::ui::{error, layout, table, terminal};
-#[doc(hidden)]
 pub use kt_ops::lag;
 
-#[doc(hidden)]
 pub mod compat {
     pub use kt_cli::args::{argparse, common, help, key_values, opts, time};
     pub use kt_cli::records::windowed;

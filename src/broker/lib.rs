@@ -38,7 +38,6 @@ pub use node::maintenance::{Maintenance, MaintenanceResult};
 pub use node::release::Release;
 
 // The paths that releases have had.
-#[doc(hidden)]
 pub use {
     api::faults as api_faults, api::request, net::connection, net::listener, node::release, tasks::clock,
     tasks::shutdown,

@@ -24,7 +24,6 @@ pub mod ui;
 
 pub use args::opts::{Opt, Parsed};
 pub use args::tool::Tool;
-#[doc(hidden)]
 pub use cluster as connect;
 use dialect::Dialect;
 pub use dispatch::multicall::main;

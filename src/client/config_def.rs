@@ -15,7 +15,6 @@ use crate::net::route;
 pub use kt_java::config_def::split_list as list;
 
 /// [`ConfigType`], under the names of earlier releases.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Type {
     Bool,

@@ -32,7 +32,6 @@ use libz_sys as _;
 pub use backoff::Backoff;
 #[doc(hidden)]
 pub use fuzz_rounds::fuzz_rounds;
-#[doc(hidden)]
 pub use kt_java::{duration::java_duration_ms, hash::java_hash};
 #[doc(hidden)]
 pub use tasks::{join_all, spawn};

@@ -49,7 +49,6 @@ pub mod topics;
 pub mod words;
 
 /// The name that releases had for [`connect_deadline`].
-#[doc(hidden)]
 pub use connect_deadline as patience;
 
 /// Says whether a name is meant.

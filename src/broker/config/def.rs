@@ -1,7 +1,6 @@
 //! How the broker's tables of keys are written. Types, parsing and validators are [`kt_java::config_def`].
 
 pub use kt_java::config_def::{ConfigDef, ConfigError, ConfigKey, ConfigType, Importance, Valid, Value, split_list};
-#[doc(hidden)]
 pub use kt_java::number::java_double;
 
 /// Builds a table from rows of the form `Type "name" = default, Importance, Valid, "doc";`.

@@ -40,7 +40,6 @@ pub use client_log::{
     log_client_error, log_failed_login, log_invalid_topic, log_producer_error, report_request, warn_unused,
 };
 /// The name that releases had for [`connect_deadline`].
-#[doc(hidden)]
 pub use connect_deadline as patience;
 pub(crate) use session::Session;
 

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use parking_lot::Mutex;
 
 use crate::Dialect;
-#[doc(hidden)]
 pub use crate::released::rules::load_properties as load;
 use kt_client::props::{Encoding, Properties};
 use kt_client::{ApiError, config_def};

@@ -14,7 +14,6 @@ use crate::cluster::Session;
 use crate::records::consuming::{ConsumingArgs, HEADING};
 use crate::records::json_record::RECORD;
 use crate::records::reading::RangeArgs;
-#[doc(hidden)]
 pub use crate::released::console_consumer::consume::{TOOL, opt};
 use crate::tools::console_consumer::client::{Client, ClientSettings};
 use crate::tools::console_consumer::{Consume, Consumer, Extent, Reading, Start, Subscription};

@@ -52,7 +52,5 @@ pub mod tour;
 pub mod undo;
 pub(crate) mod users;
 
-#[doc(hidden)]
 pub use crate::released::dispatch::{batch, install_links};
-#[doc(hidden)]
 pub use crate::released::plan_moves;

@@ -11,7 +11,6 @@ use crate::args::names;
 use crate::args::tool::Purpose;
 use crate::cluster::{Access, Session};
 use crate::records::producing::{self, ProducingArgs};
-#[doc(hidden)]
 pub use crate::released::console_producer::produce::{TOOL, opt};
 use crate::tools::console_producer::tuning::{Profile, Tuning};
 use crate::tools::console_producer::{self, Behavior, Delivery, Produce};

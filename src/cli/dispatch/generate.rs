@@ -3,7 +3,6 @@
 
 use std::path::{Path, PathBuf};
 
-#[doc(hidden)]
 pub use super::tree::add_tool;
 use super::{completions, manual, reference};
 use crate::commands::definition::{Command, Standalone};

@@ -1,4 +1,11 @@
 //! Which command a command line means, and what derives from the registry of commands: help, completions and man pages.
+//!
+//! For `kt --context prod topic --del --topic a,b`, `multicall` finds no script's name in argv\[0\].
+//! `compat::canonical` then finds the noun `topics` and the verb `delete`, and `parser` builds the clap parser of that
+//! one command. Abbreviations are resolved in `compat/released.txt`, which is frozen, so a new option cannot change an
+//! old command line.
+//!
+//! The rarer scripts have no clap parser. Under `kt` they keep their own, behind the checks of `compat::scripts`.
 
 pub(crate) mod batch;
 pub(crate) mod compat;
@@ -23,7 +30,5 @@ pub mod search;
 pub(crate) mod tree;
 mod trial;
 
-#[doc(hidden)]
 pub use crate::args::tool;
-#[doc(hidden)]
 pub use crate::released::dispatch::{lookup, native, old_options};

@@ -15,7 +15,6 @@ use crate::ui::{progress, table};
 use crate::{CliResult, Invocation, Ui};
 
 pub use super::script::print_help;
-#[doc(hidden)]
 pub use crate::released::dispatch::SHORT_FORMS;
 pub use crate::scripts::table::{TOOLS, all_scripts, find_script};
 

@@ -7,7 +7,5 @@ pub(crate) mod old_names;
 pub(crate) mod producing;
 pub(crate) mod reading;
 
-#[doc(hidden)]
 pub use crate::released::record_format;
-#[doc(hidden)]
 pub use kt_ops::records::decode::windowed;

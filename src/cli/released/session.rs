@@ -17,7 +17,6 @@ impl Ui {
     }
 
     /// Whether the command is a dry run.
-    #[doc(hidden)]
     pub fn is_rehearsing(&self) -> bool {
         self.session().is_dry_run()
     }

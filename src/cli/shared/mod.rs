@@ -11,5 +11,4 @@ pub mod plan_file;
 pub mod topic_filter;
 pub mod verifiable_events;
 
-#[doc(hidden)]
 pub use crate::released::group_tools;

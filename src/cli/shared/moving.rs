@@ -16,7 +16,6 @@ use serde_json::Value;
 use crate::args::time::short_duration;
 use crate::cluster::{Session, changes};
 use crate::process::shutdown::{self, ShutdownSignal};
-#[doc(hidden)]
 pub use crate::released::session::run_moves as run;
 use crate::ui::progress::{self, Work};
 use crate::ui::table::{self, Column};

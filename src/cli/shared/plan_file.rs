@@ -5,7 +5,6 @@ use std::io;
 
 use serde::de::DeserializeOwned;
 
-#[doc(hidden)]
 pub use crate::released::rules::read_json;
 use crate::{CliError, CliResult, Dialect};
 use kt_formats::text::{self, MAX_FILE_BYTES, json};

@@ -9,7 +9,6 @@ use kt_ops::rows;
 
 use super::table::{self, Receipt, Shape, Sheet};
 use super::{Ui, progress};
-#[doc(hidden)]
 pub use crate::released::session::print_edits as print;
 use crate::{CliError, CliResult};
 

@@ -28,7 +28,6 @@ use crate::net::probe::{FailedProbe, Refusal, Servers};
 use crate::net::route::Route;
 use crate::too_old::Missed;
 
-#[doc(hidden)]
 pub use process_wide::{is_awaited, listen, process_wide, reached};
 
 /// With TLS and SCRAM, the first response on a new connection takes up to this many round trips.

@@ -3,7 +3,6 @@
 
 use serde_json::Value;
 
-#[doc(hidden)]
 pub use kt_java::number::java_double;
 
 pub fn write(value: &Value, out: &mut Vec<u8>) {

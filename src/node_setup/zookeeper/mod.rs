@@ -2,6 +2,10 @@
 //! ZooKeeper's port, and [`configure_broker`] lets a broker with `zookeeper.connect` join it.
 //!
 //! A [`Reader`] reads the nodes of the stand-in or of a real ZooKeeper, and [`find_brokers`] finds a cluster through them.
+//!
+//! Such a broker (`BrokerConfig::is_for_zookeeper`) differs from a KRaft broker in four ways. It keeps the controller's
+//! configured address, accepts a dynamic `advertised.listeners`, places a new topic's first partition on the second
+//! broker, and limits the default replicas of internal topics to the running brokers.
 
 mod broker;
 mod controller;

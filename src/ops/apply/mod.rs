@@ -24,7 +24,6 @@ pub mod state_topics;
 #[doc(hidden)]
 pub mod work;
 
-#[doc(hidden)]
 pub use crate::released::names::wanted;
 
 use std::fmt;

@@ -7,7 +7,7 @@ use crate::Names;
 use crate::apply::Fault;
 use crate::apply::desired_state::DesiredState;
 use crate::apply::saved::needs_secret;
-use crate::plan::ways::value;
+use crate::plan::change_set::value;
 use crate::plan::{ConnectorPart, Edit, Resource};
 
 /// Returns the steps that make the connectors match the files, and a fault for each config that the workers would

@@ -32,6 +32,7 @@
 
 pub mod acls;
 pub mod actions;
+pub(crate) mod change_set;
 mod config_validation;
 pub mod configs;
 mod confirmation;
@@ -59,7 +60,6 @@ pub mod stale;
 pub mod throttles;
 pub mod topics;
 pub mod undo;
-pub(crate) mod ways;
 pub mod wording;
 
 use std::collections::HashMap;
@@ -73,7 +73,6 @@ use uuid::Uuid;
 use crate::identity::Identity;
 
 /// The name that releases had for [`Resource`].
-#[doc(hidden)]
 pub use edit::Resource as Thing;
 pub use edit::{ConnectorPart, Edit, Outcome, Resource, State};
 pub use gate::Gate;
@@ -114,7 +113,6 @@ pub trait Change: Clone + Debug + Send + Sync {
     }
 
     /// The name that releases had for [`Change::dry_run`]. Implement one of the two.
-    #[doc(hidden)]
     fn rehearse(
         admin: &Admin,
         changes: &[Self],

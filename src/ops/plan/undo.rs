@@ -12,10 +12,10 @@ use kt_client::wording::list;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 
+use super::change_set::{ChangeSet, value};
 use super::records::DeleteRecords;
 use super::replicas::{Assignment, Reassign};
 use super::topics::{Definition, DeleteTopic};
-use super::ways::{ChangeSet, value};
 use super::{Edit, Plan, Plans, Resource, State, managed_configs, throttles};
 use crate::journal::{Journal, Recorded};
 

@@ -32,7 +32,6 @@ pub struct Last {
 }
 
 impl Last {
-    #[doc(hidden)]
     pub fn follow(self) -> Result<Reader, ApiError> {
         Reader::of_spans(self.partitions.clone(), self.spans_from_end(), false)
     }

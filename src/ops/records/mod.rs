@@ -56,7 +56,6 @@ pub use kt_client::consumer::{
     Cause, Chunk, Decoded, Gap, OwnedRecord, Pattern, Received, Record, Times, Timestamp, Topics,
 };
 /// The name that releases had for [`LeaderTimeouts`].
-#[doc(hidden)]
 pub use partitions::LeaderTimeouts as Patience;
 pub use partitions::{LeaderTimeouts, Partitions};
 pub use reader::{Event, Range, Reader, Span};
@@ -67,5 +66,4 @@ pub use selection::{DecodingWarning, Fit, Spelling};
 pub use sink::Delivery;
 pub use sink::{Sink, Taken};
 
-#[doc(hidden)]
 pub use crate::released::subscription::Subscription;

@@ -106,7 +106,6 @@ pub struct Reader {
 }
 
 impl Reader {
-    #[doc(hidden)]
     pub fn follow(props: &Properties, starts: Vec<(TopicPartition, Start)>) -> Result<Self, ApiError> {
         let assignments = starts
             .into_iter()

@@ -10,7 +10,6 @@ pub mod wanted {
 }
 
 impl Plans {
-    #[doc(hidden)]
     #[boxed]
     pub async fn rehearse(&self, admin: &Admin) -> Vec<Outcome> {
         self.dry_run(admin).await
@@ -18,7 +17,6 @@ impl Plans {
 }
 
 impl Gate {
-    #[doc(hidden)]
     pub fn take_rehearsed(&self) -> Vec<Outcome> {
         self.take_dry_run_outcomes()
     }

@@ -16,16 +16,13 @@ use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use tokio::time::Instant;
 
-#[doc(hidden)]
 pub use kt_client::net::metadata::is_other_topic as is_other;
 
 #[doc(hidden)]
 pub use self::error::Error;
 pub use self::topic::Topic;
 use crate::records::{Cause, Event, Gap, LeaderTimeouts, Partitions, Reader, Received, Span};
-#[doc(hidden)]
 pub use crate::released::storage::{BACKOFF, read, settled};
-#[doc(hidden)]
 pub use crate::released::{lane, producer, trouble};
 
 type Result<T = (), E = ApiError> = std::result::Result<T, E>;

@@ -9,7 +9,6 @@ use crate::cluster::{Access, Target, log_client_error};
 use crate::tools::configs::alter::{self, AlterEntities};
 use crate::tools::configs::describe::{self, DescribeEntities};
 use crate::tools::configs::entity::Entity;
-#[doc(hidden)]
 pub use crate::tools::configs::{EntityType, names_for};
 use crate::{CliError, CliResult, Parsed, Tool, Ui, runs};
 use options::opt;

@@ -9,11 +9,9 @@ use kt_lines::format::Format;
 use self::options::opt;
 use crate::args::opts::OptError;
 use crate::args::tool::{Line, Purpose, Tool};
-#[doc(hidden)]
 pub use crate::released::console_consumer::filter;
 use crate::tools::console_consumer::printer::{Formatter, Printing};
 use crate::tools::console_consumer::{Behavior, Consume, Consumer, Extent, Reading, Subscription};
-#[doc(hidden)]
 pub use crate::tools::console_consumer::{coordinator, formatter};
 use crate::{CliResult, Parsed, Ui, runs};
 

@@ -7,7 +7,6 @@ use kt_lines::format::Format;
 use self::options::{LINE_READER, opt};
 use crate::args::opts::OptError;
 use crate::args::tool::{Line, Purpose, Tool};
-#[doc(hidden)]
 pub use crate::released::console_producer::{lines, reader};
 use crate::tools::console_producer::{self, Behavior, Delivery, Produce, Syntax};
 use crate::{CliError, CliResult, Parsed, Ui, runs};

@@ -8,7 +8,6 @@ mod options;
 use self::options::opt;
 use super::group_tools;
 use crate::args::tool::{Line, Purpose};
-#[doc(hidden)]
 pub use crate::released::consumer_groups::print;
 use crate::tools::groups::Kind;
 use crate::tools::groups::consumer::regex;

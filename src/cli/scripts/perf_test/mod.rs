@@ -7,7 +7,6 @@ pub mod producer;
 pub mod producer_options;
 pub mod share_consumer;
 
-#[doc(hidden)]
 pub use crate::released::perf_test::{
     DEBUG_BUILD, compare, construction_error, consumer_extensions, keys, producer_extensions, recorder, report, stats,
     summary,

@@ -9,7 +9,6 @@ use kt_java::output::Older;
 use self::options::{Action, opt};
 use crate::args::tool::{Line, Purpose, Tool};
 use crate::cluster::{Access, Target, log_client_error};
-#[doc(hidden)]
 pub use crate::released::reassign_partitions::{generate, plan};
 use crate::tools::reassign_partitions::{self as tool, TERSE_EXCEPTION};
 use crate::{CliError, CliResult, Parsed, Ui, runs};

@@ -8,7 +8,6 @@ mod options;
 use self::options::opt;
 use super::group_tools;
 use crate::args::tool::{Line, Purpose};
-#[doc(hidden)]
 pub use crate::released::streams_groups::internal_topics;
 use crate::tools::groups::reset::RESET;
 use crate::tools::groups::streams::{GROUPS, delete, describe, topology};

@@ -6,7 +6,7 @@
 use kt_client::admin::ResourceType;
 
 use super::settings::{CleanupEdit, KEYS};
-use crate::plan::ways::value;
+use crate::plan::change_set::value;
 use crate::plan::{Edit, Resource, State};
 
 pub(super) enum Risk<'a> {
@@ -77,9 +77,8 @@ impl<'a> Risk<'a> {
             }
             "transaction" => Self::Unknown("read_committed consumers will never get its records"),
             "acl" | "broker" | "compatibility" | "controller" | "feature" | "group" | "leader" | "log directory"
-            | "members of group" | "mode" | "offsets of group" | "record in" | "schema" | "subject" | "token" => {
-                Self::Nothing
-            }
+            | "member" | "members of group" | "mode" | "offsets of group" | "record in" | "schema" | "subject"
+            | "token" => Self::Nothing,
             _ => Self::Unknown("kt cannot predict it"),
         }
     }
