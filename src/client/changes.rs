@@ -55,6 +55,7 @@ impl Changes {
 
     /// The number of requests without a response. It is unknown whether they have taken effect.
     pub fn unanswered(&self) -> u64 {
+        // The responses are read first. Otherwise a concurrent call could make them exceed the requests.
         let answered = self.answered();
         self.sent.load(Ordering::Acquire) - answered
     }

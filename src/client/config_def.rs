@@ -58,14 +58,17 @@ const fn key(name: &'static str, ty: ConfigType, clients: u8, valid: Valid) -> K
     }
 }
 
+// The bits of `Client` as plain numbers, so that the table below can combine them with `|`.
 const ADMIN: u8 = 1;
 const PRODUCER: u8 = 2;
 const CONSUMER: u8 = 4;
 const ALL: u8 = 7;
 
+/// `ListOf` always rejects an empty item. Without a set of allowed names, it accepts every other item.
 const NO_EMPTY_ITEM: Valid = ListOf(&[]);
 
-/// Sorted by name, for the binary search.
+/// Each row has a key's name, its type, the clients that have it, and its valid values. The rows are sorted by name,
+/// for the binary search.
 #[rustfmt::skip]
 static KEYS: &[Key] = &[
     key("acks", Str, PRODUCER, OneOf(&["all", "-1", "0", "1"])),

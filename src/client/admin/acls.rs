@@ -252,6 +252,8 @@ impl Admin {
             |response: &CreateAclsResponse| judge_codes(response.results.iter().map(|result| result.error_code));
         let response = self.request("createAcls", self.any_or_controller(), make, judge).await;
 
+        // An old broker rejects a newer kind of ACL as invalid. `note_rejected` lets the user know which release it
+        // needs.
         let all_created = response
             .as_ref()
             .is_ok_and(|response| response.results.iter().all(|result| result.error_code == 0));

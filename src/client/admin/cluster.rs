@@ -50,6 +50,8 @@ impl Admin {
             .await
         {
             Ok(response) => response,
+            // `tolerates` is true if the broker is too old for DescribeCluster. Metadata can replace that request, but
+            // it lists neither fenced brokers nor controllers.
             Err(e) if !options.include_fenced_brokers && !self.uses_controllers() && self.tolerates(&e) => {
                 return self.describe_cluster_by_metadata(options).await;
             }
@@ -73,6 +75,7 @@ impl Admin {
         options: DescribeClusterOptions,
     ) -> Result<ClusterDescription, AdminError> {
         let make = |version| {
+            // Only versions 8 to 10 of Metadata have the cluster's authorized operations.
             let operations = options.include_authorized_operations && (8..=10).contains(&version);
             MetadataRequest::default()
                 .with_topics(Some(Vec::new()))

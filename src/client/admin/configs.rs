@@ -378,6 +378,7 @@ impl Admin {
         let judge =
             |response: &kt_formats::wire::messages::ListConfigResourcesResponse| Verdict::of_code(response.error_code);
         let spec = self.spec("listConfigResources", Target::Any);
+        // Version 0 has no filter and always lists client metrics, so any other selection requires version 1.
         let spec = spec.since(1, types != [ResourceType::ClientMetrics]);
         let too_old_message = |_| "The v0 ListConfigResources only supports CLIENT_METRICS".to_owned();
         let response = self.router.call(spec, make, judge).await.or_too_old(too_old_message)?;

@@ -22,7 +22,7 @@ pub(super) enum CoordinatorType {
     Transaction = 1,
 }
 
-/// The coordinator of each group and transactional id, as of the latest listing.
+/// The broker id of the coordinator of each group and transactional id, as of the latest listing.
 #[derive(Debug, Default)]
 pub(super) struct Listed(Mutex<HashMap<CoordinatorType, HashMap<String, i32>>>);
 
@@ -95,6 +95,7 @@ impl Admin {
                 Ok(())
             };
             let listing = join_all(view.nodes.keys().map(|&id| list_at(id)));
+            // No broker lists the entries of an offline partition of the internal topic, so the user is warned below.
             let listing = join(listing, gaps::offline_partitions(self, topic));
 
             // The loop ends with a confirmed listing. Otherwise it starts over with the newer list of brokers.

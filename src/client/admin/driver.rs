@@ -100,6 +100,7 @@ pub(super) struct CallNames {
 impl CallNames {
     /// Describes for the user what a call is waiting for while these keys have no result.
     fn awaited<K: std::fmt::Display>(self, keys: &[K]) -> String {
+        // The kind of key is inferred from the lookup's name, such as `fenceProducer(api=FIND_COORDINATOR)`.
         if !self.lookup.contains("FIND_COORDINATOR") {
             return wording::list("partition", keys);
         }
@@ -335,7 +336,8 @@ impl Admin {
                 progress.give_up_on_unknown_topics();
             }
 
-            // The last failure represents the round, both in progress reports and in the timeout error.
+            // Without a failure, every key is finished. Otherwise the last failure represents the round, both in
+            // progress reports and in the timeout error.
             let Some(last) = progress.failures.last() else { break };
             wait.set(|| names.awaited(&progress.keys_failed_like(last)), || last.reason());
             attempts.rename(match last.node {
@@ -432,6 +434,7 @@ impl Admin {
             });
         }
 
+        // FindCoordinator takes several keys since version 4. `tolerates` is true if the broker is too old for that.
         let batched = CallSpec {
             versions: VersionRange { min: 4, max: i16::MAX },
             ..spec

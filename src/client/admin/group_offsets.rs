@@ -59,7 +59,8 @@ impl Admin {
                     .iter()
                     .filter(|(group, _)| at_coordinator.contains(group))
                     .collect();
-                // Newer versions identify topics only by id.
+                // Version 8 is the first with several groups, and versions after 9 identify topics only by id.
+                // `tolerates` is true if the broker is too old for version 8.
                 let batched = CallSpec {
                     versions: VersionRange { min: 8, max: 9 },
                     ..spec
@@ -303,6 +304,7 @@ fn commit_request(group: &str, offsets: &[(TopicPartition, OffsetAndMetadata)], 
             .with_name(topic_name(name))
             .with_partitions(partitions)
     };
+    // Generation -1 marks a commit from outside the group, which the coordinator accepts while the group is empty.
     OffsetCommitRequest::default()
         .with_group_id(GroupId(text(group)))
         .with_generation_id_or_member_epoch(-1)

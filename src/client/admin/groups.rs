@@ -232,6 +232,8 @@ impl Admin {
         };
         let response = self.router.call(spec, make, judge).await;
 
+        // Both closures word the error of a broker that is too old for a filter, and get its newest version. Kafka's
+        // client has one text before 4.4 (`too_old_message`), and another since then (`missing_field`).
         let too_old_message = |version| {
             let prefix = format!("The broker only supports ListGroups v{version}, but we need");
             if version < 4 && filters_states {
@@ -292,6 +294,7 @@ impl Admin {
     ) -> Result<Vec<(String, Outcome<WithSubscription>)>, ApiError> {
         let first_outcomes = match self.consumer_group_describe(spec, groups).await {
             Ok(outcomes) => outcomes,
+            // The broker is too old for ConsumerGroupDescribe, so all groups are left for the classic request.
             Err(e) if self.tolerates(&e) => Vec::new(),
             Err(e) => return Err(e),
         };
@@ -303,6 +306,7 @@ impl Admin {
                 Outcome::Done(Err(e)) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => {
                     not_found_errors.insert(id, e);
                 }
+                // The broker has the new protocol turned off. This group is also left for the classic request.
                 Outcome::Done(Err(e)) if e.code == ErrorCode::UNSUPPORTED_VERSION => {}
                 outcome => outcomes.push((id, outcome)),
             }
@@ -482,6 +486,7 @@ impl Admin {
             lookup: "leaveGroup(api=FIND_COORDINATOR)",
             request: "leaveGroup(api=LEAVE_GROUP)",
         };
+        // LeaveGroup can remove several members only since version 3.
         let count = members.len();
         let too_old_message = |version: i16| {
             format!("Version {version} leave group request only supports single member instance than {count} members")

@@ -135,6 +135,7 @@ impl Admin {
                 Err(e) => return Err(e),
             };
 
+            // The broker is too old for the specs that need the highest version. They fail, and the others are retried.
             for (partition, _) in remaining.extract_if(.., |(_, offset)| offset.min_version() == needed_version) {
                 outcomes.push((partition, Outcome::Done(Err(unsupported.clone()))));
             }

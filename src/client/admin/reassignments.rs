@@ -80,6 +80,9 @@ impl Admin {
                 .with_allow_replication_factor_change(allow_factor_change)
         };
         let judge = |response: &AlterPartitionReassignmentsResponse| judge_codes([response.error_code]);
+
+        // Version 0 always allows the factor to change. A request that forbids it fails at such a broker, and
+        // `or_too_old` gives that error the message of Kafka's client.
         let too_old_message = |_| {
             "The broker does not support the AllowReplicationFactorChange option for the AlterPartitionReassignments \
              API. Consider re-sending the request without the option or updating the server version"
@@ -168,11 +171,18 @@ impl Admin {
                 .with_election_type(election as i8)
         };
         let judge = |response: &ElectLeadersResponse| judge_codes([response.error_code]);
+
+        // An older request has no election type, and always elects the preferred leader. So `since` sets a minimum
+        // version for an unclean election.
+        const FIRST_WITH_ELECTION_TYPE: i16 = 1;
         let spec = self.spec("electLeaders", Target::Controller);
-        let spec = spec.since(1, election != ElectionType::Preferred);
+        let spec = spec.since(FIRST_WITH_ELECTION_TYPE, election != ElectionType::Preferred);
+
+        // The next lines only word the error of a broker that is too old. `or_too_old` has the text of Kafka's client
+        // before 4.4, and `or_lacking` replaces it if kt reproduces the output of 4.4.
         let too_old_message = |_| "API Version 0 only supports PREFERRED election type".to_owned();
         let response = self.router.call(spec, make, judge).await.or_too_old(too_old_message);
-        let response = response.or_lacking(|_| ("UNCLEAN".to_owned(), 1))?;
+        let response = response.or_lacking(|_| ("UNCLEAN".to_owned(), FIRST_WITH_ELECTION_TYPE))?;
         ApiError::check(response.error_code, None)?;
 
         let mut items = Items::new();

@@ -23,6 +23,7 @@ impl Admin {
 
         let mut stopped = Vec::new();
         for (name, offsets) in self.once().list_group_offsets(&requests, false).await {
+            // A group whose offsets cannot be listed stays missing.
             if offsets.into_iter().flatten().any(|(_, offset)| offset.is_some()) {
                 stopped.push(name);
             }
@@ -30,6 +31,8 @@ impl Admin {
 
         // A streams group also has committed offsets without being a consumer group, so it must not count as stopped.
         for (name, streams_group) in self.describe_streams_groups(&stopped).await {
+            // Only two errors rule a streams group out: the group is unknown, or the broker is too old to have streams
+            // groups, which is what `tolerates` checks.
             let may_be_streams_group = match streams_group {
                 Ok(_) => true,
                 Err(e) => e.code != ErrorCode::GROUP_ID_NOT_FOUND && !self.tolerates(&e),

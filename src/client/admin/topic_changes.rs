@@ -122,6 +122,8 @@ impl Admin {
         let judge = |response: &CreateTopicsResponse| judge_codes(response.topics.iter().map(|topic| topic.error_code));
         let response = self.validating_if(validate_only).router.call(spec, make, judge).await;
 
+        // Both closures word the error of an older broker. Kafka's client has one text before 4.4 (`too_old_message`),
+        // and another since then (`missing_field`).
         let too_old_message = |_| {
             format!(
                 "Creating topics with default partitions/replication factor are only supported in \
@@ -276,6 +278,7 @@ impl Admin {
     ) -> Items<String, V> {
         let spec = self.spec(name, Target::Controller);
         let mut done: Items<String, V> = Items::new();
+        // An empty name cannot be sent. `in_request_order` adds its error at the end.
         let mut pending: Vec<String> = names.iter().filter(|name| !name.is_empty()).cloned().collect();
 
         while !pending.is_empty() {

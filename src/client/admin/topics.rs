@@ -72,8 +72,9 @@ impl Admin {
     pub async fn list_topics(&self, list_internal: bool) -> Result<Vec<TopicListing>, AdminError> {
         self.brokers_only()?;
 
-        // The prefetched response came from a bootstrap server. It is only used if an advertised broker is reachable
-        // too, because the cluster would otherwise look usable when it is not.
+        // A command can prefetch the topics with the client's first request, which goes to a bootstrap server. That
+        // response is only used if an advertised broker is reachable too, because the cluster would otherwise look
+        // usable when it is not.
         let response = match self.router.cache().take_prefetched(&Prefetch::AllTopics) {
             Some(prefetched) if self.any_connection().await.is_ok() => prefetched,
             _ => {
@@ -101,6 +102,7 @@ impl Admin {
     #[doc(hidden)]
     #[boxed]
     pub async fn existing_topics(&self, names: &[&str]) -> Result<Vec<String>, AdminError> {
+        // A topic with one of these errors would be missing from a list of all topics.
         const UNLISTED: [ErrorCode; 3] = [
             ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
             ErrorCode::TOPIC_AUTHORIZATION_FAILED,
@@ -170,6 +172,7 @@ impl Admin {
             Err(e) => Err(e),
         };
         let results = match paged {
+            // The broker is too old for DescribeTopicPartitions.
             Err(e) if self.tolerates(&e) => self.describe_by_metadata(&unique_names, authorized_operations).await,
             other => other,
         };
@@ -184,6 +187,7 @@ impl Admin {
     #[doc(hidden)]
     #[boxed]
     pub async fn describe_leaders(&self, names: &[String]) -> Items<String, TopicDescription> {
+        // If the client has prefetched this one topic together with the list of brokers, no request is needed.
         if let [name] = names
             && let Some(response) = self
                 .router
@@ -233,7 +237,11 @@ impl Admin {
                 .with_include_topic_authorized_operations(authorized_operations)
         };
 
-        let spec = self.spec("describeTopicsWithIds", Target::Any).since(12, true);
+        // `since` sets the minimum version. `or_too_old` and `or_lacking` only word the error of an older broker, as
+        // Kafka's client does before and since 4.4.
+        const FIRST_WITH_LOOKUP_BY_ID: i16 = 12;
+        let spec = self.spec("describeTopicsWithIds", Target::Any);
+        let spec = spec.since(FIRST_WITH_LOOKUP_BY_ID, true);
         let too_old_message =
             |version| format!("MetadataRequest version {version} does not support non-zero topic IDs.");
         let response = self
@@ -241,7 +249,7 @@ impl Admin {
             .call(spec, make, |_| Verdict::Done)
             .await
             .or_too_old(too_old_message)
-            .or_lacking(|_| ("non-zero topic IDs".to_owned(), 12));
+            .or_lacking(|_| ("non-zero topic IDs".to_owned(), FIRST_WITH_LOOKUP_BY_ID));
 
         let item = |id: &Uuid| {
             let shown = format_topic_id(id);
@@ -341,6 +349,8 @@ impl Admin {
     ) -> Result<Items<String, TopicDescription>, AdminError> {
         let make = |version| {
             let topic = |name: &String| MetadataRequestTopic::default().with_name(Some(topic_name(name)));
+
+            // Versions before 4 cannot forbid auto-creation, and can only be encoded with the default, which is true.
             MetadataRequest::default()
                 .with_topics(Some(names.iter().map(topic).collect()))
                 .with_allow_auto_topic_creation(version < 4)

@@ -112,6 +112,8 @@ impl Admin {
         node: i32,
         options: &ListTransactionsOptions,
     ) -> Result<Vec<TransactionListing>, ApiError> {
+        // The filter by duration needs version 1, and the filter by pattern needs version 2. `or_too_old` and
+        // `or_lacking` below only word the error of an older broker, as Kafka's client does before and since 4.4.
         let has_duration = options.running_longer_than_ms.is_some_and(|ms| ms >= 0);
         let spec = self.spec("listTransactions(api=LIST_TRANSACTIONS)", Target::Node(node));
         let spec = spec

@@ -1,7 +1,7 @@
 //! Sends the requests of a transactional producer to its coordinator.
 //!
 //! The requests use the API versions from before KIP-890. All brokers accept those versions, and the producer epoch
-//! stays the same from one transaction to the next.
+//! stays the same from one transaction to the next. So EndTxn is limited to version 4, and the others to version 3.
 
 use futures_util::FutureExt;
 use kt_formats::TopicPartition;

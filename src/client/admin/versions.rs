@@ -3,13 +3,16 @@
 //! An old API version may lack a field that a request needs. Without the field, the broker would do something other
 //! than what was requested, so the call must fail (Kafka: the checks in each `Builder.build`). [`CallSpec::since`] sets
 //! the minimum version, and [`OrTooOld`] gives the error the message that Kafka's client has.
+//!
+//! For example, version 0 of ElectLeaders lacks the election type. So that call uses `since(1, is_unclean)`, and an
+//! unclean election fails at an older broker instead of becoming a preferred one.
 
 use kt_formats::wire::api::ApiKey;
 
 use super::*;
 
 impl CallSpec {
-    /// Requires `version` or a newer one, if `is_needed`.
+    /// Raises the call's minimum API version to `version` if `is_needed`, that is, if the request uses a newer field.
     pub(super) fn since(mut self, version: i16, is_needed: bool) -> Self {
         if is_needed {
             self.versions.min = self.versions.min.max(version);
@@ -77,6 +80,7 @@ impl Admin {
     pub async fn uses_kraft(&self) -> bool {
         let conn = self.any_connection().await;
 
+        // Brokers offer DescribeQuorum only in a KRaft cluster.
         conn.is_ok_and(|conn| conn.versions().contains_key(&(ApiKey::DescribeQuorum as i16)))
     }
 

@@ -1,5 +1,7 @@
 //! The consumer's background thread. It runs the fetches while the caller processes records, and refreshes the topics'
 //! metadata periodically. So the catalog stays up to date even if the caller does not poll, as with a paused connector.
+//!
+//! The `Catalog` holds what the consumer knows about its topics: their ids, partition counts and leaders.
 
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -131,6 +133,7 @@ impl Shared {
             match self.refresh_topics().await {
                 Ok(partitions) => {
                     backoff.reset();
+                    // The timer starts here, so the comparison does not add to the interval.
                     let pause = tokio::time::sleep(self.settings.refresh_interval(partitions));
 
                     if compared_at.elapsed() >= COMPARISON_INTERVAL {
@@ -149,6 +152,8 @@ impl Shared {
 
     /// Switches to another broker's metadata if that has newer leaders. A deposed leader that also serves the metadata
     /// would otherwise look like a partition without new records.
+    ///
+    /// Returns `Some` if it has switched. A failure is ignored, because the comparison is repeated.
     async fn compare_leaders(&self) -> Option<()> {
         let admin = self.admin.get()?.with_timeout(COMPARISON_TIMEOUT).once();
         let other_broker = Target::Node(admin.router.other_broker()?);
@@ -212,6 +217,7 @@ impl Shared {
             let _ = shared.refresh_named(&names).await;
             drop(done);
         }));
+        // Nothing is sent on the channel. The wait ends when the task drops the sender.
         let _ = is_done.recv_timeout(limit);
     }
 

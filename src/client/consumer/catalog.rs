@@ -76,14 +76,16 @@ struct Entry {
     former: Option<(Uuid, Instant)>,
     /// The leader of each partition in the last Metadata response.
     leaders: Vec<Option<Leader>>,
-    /// The partitions in which a fetch has succeeded, each with the fingerprint of its log if one was taken.
+    /// The partitions in which a fetch has succeeded, each with the fingerprint of its log if one was taken. A
+    /// fingerprint identifies one record, and reveals a recreated topic on clusters that fetch by topic name.
     fetched: HashMap<i32, Option<Fingerprint>>,
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct Catalog {
     topics: BTreeMap<Arc<str>, Entry>,
-    /// Whether all topics that match the pattern have been listed once. Any topic that appears afterwards is new.
+    /// Whether all topics that match the consumer's pattern have been listed once. Any topic that appears afterwards is
+    /// new. Always false for a consumer without a pattern.
     is_complete: bool,
     last_incarnation: Incarnation,
 }
@@ -152,6 +154,7 @@ impl Catalog {
         let is_complete = self.is_complete;
         let entry = self.entry(&topic.name);
 
+        // A lagging broker still reports the id from before the recreation.
         if let Some((former_id, recreated_at)) = entry.former
             && !former_id.is_nil()
             && former_id == topic.id
@@ -169,6 +172,7 @@ impl Catalog {
             entry.initial_partitions = topic.partitions;
             None
         } else if entry.partitions == 0 {
+            // No earlier response has listed the topic.
             Some(ChangeKind::Created)
         } else if is_other_topic(entry.id, topic.id) || has_returned_without_id {
             return Some(self.note_recreated(topic, now));

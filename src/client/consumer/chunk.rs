@@ -63,6 +63,7 @@ impl Chunk {
         self.fetched.high_watermark
     }
 
+    /// The offsets that the chunk covers, after any narrowing by offset. The range may be empty, but is never reversed.
     pub fn offsets(&self) -> std::ops::Range<i64> {
         self.fetched.from..self.fetched.next_offset.min(self.end).max(self.fetched.from)
     }

@@ -2,6 +2,9 @@
 //!
 //! The ledger compares the offsets that arrive with the offsets that it expected, and applies topic changes to the
 //! positions. It does no I/O and reads no clock.
+//!
+//! A position belongs to an *incarnation* of a topic, which lasts from its creation to its deletion. Later incarnations
+//! compare as greater. A *range* is a read that stops at a fixed end offset in each partition.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -74,6 +77,7 @@ impl Ledger {
     pub fn note_received(&mut self, partition: &TopicPartition, offsets: Range<i64>) -> Option<Position> {
         let position = self.positions.get_mut(partition)?;
         let previous = *position;
+        // A start such as `Earliest` has no offset yet, so whichever offset arrives first is the expected one.
         let expected = previous.next.offset().unwrap_or(offsets.start);
 
         // The log was truncated. A range never returns an offset twice, so the partition ends here.
@@ -116,6 +120,7 @@ impl Ledger {
 
     /// Reports all unread offsets of a partition's range as a gap.
     pub fn skip_rest(&mut self, partition: &TopicPartition, cause: Cause) {
+        // `skip_from` never starts before the next offset to read.
         self.skip_from(partition, i64::MIN, cause);
     }
 
@@ -127,6 +132,7 @@ impl Ledger {
         };
 
         let next = position.next.offset().unwrap_or(0);
+        // A partition without an end gets an empty range here, so nothing is skipped.
         let skipped = offset.max(next)..position.end.unwrap_or(i64::MIN);
         if skipped.is_empty() {
             return;
@@ -173,6 +179,7 @@ impl Ledger {
             ChangeKind::Deleted if self.coverage == Coverage::Pattern => {
                 self.positions.retain(|partition, _| partition.topic != topic.name);
             }
+            // The positions stay, because the consumer waits for the topic to be created again.
             ChangeKind::Deleted => {}
             ChangeKind::Grown { .. } | ChangeKind::Created | ChangeKind::Recreated => {
                 self.update_positions(change, &partitions);

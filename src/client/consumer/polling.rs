@@ -3,6 +3,8 @@
 //! The background thread sends fetched records and topic changes as messages. Each poll passes those messages to the
 //! ledger, which advances the positions and queues the events that the caller receives. Whenever positions change for
 //! another reason than a fetch, the consumer drops its running fetches and starts new ones.
+//!
+//! A *reading* is one such set of running fetches. A consumer of a *range* stops at a fixed offset in each partition.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -202,6 +204,7 @@ impl Consumer {
                 return Poll::Ready(event);
             }
             self.ensure_reading();
+            // A finished check may have queued gaps or ended the range, so the loop looks for events again.
             ready!(self.poll_end_check(context));
         }
     }
@@ -219,7 +222,7 @@ impl Consumer {
             if let Poll::Ready(event) = self.poll_group(context) {
                 return Poll::Ready(event);
             }
-            // The thread's sender lives as long as the consumer.
+            // The channel never closes, because its sender lives as long as the consumer.
             if let Some(message) = ready!(self.background.messages.poll_recv(context)) {
                 self.handle_message(message)?;
             }
@@ -251,6 +254,7 @@ impl Consumer {
     }
 
     fn handle_fetched(&mut self, fetched: Fetched) {
+        // The consumer is not idle, so the check of the end offsets starts over.
         if let Some(check) = &mut self.end_check {
             check.state = EndCheckState::NotStarted;
         }

@@ -60,6 +60,7 @@ impl Settings {
         if !connect.props.contains_key("fetch.max.bytes") {
             fetch.response_bytes = RESPONSE_BYTES;
         }
+        // The buffer for unprocessed records holds one response, and at least 1 MiB.
         fetch.buffer_bytes = usize::try_from(fetch.response_bytes).unwrap_or(0).max(1 << 20);
         Self {
             connect: connect.clone(),

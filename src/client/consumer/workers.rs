@@ -29,6 +29,7 @@ impl WorkGroup {
         // The member must not wait for an open transaction of the member that it replaces.
         props.set("isolation.level", "read_uncommitted");
         refresh_metadata_often(&mut props);
+        // The last argument is the start for partitions without a commit. Nothing is read, so any offset will do.
         Member::join(&props, &[topic], Some(Start::Offset(0))).map(Self)
     }
 

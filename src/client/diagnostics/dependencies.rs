@@ -94,6 +94,7 @@ async fn check(admin: &Admin, needs: &BTreeSet<Need>) {
             Need::Topic(topic) => topics.push(topic),
             // This need comes with a `Need::Topic`, and is handled with that topic below.
             Need::Replicas(_) => {}
+            // Listing the offsets of no partitions is enough to reach the group's coordinator.
             Need::Group(group) => groups.push((group, Some(Vec::new()))),
             Need::Transaction(id) => transactions.push(id),
         }

@@ -97,7 +97,7 @@ impl Observer {
         error
     }
 
-    /// Names the release that the requests so far need. Returns `None` if no node was too old for them.
+    /// Names the newest release that the requests so far need, and forgets them. Returns `None` if no node was too old.
     pub fn advice(&self) -> Option<String> {
         self.0.missed.0.lock().drain(..).max_by_key(Need::release)?.advice()
     }
@@ -126,6 +126,9 @@ pub(crate) fn explain(mut error: ApiError, conn: &Conn, api: ApiRange, fits: &dy
     let is_newer = |version: &i16| available.is_none_or(|newest| *version > newest);
     let mut newer = (api.versions.min..=api.versions.max).filter(is_newer);
     if let Some(needed) = newer.find(|version| fits(*version)) {
+        // A node that lacks the whole API but has versions from later releases omits it on purpose. That does not hold
+        // for the APIs with a KRaft note, which may be missing because of the cluster's mode. `None` is an unknown
+        // release, and compares as older than any other.
         let is_omitted = available.is_none()
             && kraft_note(key).is_empty()
             && newest_release(conn) > Release::first_with(key, needed);

@@ -147,7 +147,8 @@ impl Admin {
             .map(|search| search.lock().fetched_bytes)
             .sum::<usize>();
 
-        // An offset keeps a result that was found before its partition's search failed.
+        // `Break` is the result of an offset, which it keeps even if its partition's search has failed later.
+        // `Continue` means that the search stopped before it had a result: with an error, or after `MAX_ROUNDS`.
         let result = |(partition, offset): &(TopicPartition, i64)| {
             let ahead = match searches[partition].lock().progress(*offset) {
                 ControlFlow::Break(result) => result.clone(),

@@ -56,7 +56,7 @@ pub(super) struct Search {
     results: BTreeMap<i64, Result<Ahead, ApiError>>,
     log_start: i64,
     /// Fetches from this offset on use `read_uncommitted`, because a `read_committed` fetch would not return the
-    /// records of an open transaction.
+    /// records of an open transaction. `i64::MIN` stands for all fetches, and `i64::MAX` for none.
     uncommitted_from: i64,
     /// An estimate of how many offsets a batch spans: the most that a small fetch has returned.
     offsets_per_batch: i64,
@@ -83,7 +83,7 @@ impl Search {
         }
     }
 
-    /// Returns the result for a requested offset, or the offset at which its search continues.
+    /// Returns `Break` with the result for a requested offset, or `Continue` with the offset to fetch next for it.
     pub fn progress(&self, offset: i64) -> ControlFlow<&Result<Ahead, ApiError>, i64> {
         let first_unscanned = self.scanned.get(&offset).map_or(offset, |scanned| scanned.end);
 
@@ -115,7 +115,7 @@ impl Search {
 
         let chosen = match round {
             0 => sample(&positions),
-            // Batches vary in size, so the spacing stays a little below the estimate.
+            // Batches vary in size, so the spacing is only seven eighths of the estimate.
             1 => spaced(&positions, self.offsets_per_batch / 8 * 7),
             _ => positions,
         };
@@ -160,7 +160,10 @@ impl Search {
             .aborted_transactions
             .as_ref()
             .is_some_and(|aborted| !aborted.is_empty());
-        if (0..data.high_watermark).contains(&data.last_stable_offset) {
+
+        // An open transaction begins at the last stable offset, if that is known and below the high watermark.
+        let has_open_transaction = (0..data.high_watermark).contains(&data.last_stable_offset);
+        if has_open_transaction {
             self.uncommitted_from = self.uncommitted_from.min(data.last_stable_offset);
         }
 
@@ -217,6 +220,7 @@ impl Search {
         let mut starts = std::iter::once(&fetched.from).chain(requested).peekable();
 
         let read = fetched.read(&mut |record| {
+            // This record is the result for every remaining offset up to its own, so those offsets are consumed.
             while starts.next_if(|start| **start <= record.offset).is_some() {
                 self.results.insert(record.offset, Ok(Ahead::of(record)));
             }

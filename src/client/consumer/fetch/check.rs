@@ -1,7 +1,10 @@
 //! Checks whether a topic was created again, on clusters that fetch by topic name.
 //!
-//! For each cursor whose log is unverified, the fetcher requests the offset of the partition's [`Fingerprint`] again
-//! and compares the record. [`super::evidence`] explains why that is needed.
+//! On those clusters, a fetch from a recreated topic succeeds, and returns other records at the same offsets. So the
+//! consumer keeps a [`Fingerprint`] of each partition: the offset, timestamp and checksum of a recent record.
+//!
+//! A cursor is the fetch state of one partition. Its log is unverified at the start and after each interruption. The
+//! fetcher then requests the fingerprint's offset again, and compares the record.
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::FetchRequest;
@@ -23,7 +26,8 @@ const CHECK_BYTES: usize = 64 << 10;
 /// What the response says about one partition.
 enum CheckResult {
     Verdict(Verdict),
-    /// The response had no room for this partition, so the next request includes it again.
+    /// The response has nothing for this partition, usually because others have filled it. If the partition is still
+    /// unverified, the next request includes it again.
     NoRoom,
     /// The leader has to be looked up again.
     NeedsLookup,
@@ -40,7 +44,8 @@ impl BrokerFetcher {
         loop {
             let request = self.check_request();
             let requested: usize = request.topics.iter().map(|topic| topic.partitions.len()).sum();
-            // Stop when all cursors are checked, or when the last response made no progress.
+            // Stop when all cursors are checked, or when the last response made no progress. A log that cannot be
+            // checked counts as unchanged, so that fetching continues.
             if requested == 0 || requested == previously_requested {
                 for cursor in &mut self.cursors {
                     if cursor.log_identity == LogIdentity::Unverified {
@@ -51,6 +56,7 @@ impl BrokerFetcher {
             }
             previously_requested = requested;
 
+            // `None` is a retriable failure, after which `call` has handed all cursors back for a new lookup.
             let Some(mut responses) = self.call(request).await? else {
                 return Ok(());
             };

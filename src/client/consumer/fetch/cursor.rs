@@ -24,7 +24,8 @@ pub(super) enum Reset {
     },
 }
 
-/// Whether the partition's log is still the one that the cursor's offset belongs to. See [`super::evidence`].
+/// Whether the partition's log is still the one that the cursor's offset belongs to. Before Kafka 3.1, a fetch names
+/// its topic without an id, so it also succeeds if the topic was deleted and created again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LogIdentity {
     /// The fetches have not been interrupted, so the log is assumed to be the same.
@@ -52,17 +53,19 @@ pub(super) struct Cursor {
     pub offset: i64,
     /// A pending lookup of the offset. While this is set, `offset` is meaningless.
     pub reset: Option<Reset>,
+    /// The offset at which reading stops, exclusive. `None` reads for ever.
     pub end: Option<i64>,
     /// The leader epoch of the record before `offset`; -1 if unknown. Lets the leader detect a diverging log.
     pub fetched_epoch: i32,
-    /// The leader epoch of the record before the start offset, until records arrive. See [`super::validation`].
+    /// The leader epoch of the record before the start offset, until records arrive. It is used to check before the
+    /// first fetch that the log has not been truncated below that offset (KIP-320).
     pub start_epoch: Option<i32>,
     pub topic_id: Uuid,
     /// The partition's current leader epoch, from the metadata.
     pub leader_epoch: i32,
     pub replica: Option<PreferredReplica>,
     pub log_identity: LogIdentity,
-    /// Whether the catalog knows that a fetch has succeeded.
+    /// Whether a successful fetch has been recorded in the catalog, where the consumer keeps the state of its topics.
     pub is_noted_in_catalog: bool,
     pub backoff: Backoff,
     /// Warns the user if fetches keep failing. Partitions that fail together share one warning.

@@ -277,6 +277,8 @@ impl Fetched {
         let mut rest = &self.records[..];
         let mut aborted_offsets = Vec::new();
 
+        // The filter rejects control batches and aborted batches. It must also see the control batches, because they
+        // end the transactions.
         while let Ok(Some(bytes)) = next_batch(&mut rest) {
             if !is_legacy(bytes)
                 && let Ok(batch) = parse(bytes)
@@ -342,7 +344,8 @@ impl Fetched {
     fn convert_legacy_batch(&self, bytes: &[u8]) -> Result<Option<Bytes>, RecordError> {
         let compression = LegacyBatch::new(bytes).compression()?;
         let mut builder: Option<RecordBatchBuilder> = None;
-        // Offsets must increase, and the current format stores them as 32-bit deltas from the first offset.
+        // Offsets must increase, and the current format stores them as 32-bit deltas from the first offset. So each
+        // record raises the start of this range, and the first record fixes its end.
         let mut allowed = i64::MIN..i64::MAX;
         let flow = self.visit_legacy_batch(bytes, &mut |record| {
             if !allowed.contains(&record.offset) {
@@ -367,6 +370,8 @@ impl Fetched {
         }
     }
 
+    /// Visits the visible records of one batch. `inflated` is its body, if that is already decompressed. If `each`
+    /// breaks, the result is `Break` with the next offset to read.
     fn visit_batch(
         &self,
         batch: &Batch<'_>,
@@ -407,6 +412,7 @@ impl Fetched {
                 headers: Headers::default(),
                 size_in_bytes: 0,
             };
+            // `for_each` only stops at an error, so the records after a break are skipped here.
             if flow.is_continue() && record.offset >= self.from && each(&record).is_break() {
                 flow = ControlFlow::Break(record.offset.wrapping_add(1));
             }

@@ -3,6 +3,9 @@
 //! One task looks up the leader of each partition's [`Cursor`], and sends the cursor to that broker's
 //! [`BrokerFetcher`]. When a fetcher cannot continue with a partition, for example after a leader change, it hands the
 //! cursor back through [`Context::retry_later`]. The cursor is routed again after a back-off.
+//!
+//! A cursor is the fetch state of one partition. The catalog holds the consumer's knowledge of its topics, including
+//! their current incarnation: a number that changes when a topic is deleted and created again.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -111,6 +114,7 @@ async fn read(
     }];
 
     let (retry_sender, mut retries) = mpsc::unbounded_channel();
+    // A huge buffer falls back to a size within the semaphore's limit, which is `usize::MAX >> 3` permits.
     let buffer_kib = u32::try_from(shared.settings.fetch.buffer_bytes / 1024).unwrap_or(u32::MAX >> 4);
     let buffer_kib = buffer_kib.max(1);
     let context = Arc::new(Context {
@@ -224,6 +228,7 @@ impl Context {
             _ => return Ok(Route::Waiting),
         };
 
+        // The fetcher has found that the log no longer has a record that was read from it earlier.
         if let LogIdentity::Replaced { has_later_leader } = cursor.log_identity {
             // Without a new leader, the log cannot have been truncated. So the topic was created again, which the
             // metadata does not show if there are no topic ids.
@@ -237,6 +242,7 @@ impl Context {
             self.shared.catalog().forget_fetches(&cursor.partition);
             cursor.is_noted_in_catalog = false;
         }
+        // The topic may have been created again while the cursor was not fetching, so its log needs another check.
         cursor.log_identity = LogIdentity::Unverified;
 
         let Some(leader) = topic.leader(cursor.partition.partition) else {
@@ -264,6 +270,8 @@ impl Context {
             let class = "org.apache.kafka.clients.consumer.OffsetOutOfRangeException";
             return Err(ApiError::with_class(class, text));
         };
+        // If an earlier fetch has succeeded, the log has changed under the consumer, usually by retention. Resuming at
+        // the earliest offset skips none of the remaining records, whatever `auto.offset.reset` says.
         if settings.policy == Policy::SkipNothing && self.shared.catalog().was_fetched(&cursor.partition) {
             return Ok(Reset::To(Start::Earliest));
         }
@@ -312,6 +320,7 @@ impl Context {
             fetched.inflate(self.shared.settings.fetch.buffer_bytes / 2)
         };
 
+        // Records that are larger than the whole buffer take all of it, because they would otherwise wait for ever.
         let kib = u32::try_from((fetched.records.len() + inflated_bytes) / 1024 + 1).unwrap_or(u32::MAX);
         let permit = self.buffer.clone().acquire_many_owned(kib.min(self.buffer_kib)).await;
         fetched._buffer_permit = permit.ok().map(Arc::new);

@@ -20,6 +20,7 @@ pub(super) struct FetchSize {
     configured_response_bytes: i32,
     /// The limit on the responses of all brokers together. 0 keeps the configured sizes.
     budget_bytes: i32,
+    /// The adapted sizes only apply where they exceed the configured sizes, so fetches never shrink below those.
     adapted_partition_bytes: i32,
     adapted_response_bytes: i32,
 }
@@ -32,6 +33,7 @@ impl FetchSize {
             || props.contains_key("max.partition.fetch.bytes")
             || fetch.partition_bytes != FetchSettings::default().partition_bytes;
 
+        // Unless the user has set `fetch.max.bytes`, the responses may grow to twice its default in total.
         let budget_bytes = if is_fixed {
             0
         } else if props.contains_key("fetch.max.bytes") {
@@ -60,6 +62,7 @@ impl FetchSize {
     /// Sizes the next fetch by the throughput of the last one. `brokers` is how many brokers share the budget.
     pub fn adapt(&mut self, received: &[Fetched], took: Duration, brokers: usize) {
         let bytes: usize = received.iter().map(Fetched::size_in_bytes).sum();
+        // A response that took half of the target time may be followed by one of twice its size.
         let growth = TARGET_TIME.div_duration_f64(took).min(MAX_GROWTH);
         let budget_per_broker = f64::from(self.budget_bytes) / brokers as f64;
         let response_bytes = (bytes as f64 * growth).min(budget_per_broker);

@@ -3,6 +3,10 @@
 //!
 //! Each response moves the partitions' cursors. A cursor that cannot continue at this broker goes back to
 //! [`super::reading`], which looks up its leader again.
+//!
+//! A cursor is the fetch state of one partition. Before Kafka 3.1, fetches name a topic without its id, so they also
+//! succeed if it was deleted and created again. There, a cursor's log is *unverified* after any interruption, until
+//! `check_logs` has fetched a known record again and compared it with its *fingerprint*.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -262,8 +266,9 @@ impl BrokerFetcher {
             return Ok(());
         };
 
-        // The broker responds within `fetch.max.wait.ms`. Any longer delay is attributed to this process, so it counts
-        // as time without a request at the broker.
+        // `responded_at` estimates since when the broker has had no request, to detect an interruption at the end of
+        // this function. The broker responds within `fetch.max.wait.ms` and a round trip, so any longer delay is
+        // attributed to this process, which may have been suspended.
         let longest_wait = Duration::from_millis(u64::try_from(self.settings().max_wait_ms).unwrap_or(0));
         let responded_at = Instant::now().min(sent_at + longest_wait + self.round_trip.unwrap_or_default());
 
@@ -406,6 +411,8 @@ impl BrokerFetcher {
             return Ok(Outcome::NeedsLookup);
         }
 
+        // In a fetch by name, a diverging log or an offset out of range may really be a recreated topic. So they only
+        // count if the log was checked just before this fetch.
         let is_unverified = self.fetches_by_name() && cursor.log_identity != LogIdentity::Verified;
         let diverges = data.diverging_epoch.end_offset >= 0;
         match ErrorCode::from(data.error_code) {
