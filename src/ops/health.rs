@@ -20,7 +20,8 @@ pub fn answer_limit(admin: &Admin) -> Duration {
     ANSWER_LIMIT + admin.time_to_connect()
 }
 
-/// Returns how many lookups to keep in flight. Each takes memory, but with high latency, round trips matter more.
+/// Returns how many lookups to keep in flight: `if_near` if the cluster responds as fast as within a data center, and
+/// otherwise ten times as many. Each lookup takes memory, but with high latency, round trips matter more.
 pub(crate) fn lookups_at_once(admin: &Admin, if_near: usize) -> usize {
     if admin.is_near() { if_near } else { if_near * 10 }
 }
@@ -56,7 +57,10 @@ pub(crate) async fn quorum_with_voters(admin: &Admin) -> (Quorum, Vec<i32>) {
             };
             (quorum, info.voters.iter().map(|voter| voter.replica_id).collect())
         }
+        // The cluster is too old for the request (`tolerates`), or has refused it. Neither says anything about the
+        // quorum.
         Err(e) if admin.tolerates(&e) || !e.is_retriable() => (Quorum::Unknown, Vec::new()),
+        // The quorum has no leader, or the request kept failing with a retriable error.
         _ => (Quorum::Lost, Vec::new()),
     }
 }
@@ -80,7 +84,8 @@ pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInf
     let check = |node: &NodeInfo| {
         let node = node.clone();
         async move {
-            // Unlike Metadata, DescribeCluster is pipelined with the check of a new connection.
+            // `presence` sends DescribeCluster, which unlike Metadata is pipelined with the check of a new connection.
+            // A refusal is a response too, so it does not make a broker silent.
             let error = presence(&admin.at_broker(node.id))
                 .await
                 .err()

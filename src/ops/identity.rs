@@ -54,6 +54,7 @@ impl Kinship {
         }
     }
 
+    /// Whether the cluster has another id or other addresses, as opposed to having been set up anew in the same place.
     pub fn is_elsewhere(&self) -> bool {
         matches!(self, Self::SameIdOnly(_) | Self::Other(_))
     }
@@ -70,6 +71,7 @@ pub async fn metadata(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result
         let is_harmless = |name: &&String| version >= FIRST_WITH_IDS || *name != LANDMARK;
         MetadataRequest::default()
             .with_topics(names.map(|names| names.iter().filter(is_harmless).map(topic).collect()))
+            // Without names, nothing can be created. The flag then keeps its default, which versions before 4 imply.
             .with_allow_auto_topic_creation(names.is_none())
     };
     admin.request("metadata", Target::Any, make, |_| Verdict::Done).await

@@ -1,11 +1,14 @@
-//! What `kt` can do with a cluster, without a terminal or a command line. Commands parse, call this, and print.
+//! The operations of `kt` on a cluster, without a terminal or a command line. Commands parse their options, call this
+//! package, and print the result.
 //!
-//! - [`plan`] changes a cluster, [`journal`] notes that, [`reassign`] plans and makes moves, and [`apply`] compares a
-//!   cluster with files.
-//! - [`records`] reads ranges and the last records, searches, decodes and filters.
-//! - [`status`], [`health`], [`lag`] and [`groups`] find out how a cluster is, and [`connect_deadline`] waits for one.
+//! - [`plan`] changes a cluster, and [`journal`] records the changes for `kt undo`. [`reassign`] plans and runs
+//!   partition reassignments, and [`apply`] compares a cluster with declarative files.
+//! - [`records`] reads offset ranges or the last records of topics, and searches, decodes and filters them.
+//! - [`status`], [`health`], [`lag`] and [`groups`] report the state of a cluster and of its consumer groups.
+//!   [`connect_deadline`] waits for a cluster to respond.
 //! - [`connect`] manages the workers of Kafka Connect.
-//! - [`rows`] has the JSON that commands and the console share, and [`storage`] the compacted topics of the services.
+//! - [`rows`] has the JSON output that commands and the web console share.
+//! - [`storage`] has the compacted topics in which kt's services keep their state.
 #![warn(unused_crate_dependencies)]
 
 #[cfg(test)]
@@ -51,5 +54,5 @@ pub mod words;
 /// The name that releases had for [`connect_deadline`].
 pub use connect_deadline as patience;
 
-/// Says whether a name is meant.
+/// A filter on names, such as those of topics or groups. It returns true for a name that matches.
 pub type Names = Box<dyn Fn(&str) -> bool + Send + Sync>;

@@ -54,6 +54,7 @@ pub(crate) fn may_be_stuck(snapshot: Snapshot<'_>, group: &Group) -> bool {
             .is_empty()
 }
 
+/// Turns the causes of one group into one trouble for each finding id, linked to any cluster fault that explains it.
 fn troubles(causes: &[Cause], evidence: &Evidence<'_>, status: &Status) -> Vec<Trouble> {
     let ids: BTreeSet<Id> = causes.iter().filter_map(|cause| id_of(cause, evidence)).collect();
 
@@ -76,6 +77,7 @@ fn id_of(cause: &Cause, evidence: &Evidence<'_>) -> Option<Id> {
     let is_consumed = progress.is_none_or(|progress| evidence.is_consumed(progress));
 
     match cause {
+        // Records that were deleted unread harm no running consumer here. They only show that an empty group is idle.
         Cause::OffsetDeleted { .. } if !is_consumed => evidence.group.members.is_empty().then_some(Id::IdleGroup),
         Cause::OffsetBeyondEnd { .. }
         | Cause::OpenTransaction { .. }
@@ -89,6 +91,7 @@ fn id_of(cause: &Cause, evidence: &Evidence<'_>) -> Option<Id> {
     }
 }
 
+/// Whether the cause is a transaction that is old enough to count as hanging, or whose age is unknown.
 fn is_old_transaction(cause: &Cause, evidence: &Evidence<'_>) -> bool {
     let Cause::OpenTransaction { partition, .. } = cause else {
         return false;

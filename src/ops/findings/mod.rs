@@ -158,7 +158,10 @@ impl std::fmt::Debug for Ignored {
 impl Ignored {
     /// Whether the user ignores the group, or every topic in which it may lag. Its lag then need not be known.
     pub fn covers(&self, group: &Group) -> bool {
+        // A partition whose lag is unknown (`None`) may be behind, too.
         let mut behind = group.partitions.iter().filter(|row| row.lag != Some(0));
+
+        // Without rows, or with a cause that concerns the whole group, the rows do not tell where the group lags.
         let is_described = !group.partitions.is_empty() && group.findings.of_group.is_none();
 
         self.has_group(&group.name) || is_described && behind.all(|row| self.has_topic(&row.partition.topic))
@@ -294,9 +297,11 @@ fn nest(findings: Vec<Finding>) -> Vec<Finding> {
 
     for finding in findings {
         let root = match finding.id {
+            // A check that could not be made is blamed on a lost quorum, or on any failed broker.
             Id::CheckFailed => roots
                 .iter()
                 .position(|root| root.id == Id::NoQuorum || !failed_nodes(root).is_empty()),
+            // The finding names the id of its cause. That cause may be a root, or already be nested below one.
             _ if finding.follows.is_some() => roots
                 .iter()
                 .position(|root| root.with_consequences().any(|other| Some(other.id) == finding.follows)),
@@ -319,6 +324,7 @@ fn nest(findings: Vec<Finding>) -> Vec<Finding> {
     roots
 }
 
+/// The brokers that a finding reports as failed. Empty for any other kind of finding.
 fn failed_nodes(finding: &Finding) -> &[i32] {
     match (&finding.subjects, finding.id) {
         (Subjects::Nodes(ids), Id::BrokerDown | Id::BrokerUnreachable | Id::SharedAddress | Id::LogDirOffline) => ids,

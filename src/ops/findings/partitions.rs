@@ -88,6 +88,7 @@ fn offsets_topic(status: &Status) -> Option<Finding> {
         .running(create_offsets_topic(live));
 
     let down = &status.missing_brokers;
+    // If the brokers that are down would make up the number, their failure is the root cause.
     if needed <= live + down.len() {
         return Some(finding.caused_by(down.iter().copied()));
     }
@@ -203,6 +204,8 @@ fn under_replicated(status: &Status, ignored: &Ignored) -> Option<Finding> {
 }
 
 fn hanging(status: &Status, ignored: &Ignored) -> Option<Finding> {
+    // `status.hanging` names a transaction by its transactional id. An orphan is a transaction that no coordinator
+    // knows. It is named by its producer and partition instead, and must be aborted in that partition.
     let orphans = &status.evidence.orphaned_transactions;
     let orphan_named = |name: &str| orphans.iter().find(|orphan| orphan.to_string() == name);
 

@@ -42,7 +42,8 @@ fn topic_finding(id: Id, state: &str, topics: &Topics<'_>) -> Finding {
     )
 }
 
-/// The option that limits a plan to one topic. Only a dot in its name has a meaning in a regular expression.
+/// The `--topics` option that limits a reassignment plan to one topic. The option takes a regular expression, so dots
+/// are escaped: `a.b` becomes `a[.]b`. No other character of a topic name is special there.
 fn topics_option(topic: &str) -> String {
     argument("topics", &topic.replace('.', "[.]"))
 }
@@ -149,6 +150,7 @@ fn skewed_leaders(status: &Status) -> Option<Finding> {
         .leaders
         .iter()
         .max_by_key(|(_, leaders)| leaders.actual)?;
+    // This is `led > 1.5 * partitions / brokers`, in integers.
     let is_skewed = |led: usize| 2 * led * brokers > 3 * status.partitions;
     if !is_skewed(leaders.actual) {
         return None;

@@ -108,6 +108,7 @@ fn rewrite(tokens: &[Token<&str>]) -> String {
         }
     }
 
+    // No operator is left at this level, but a bracket or an `if ... end` may have comparisons inside.
     let text_of = |term: Range<usize>| match &tokens[term.start] {
         // The closing bracket is the block's last token.
         Token(text, Tok::Block(inner)) => format!("{}{}", &text[..1], rewrite(inner)),
@@ -116,6 +117,7 @@ fn rewrite(tokens: &[Token<&str>]) -> String {
     terms.into_iter().map(text_of).collect::<Vec<_>>().join(" ")
 }
 
+/// The `_kt_*` functions for jaq's compiler. Each takes the two operands as its arguments.
 pub(super) fn functions() -> impl Iterator<Item = Fun<JustLut<Val>>> {
     COMPARISONS
         .into_iter()
@@ -135,6 +137,8 @@ fn note(left: &Val, right: &Val, is_missed_match: bool) {
     });
 }
 
+/// Implements `<`, `<=`, `>` and `>=`. Operands of different types are a mismatch, unless one is null, as a missing
+/// field is.
 fn order(mut call: Cv<'_, JustLut<Val>>, is_satisfied: fn(Ordering) -> bool) -> ValXs<'_, Val> {
     let right = call.0.pop_var();
     let left = call.0.pop_var();
@@ -146,6 +150,8 @@ fn order(mut call: Cv<'_, JustLut<Val>>, is_satisfied: fn(Ordering) -> bool) -> 
     bome(Ok(holds.into()))
 }
 
+/// Implements `==`, or `!=` if `tests_equality` is false. Operands of different types are a mismatch only if they may
+/// mean the same, as `"5"` and `5` do.
 fn equality(mut call: Cv<'_, JustLut<Val>>, tests_equality: bool) -> ValXs<'_, Val> {
     let right = call.0.pop_var();
     let left = call.0.pop_var();
@@ -157,7 +163,8 @@ fn equality(mut call: Cv<'_, JustLut<Val>>, tests_equality: bool) -> ValXs<'_, V
     bome(Ok(holds.into()))
 }
 
-/// Whether `representation` may be `value` in another type: in quotes, as a date, or as the branch of an Avro union.
+/// Whether `representation` may be `value` in another type: `"5"` for `5`, any date for a number (a timestamp), or
+/// `{"int": 5}` for `5`, as Avro writes the branch of a union.
 fn may_represent(representation: &Val, value: &Val) -> bool {
     match (representation, value) {
         (Val::TStr(text), Val::Num(_) | Val::Bool(_)) => {

@@ -106,6 +106,7 @@ struct PartitionProgress {
 impl PartitionProgress {
     /// Passes the entries of a chunk to `each`. Transactional commits are held back until their marker is read.
     fn take(&mut self, chunk: &Chunk, each: &mut impl FnMut(LogEntry)) -> Result<(), ApiError> {
+        // A part is a range of offsets that belongs to one producer's transaction: either its records or its marker.
         let mut parts = chunk.transaction_parts().into_iter().peekable();
         let Self { first_ms, open, .. } = self;
 
@@ -158,8 +159,11 @@ impl CommitLog {
         deadline: Instant,
         mut each: impl FnMut(LogEntry),
     ) -> Result<(), ApiError> {
+        // Both closures take the number of a partition of the log. `end` is its end offset in this round, if known.
         let partition = |number: i32| source.topic.partitions.get(usize::try_from(number).ok()?);
         let end = |number: i32| partition(number)?.end;
+
+        // The tail is how many records before its end the reading of a partition starts.
         let tail = (TAIL_RECORDS / partitions.len().max(1) as i64).max(MIN_TAIL_RECORDS);
         let tail = if self.is_brief { tail / 10 } else { tail };
         let tail = self.max_tail.map_or(tail, |max| tail.min(max));
@@ -179,7 +183,8 @@ impl CommitLog {
             }
         }
 
-        // A command often has only one round. A long poll would keep its connection from the requests that follow.
+        // A command often has only one round, so the first consumer stops at the end offsets, and is then dropped.
+        // Otherwise its long poll would block the connection for the requests that follow.
         let is_first_round = !std::mem::replace(&mut self.has_read, true);
 
         while self
@@ -191,8 +196,8 @@ impl CommitLog {
                 Some(consumer) => consumer,
                 None if is_first_round => self.new_consumer(source, end)?,
                 None => {
-                    // This consumer is kept between rounds. It gets separate connections, so that a timeout of its
-                    // lookups does not close the connections that later rounds use.
+                    // This consumer has no end offsets, and is kept between rounds. It gets separate connections, so
+                    // that a timeout of its lookups does not close the connections that later rounds use.
                     let admin = &source.admin.with_separate_connections();
                     self.new_consumer(LogSource { admin, ..source }, |_| None)?
                 }
@@ -301,7 +306,8 @@ impl CommitLog {
     }
 }
 
-/// Decodes a record by the version of its key. Other kinds of records are skipped, as are any that later releases add.
+/// Decodes a record by the version of its key: 0 and 1 are offset commits, 2 is the metadata of a classic group, and 5
+/// is a member in the consumer protocol. Other kinds of records are skipped, as are any that later releases add.
 fn decode(key: Option<&[u8]>, value: Option<&[u8]>, time_ms: i64) -> Option<LogEntry> {
     match split_version(key?).ok()? {
         (0 | 1, _) => decode_commit(key?, value),
@@ -314,6 +320,7 @@ fn decode(key: Option<&[u8]>, value: Option<&[u8]>, time_ms: i64) -> Option<LogE
 fn decode_generation(key: &[u8], value: &[u8], time_ms: i64) -> Option<LogEntry> {
     let key: GroupMetadataKey = read_key(key).ok()?;
     let value: GroupMetadataValue = read_value(value).ok()?;
+    // A consumer sends its `max.poll.interval.ms` as its rebalance timeout.
     let intervals_ms = value.members.iter().map(|member| i64::from(member.rebalance_timeout));
 
     let generation = Generation {

@@ -65,6 +65,8 @@ type Positions = BTreeMap<TopicPartition, Position>;
 /// The description of a group. `Ok(None)` if the group is not of the requested type.
 type Described = Result<Option<Group>, ApiError>;
 
+/// Whether the error only means that the group is not of the requested type, or that the cluster is too old for that
+/// type.
 fn is_of_other_kind(admin: &Admin, e: &ApiError) -> bool {
     e.code == ErrorCode::GROUP_ID_NOT_FOUND || admin.tolerates(e)
 }
@@ -84,6 +86,7 @@ fn share_group_of(described: GroupDescription) -> Option<Group> {
     group_of((described, BTreeSet::new()))
 }
 
+/// Converts a description and the topics that its members subscribe to. `None` if the group is dead.
 fn group_of((described, mut subscribed): (GroupDescription, BTreeSet<String>)) -> Option<Group> {
     // The topics of a pattern that the broker evaluates show only in the assignments.
     for member in &described.members {
@@ -188,6 +191,7 @@ async fn describe_as(admin: &Admin, group_type: GroupType, names: Vec<String>) -
             let mut described = by_name(admin, admin.describe_streams_groups(&names).await, streams_group_of);
 
             // A streams group whose members have not yet sent a topology cannot be described, but it still has offsets.
+            // So its error is dropped, and only retriable errors and authorization errors are kept.
             described.retain(|_, group| {
                 group
                     .as_ref()
@@ -245,6 +249,7 @@ pub(super) async fn recheck_overtaken(admin: &Admin, report: &mut Report) {
             for row in group.partitions.iter_mut().filter(|row| is_overtaken(row)) {
                 let end = report.partition(&row.partition).and_then(|partition| partition.end);
                 if let Some((position, end)) = positions.get(&row.partition).zip(end) {
+                    // The end was read before this offset, so the offset may have passed it meanwhile.
                     row.offset = position.offset.min(end);
                 }
             }
@@ -347,6 +352,7 @@ pub(super) struct Fetched {
 
 impl Fetched {
     fn subscribed(&self) -> impl Iterator<Item = &String> {
+        // The two `flatten`s skip the errors, and the groups that were not found.
         let groups = self.described.values().flatten().flatten();
 
         groups.flat_map(|group| &group.findings.subscribed)
@@ -378,7 +384,8 @@ pub(super) async fn fetch(admin: &Admin, groups: GroupTypes) -> Fetched {
         describe(admin, &groups)
     );
 
-    // A share group that the user has named shows its type only now.
+    // A share group's start offsets replace its committed offsets. A group that the user has named was not listed, so
+    // its type shows only now, and its start offsets take another request.
     let mut other_share_groups = Vec::new();
     for group in described.values().flatten().flatten().filter(|group| group.is_share()) {
         match share_offsets.get(&group.name) {

@@ -83,7 +83,8 @@ impl Window {
         }
     }
 
-    /// The length of an earlier standstill, if the present one is not much longer.
+    /// The length of an earlier standstill, if the present one is less than 1.5 times as long. The present one counts
+    /// from when the group reached its offset, or from when the next record was written if that is later.
     pub fn similar_standstill_ms(&self, now_ms: i64, record_age_ms: Option<i64>) -> Option<i64> {
         let waiting_ms = (now_ms - self.arrived_ms).min(record_age_ms.unwrap_or(i64::MAX));
         let length_ms = self.standstill.length_ms;
@@ -98,6 +99,7 @@ impl Window {
             return;
         }
 
+        // A standstill is forgotten this long after its end.
         if time_ms - self.standstill.ended_ms > LONGEST_STANDSTILL_MS {
             self.standstill = Standstill::default();
         }
@@ -124,6 +126,7 @@ impl Window {
         if commits.len() >= rules.window {
             commits.remove(0);
         }
+        // There is a window for each partition of each group, so spare capacity would add up.
         commits.reserve_exact(1);
         commits.push(Commit {
             offset,
@@ -166,6 +169,7 @@ impl Ends {
     /// When the record at an offset arrived, interpolated like [`Self::at`]. `None` if it was there in the first round.
     pub fn arrival_ms(&self, offset: i64) -> Option<i64> {
         let index = self.0.iter().rposition(|(_, end)| *end <= offset)?;
+        // Interpolation runs from offsets to times here. The record has arrived once the end is `offset + 1`.
         let swapped = |(time_ms, end): (i64, i64)| (end, time_ms);
         Some(interpolate(
             swapped(self.0[index]),

@@ -3,6 +3,10 @@
 //!
 //! Start at [`Judge::partition`]. A partition that is behind first gets a verdict from its commit history (Burrow's
 //! rules). Lost records, the user's thresholds and missing evidence can then override that verdict.
+//!
+//! Verdicts are ordered from best to worst: `Ok`, `Warn`, `Unknown`, `Err`, `Stop` (no more commits), `Stall` (always
+//! the same offset) and `Rewind`. A "marker" is the commit or abort marker of a transaction. It takes an offset, but no
+//! consumer receives it, so a consumer that has caught up can still have a lag of 1.
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -146,6 +150,7 @@ impl Judge {
 
     /// Judges a partition with unread or deleted records. `next` is the first offset that may hold an unread one.
     fn judge_backlog(&self, row: &PartitionLag, evidence: &Evidence<'_>, log: Range<i64>, next: i64) -> Ruling {
+        // `lost` offsets were deleted before the group read them, and `readable` ones are still waiting in the log.
         let lost = (log.start - row.offset).max(0);
         let readable = evidence.reported_lag.unwrap_or(i64::MAX).min(log.end - next).max(0);
         if readable == 0 && lost == 0 {
@@ -187,6 +192,7 @@ impl Judge {
         let is_overdue =
             longest_pause_ms.is_none_or(|pause_ms| self.now_ms - last.time_ms > (2 * pause_ms).max(PAUSE_MS));
 
+        // A group whose consumers never join has no members even while they run, so its commit must also be overdue.
         !self.has_members && has_grown && (is_overdue || !self.is_simple)
     }
 
@@ -197,7 +203,9 @@ impl Judge {
             return Verdict::Stop;
         }
 
-        // A consumer that stays before a marker now has done so at its earlier commits, too.
+        // Skipped offsets are no real lag, so they are subtracted from the lag of each commit. For a commit of another
+        // offset, their number is not known. A consumer that stops before a marker now has probably done so then, too,
+        // so at most one is subtracted.
         let without_skipped = |commit: &Commit| {
             let skipped = if commit.offset == row.offset {
                 skipped
@@ -245,6 +253,7 @@ impl Judge {
         let is_older = |limit_ms: Option<i64>| ruling.lag_ms.zip(limit_ms).map(|(age_ms, limit_ms)| age_ms > limit_ms);
         let is_too_old = is_older(self.max_lag_ms);
 
+        // `is_older` is `None` if the age is unknown or the limit is not set, and that limit then has no effect.
         if is_older(self.allowed_lag_ms) == Some(false) {
             ruling.verdict = Verdict::Ok;
             ruling.cause = None;
@@ -265,11 +274,13 @@ impl Judge {
             return ruling.because(verdict, cause);
         }
 
+        // A lag of one offset that was not read may be just a marker, which is no error.
         let may_be_marker = readable == 1 && evidence.unread.is_none() && self.may_have_transactions;
         if may_be_marker && ruling.verdict >= Verdict::Err {
             return ruling.because(Verdict::Warn, Cause::MayBeMarker);
         }
 
+        // If the search timed out before it found a record, the whole lag may be markers and aborted records.
         let has_seen_record = evidence.unread.is_some_and(|unread| unread.is_record);
         let may_be_aborted = evidence.has_search_timed_out && !has_seen_record && self.may_have_transactions;
         if may_be_aborted && ruling.verdict >= Verdict::Err {

@@ -21,8 +21,11 @@ const BUSY_MS: i64 = 1_000;
 const WATCH_LIMIT: Duration = Duration::from_secs(8);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// How long one poll may read `__consumer_offsets`. If that is not enough, the topic counts as unreadable.
 const READ_LIMIT: Duration = Duration::from_secs(3);
+/// How many of the last records are read in each partition of `__consumer_offsets`.
 const TAIL_RECORDS: i64 = 20_000;
+/// How many commit times are kept for each partition.
 const KEPT_COMMITS: usize = 5;
 
 /// What points to a running standalone consumer.
@@ -91,13 +94,18 @@ impl History {
         commits.any(|commit| commit.leader_epoch.is_some())
     }
 
-    /// By when a running consumer would have committed again. `None` if nothing suggests one.
+    /// By when a running consumer would have committed again. `None` if nothing suggests one. `started_ms` is when the
+    /// watch began, and `has_log` says whether `__consumer_offsets` can be read.
     fn due_ms(&self, until: Until, started_ms: i64, has_log: bool) -> Option<i64> {
-        // The broker's clock may be ahead of this one.
+        // The time of the last commit is capped at `started_ms`, because the broker's clock may be ahead of this one.
         let logged_ms = self.latest_ms().last().map(|last| started_ms.min(*last));
+
+        // Without the log, the last commit of a group that never had members may have been just before the watch.
         let unknown_ms = (!has_log && self.never_had_members).then_some(started_ms);
         let last_ms = self.noticed_ms.or(logged_ms).or(unknown_ms)?;
 
+        // The wait is a whole auto-commit interval if the user has asked to wait, or if a consumer rather than a tool
+        // has committed. It is short after rapid commits. Regular commits can extend it to 1.25 times their interval.
         let by_default = if until != Until::Evident || self.has_leader_epoch() {
             Some(AUTO_COMMIT_MS)
         } else if gaps_ms(self.latest_ms()).last().is_some_and(|gap| *gap < BUSY_MS) {
@@ -151,6 +159,9 @@ pub async fn watch(admin: &Admin, groups: &[&GroupDescription], until: Until) ->
         for (group, history) in std::mem::take(&mut watcher.groups) {
             let due_ms = history.due_ms(until, started_ms, has_log).unwrap_or(now_ms);
             let due_in = Duration::from_millis((due_ms - now_ms).max(0).unsigned_abs());
+
+            // With `Until::Evident`, the watch ends at once if a commit was noticed, or if the next one is due only
+            // after the deadline.
             let is_evident = until == Until::Evident && (history.noticed_ms.is_some() || due_in > time_left);
 
             // A group is dropped once no commit is due, and is watched further while there is time. Otherwise it is
@@ -258,6 +269,7 @@ impl<'a> Watcher<'a> {
             match entry.event {
                 GroupEvent::Commit { time_ms, .. } => {
                     history.add(TopicPartition::new(entry.topic.as_str(), entry.partition), time_ms);
+                    // The first poll reads old commits, which are no evidence of a running consumer.
                     history.noticed_ms = self.has_polled.then_some(now_ms);
                 }
                 // The commits so far were those of members.

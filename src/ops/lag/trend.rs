@@ -19,11 +19,14 @@ pub(super) fn stays_behind(commits: &[Commit], allowed_lag: i64, was_warned: boo
         return false;
     }
 
+    // After a warning, half the lag still counts as far behind, and the lag must fall twice as much to count as
+    // falling.
     let margin = if was_warned { 2 } else { 1 };
     let consumed = offsets[offsets.len() - 1] - offsets[0];
     let is_far_behind = lags.iter().all(|lag| *lag > allowed_lag && *lag > consumed / margin);
 
-    // The number of records that arrive at random varies by about its square root.
+    // The number of records that arrive at random varies by about its square root, so a fall of up to twice that is
+    // noise. A lag that has fallen at every commit counts as falling, however little.
     let noise = 2 * margin * consumed.isqrt();
     let fall = lags[0] - lags[lags.len() - 1];
     let is_falling = fall > noise || lags.is_sorted_by(|earlier, later| earlier > later);

@@ -93,15 +93,19 @@ impl Rules {
         let is_rewound =
             rewind.is_some_and(|at| commits[at + 1..].iter().all(|later| later.offset < commits[at].offset));
 
+        // The first rule that matches decides. A consumer has stopped if it has been silent for longer than its known
+        // commits span, although even the lowest recent end offset was ahead of it.
         if silence_ms > window_ms && least_end > last.offset {
             Verdict::Stop
         } else if is_rewound {
             Verdict::Rewind
         } else if lags().any(|lag| lag <= self.allowed_lag) {
+            // The consumer had caught up at some commit in the window.
             Verdict::Ok
         } else if commits.iter().all(|commit| commit.offset == first.offset) {
             Verdict::Stall
         } else if lags().is_sorted() {
+            // The consumer advances, but its lag has not fallen once.
             Verdict::Warn
         } else {
             Verdict::Ok

@@ -13,7 +13,8 @@ use kt_formats::wire::ErrorCode;
 
 use crate::identity;
 
-/// A name to probe with. Only a permission on all topics, or on all groups, covers it.
+/// A name that no real topic or group is likely to have. Only a permission on all topics, or on all groups, covers it.
+/// So a request for it shows whether the user has such a permission.
 pub(crate) const UNLIKELY_NAME: &str = "-.asked.by.kt.-";
 
 /// What ACLs hide from the user. The default is that nothing is hidden.
@@ -52,6 +53,7 @@ impl Visibility {
             Err(e) => return Truth::Unknown(e),
         }
 
+        // The user lacks Describe on the cluster, so this probes for Describe on all groups.
         let (_, offsets) = admin
             .list_group_offsets(&[(UNLIKELY_NAME.to_owned(), None)], false)
             .await
@@ -124,6 +126,7 @@ pub(crate) async fn sees_topics_on(admin: &Admin, brokers: &[i32], matters: impl
     let mut names = BTreeSet::new();
     for (_, dirs) in dirs {
         let dirs = dirs.unwrap_or_default();
+        // This broker does not name its topics, so the probe for a permission on all topics stands in for them.
         if dirs.is_empty() {
             names.insert(UNLIKELY_NAME.to_owned());
         }

@@ -1,4 +1,7 @@
 //! The changes that add and remove ACLs, and helpers that list the ACLs of a cluster.
+//!
+//! `Present` is a change's current state in the cluster, `Done` is the response to it, and `Each` has one result per
+//! change. From `MANY` ACLs or patterns on, one listing of all ACLs replaces the individual requests.
 
 use std::collections::BTreeSet;
 
@@ -197,6 +200,7 @@ impl Change for AddAcls {
         for request in split_into_requests(changes, |change| change.entries.len()) {
             let acls: Vec<AclBinding> = request.iter().flat_map(Self::bindings).collect();
             let mut response = admin.create_acls(&acls).await.map(Vec::into_iter);
+            // The response has one item per ACL, in order, so each change takes as many items as it has entries.
             done.extend(request.iter().map(|change| match &mut response {
                 Ok(items) => Ok(items.take(change.entries.len()).collect()),
                 Err(e) => Err(e.clone()),
@@ -278,6 +282,7 @@ impl Change for RemoveAcls {
         };
 
         let mut removed_before = present.clone();
+        // The two `flatten`s yield the removed ACLs of every filter.
         for (acl, _) in filters.iter().flatten().flatten() {
             removed_before.remove(acl);
         }

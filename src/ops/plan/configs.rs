@@ -115,14 +115,15 @@ impl AlterConfigs {
         self.ops.iter().map(found).collect()
     }
 
-    /// Returns the edits whose values are not in effect. An inherited value counts too, because some clusters report a
-    /// value that equals the default as not set.
+    /// Returns the edits whose requested values are not in effect, with the effective value as `before`. A value is
+    /// also in effect if it is inherited, because some clusters report a value that equals the default as not set.
     pub(super) fn unmet(&self, present: &Vec<Found>) -> Vec<Edit> {
         let mut unmet = Vec::new();
 
         for (edit, found) in self.edits(Some(present)).into_iter().zip(present) {
             let in_effect = State::of(found.setting.value());
-            if !edit.before.may_equal(&edit.after) && !in_effect.equals(&edit.after) {
+            let is_set_as_requested = edit.before.may_equal(&edit.after);
+            if !is_set_as_requested && !in_effect.equals(&edit.after) {
                 unmet.push(Edit {
                     before: in_effect,
                     ..edit

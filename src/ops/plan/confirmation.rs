@@ -85,6 +85,7 @@ impl Mismatch {
 /// `kt apply` and `kt undo` continue.
 pub(super) fn tolerate_dropped_configs(confirmations: &mut Confirmations) {
     for confirmation in confirmations.iter_mut().flatten() {
+        // Collecting into an `Option` gives the keys only if every edit is a dropped config.
         if let Confirmation::DoesNotHold(Mismatch(edits)) = confirmation
             && let Some(keys) = edits.iter().map(dropped_config).collect()
         {
@@ -136,8 +137,9 @@ impl ConfirmationLog {
                 self.unreported.insert(first.thing.clone(), confirmation);
             }
 
-            // Without the present, a change has one summary edit for a whole ACL filter or group. The caller may look
-            // up that edit's resource instead of the individual ACLs or offsets.
+            // If its old state was not read, a change has one summary edit for a whole ACL filter or group, and
+            // `edits(None)` returns that. The caller may look up its resource instead of the individual ACLs or
+            // offsets.
             edits.extend(plan.changes[index].edits(None));
             self.holds.extend(edits.into_iter().map(|edit| (edit.thing, holds)));
         }

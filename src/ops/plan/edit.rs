@@ -302,6 +302,8 @@ impl Edit {
             // Kafka rejects a decrease, so nothing is lost. An increase can never be reverted.
             Resource::Partitions { .. } if number(&self.before) > number(&self.after) => None,
             Resource::Partitions { .. } => Some(format!("the smaller number of partitions of {owner}")),
+            // A connector's secrets are replaced with `HIDDEN` before they are stored. If that text is in the name or
+            // in the old state of the resource, the original is gone.
             thing @ Resource::Connector { part, .. } if format!("{thing} {}", self.before).contains(HIDDEN) => {
                 Some(match part {
                     ConnectorPart::Whole => format!("{thing}, whose config has secrets"),
@@ -330,7 +332,9 @@ impl Edit {
                 ..,
             ) => Some(format!("{thing} as it was before the restart")),
             (_, State::Unknown, _) | (.., State::Unknown) => Some(format!("{thing}, which could not be read")),
+            // The topic exists before and after, as when it was deleted and then created again.
             (Resource::Topic { .. }, State::Is(_), State::Is(_)) => Some(format!("the earlier {thing}")),
+            // The offsets of a share group can be deleted only for a whole topic, not for one partition.
             (
                 Resource::Offset {
                     group_kind: Kind::Share,

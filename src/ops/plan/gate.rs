@@ -290,6 +290,7 @@ impl Gate {
     pub(super) async fn pass<C: Change>(&self, admin: &Admin, plan: &Plan<C>) -> Each<C::Done> {
         let reader = admin.with_timeout(admin.timeout().min(READ_LIMIT));
 
+        // "The present" is the current state of the plan's resources. A dry run prints it, and the journal stores it.
         let needs_present = !matches!(self.mode, Mode::WithoutJournal | Mode::Script);
         let plan = if needs_present && plan.present.is_empty() {
             let client = if self.is_dry_run() { admin } else { &reader };
@@ -353,6 +354,8 @@ impl Gate {
 
         let mut outcomes = plan.outcomes(&responses);
         outcomes.retain(|outcome| outcome.edit.is_change());
+
+        // An error that may only be the rejection of a retry is no proof of failure, so the journal keeps that edit.
         let is_refused: Vec<bool> = outcomes
             .iter()
             .map(|outcome| outcome.is_refused() && !(has_lost_response && may_be_rejected_retry(outcome)))
@@ -365,6 +368,7 @@ impl Gate {
     /// Reads the changes back, and keeps the confirmations for the command's output.
     async fn confirm<C: Change>(&self, admin: &Admin, plan: &Plan<C>, mut done: Each<C::Done>) -> Each<C::Done> {
         let mut confirmations = propagation::confirm(admin, plan, &done).await;
+        // In a declared plan, such as those of `kt apply` and `kt undo`, only the resulting state matters.
         if plan.is_declared {
             confirmation::tolerate_dropped_configs(&mut confirmations);
         }

@@ -13,7 +13,7 @@ use super::Change;
 use super::configs::{AlterConfigs, Setting};
 use super::creation::create;
 
-/// The topics that each config was removed from.
+/// For each config key, the topics from whose changes it was removed.
 pub(crate) type TopicsByConfig = BTreeMap<String, BTreeSet<String>>;
 
 #[derive(Debug, Default)]
@@ -32,6 +32,8 @@ pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterCo
 
     for (change, present) in changes.iter().zip(AlterConfigs::read(admin, changes).await) {
         for (op, found) in change.ops.iter().zip(present.unwrap_or_default()) {
+            // A config may be dropped if it is to be set, but the cluster shows not even a default for it. It may be
+            // fixed if it is to be deleted, and is set on the topic.
             let (probes, value) = match (op.op, &op.value, &found.setting) {
                 (OpType::Set, Some(value), Setting::Inherited(None)) if is_always_described(&op.name) => {
                     (&mut may_be_dropped, value)
@@ -45,8 +47,8 @@ pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterCo
         }
     }
 
-    // Kafka would describe these configs even if they are not set. A cluster that does not, but accepts them, drops
-    // them.
+    // Kafka describes these configs even if they are not set. So if a cluster does not describe one but accepts the
+    // probe, it must be dropping the config.
     for (key, probes) in may_be_dropped {
         let topics = topics_where(admin, probes, Result::is_ok).await;
         managed.dropped.insert(key, topics);

@@ -23,9 +23,10 @@
 //! Applying a plan takes these steps, each in its own module. Read `edit` first, and then these in order:
 //!
 //! 1. `stale`: a plan that has read the present is refused if the cluster id, a topic id or an old value has changed.
-//! 2. `gate`: a dry run ends here. Otherwise the gate writes the edits to the journal before they are sent.
-//! 3. `losses` and `review`: before that write, the gate reports the records that would be deleted as a side effect.
-//! 4. `propagation` and `confirmation`: after it is sent, each change is read back until the brokers show it.
+//! 2. `gate`: a dry run ends here.
+//! 3. `losses` and `review`: the gate reports the records that would be deleted as a side effect.
+//! 4. `gate` again: it writes the edits to the journal, and then sends the changes.
+//! 5. `propagation` and `confirmation`: each change is read back until the brokers show it.
 //!
 //! [`undo`] turns edits back into plans. Most other modules, such as [`topics`], [`configs`] and [`acls`], implement
 //! [`Change`] for one kind of resource.
@@ -112,7 +113,8 @@ pub trait Change: Clone + Debug + Send + Sync {
         Self::rehearse(admin, changes, present)
     }
 
-    /// The name that releases had for [`Change::dry_run`]. Implement one of the two.
+    /// The name that releases had for [`Change::dry_run`]. Each of the two calls the other by default, so an
+    /// implementation must provide one.
     fn rehearse(
         admin: &Admin,
         changes: &[Self],

@@ -66,7 +66,9 @@ async fn forbidden_topics(admin: &Admin, edits: &[Edit]) -> BTreeSet<String> {
     forbidden
 }
 
-/// `All` on the cluster allows deleting any topic, but does not show among a topic's permissions.
+/// Whether the user may have `All` on the cluster. That allows deleting any topic, but does not show among a topic's
+/// permissions. Brokers do not report `All` itself, so `Alter`, which it implies, is taken as a sign of it. The result
+/// is also true if the cluster cannot be described.
 async fn may_have_all_on_cluster(admin: &Admin) -> bool {
     let options = DescribeClusterOptions {
         include_authorized_operations: true,

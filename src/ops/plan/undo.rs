@@ -189,6 +189,7 @@ pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
             return true;
         };
 
+        // The edit is reverted in the topic's old definition, and is kept only if it deletes all of its records.
         rewind(&mut topic_edit.before, edit);
         topic_edit.before != State::Absent && matches!(edit.thing, Resource::Records { partition: None, .. })
     });
@@ -236,6 +237,7 @@ fn conflict(edit: &Edit, now: &State) -> Option<String> {
     match (thing, now) {
         (_, State::Unknown) => Some(format!("{thing} cannot be read, or is gone")),
         (Resource::Topic { .. }, State::Is(_)) if *after == State::Absent => Some(format!("{thing} was created again")),
+        // The definitions of topics are not compared. `topics_with_records` protects a topic that the undo deletes.
         (Resource::Topic { .. }, _) => None,
         _ if now.may_equal(after) || now.equals(&edit.before) => None,
         _ => Some(format!("{thing} was {after} after the change, but is {now} now")),

@@ -24,14 +24,18 @@ impl Schedule {
         };
 
         let period_ms = last.start_ms - second.start_ms;
+        // Both the previous period and the next start may be off by a quarter of the period.
         let is_regular = (second.start_ms - first.start_ms - period_ms).abs() <= period_ms / 4;
         let is_late = now_ms - last.start_ms > period_ms * 5 / 4;
 
-        // A service that is restarted every night also starts at regular times, but runs in between.
+        // A job's runs take less than half of the period. A service that is restarted every night also starts at
+        // regular times, but keeps running in between.
         let usual_length_ms = first.length_ms(now_ms).max(second.length_ms(now_ms));
         let is_brief = usual_length_ms < period_ms / 2 && last.length_ms(now_ms) <= 2 * usual_length_ms;
 
-        // A crash loop is as regular, but leaves the records that were there when it started.
+        // A crash loop is as regular as a job, but does not catch up. So in each partition, the oldest unread record
+        // must have been written (at `now_ms - age_ms`) since the last complete run started. Topics that the group no
+        // longer reads (leftovers) do not count, nor do partitions whose record age was not looked up.
         let completed = if last.end_ms.is_some() { last } else { second };
         let has_caught_up = partitions
             .iter()
@@ -55,6 +59,8 @@ impl Run {
     }
 }
 
+/// Splits a group's rebalances into runs. For example, the member counts 1, 2, 0, 1 are one complete run and one that
+/// has not ended yet.
 fn runs(generations: &[Generation]) -> Vec<Run> {
     let until_empty = generations.split_inclusive(|generation| generation.members == 0);
 

@@ -26,14 +26,16 @@ pub(super) enum TooEarly {
 pub(super) fn is_offered(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
     let observation = &evidence.observation;
 
-    // A consumer that has only just joined may not have had the time to commit.
+    // If the group had members for only a part of the observation, they may not have had the time to commit.
     let is_intermittent = observation.membership.has_had_members && observation.membership.has_been_empty;
     let can_be_reset = evidence.group.kind() != Some("share");
 
     can_be_reset && !is_intermittent && observation.other_causes.is_empty() && too_early(evidence, progress).is_none()
 }
 
+/// Why the consumer of this partition may still be healthy. `None` if it has stood still for long enough.
 pub(super) fn too_early(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<TooEarly> {
+    // The user has chosen the duration of the observation with `--for`, and so expects a commit within it.
     if evidence.observation.exceeds_commit_interval {
         return None;
     }
@@ -50,6 +52,8 @@ pub(super) fn too_early(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Opt
         return Some(TooEarly::RecoveredBefore { length_ms });
     }
 
+    // `attended_ms` is how long the offset has stood still while a consumer was running. If too few commits are known
+    // to tell how long a normal pause is, it must exceed two of the longest commit intervals that count as normal.
     let attended_ms = progress.attended_ms();
     if progress.allowed_pause_ms().is_none() && attended_ms <= 2 * LONGEST_INTERVAL_MS {
         return Some(TooEarly::UnknownInterval);

@@ -1,5 +1,9 @@
-//! Finds the consumers that Burrow's rules would call stuck too early: those that have just started, and those that
-//! often stand still for a while.
+//! Finds the consumers that look stuck, but may be healthy: those that have just started, and those that often stand
+//! still for a while.
+//!
+//! The lag rules, which are those of the monitor Burrow, have two verdicts for a stuck consumer. `Stall` means that it
+//! keeps committing the same offset, and `Stop` that it no longer commits. This module compares them with the group's
+//! generations: the time and the number of members of each recent rebalance, oldest first.
 
 use super::progress::{MAX_POLL_INTERVAL_MS, MISSED_COMMITS};
 use super::rebalances::{RESTART_MS, do_members_leave_early, latest_poll_interval_ms};
@@ -7,6 +11,9 @@ use crate::lag::{Group, PartitionLag, Verdict};
 
 /// Twice the time for which a share consumer may hold a record by default.
 const SHARE_DELAY_MS: i64 = 60_000;
+
+/// The longest wait for a commit of a new consumer, even if its `max.poll.interval.ms` is above Kafka's default.
+const MAX_COMMIT_WAIT_MS: i64 = MAX_POLL_INTERVAL_MS;
 
 /// When the present members joined a group that was empty, if the history goes back that far.
 pub(super) fn started_ms(group: &Group) -> Option<i64> {
@@ -23,22 +30,29 @@ pub(super) fn max_poll_interval_ms(group: &Group) -> i64 {
 
 /// Whether a partition seems stuck, but its history is not enough to be sure.
 pub fn is_undecided(group: &Group, row: &PartitionLag, now_ms: i64) -> bool {
-    // A share group writes no commits, so its progress shows only from the second sample on.
+    // A share group writes no commits, so `row.commits` has one sample for each poll, and it takes two to see progress.
+    // Until then, an old unread record is only a suspicion. An unknown age (`None`) is not even that.
     if group.kind() == Some("share") {
         return row.member.is_some() && row.commits.len() < 2 && row.lag_ms > Some(SHARE_DELAY_MS);
     }
 
-    // When a long transaction has just committed, its records are old, but their consumer has had no time for them.
+    // A standstill proves nothing if the group has recently recovered from one of a similar length. For example, the
+    // consumer of long transactions stands still until each of them commits, and then finds old records.
     let has_recovered_before = group.findings.earlier_standstills_ms.contains_key(&row.partition);
 
     match row.verdict {
         Verdict::Stall => has_recovered_before,
-        Verdict::Stop if row.member.is_some() => has_recovered_before || next_commit_due_ms(group, row) > Some(now_ms),
+        Verdict::Stop if row.member.is_some() => {
+            // This is false without a due time, because `None` is less than any `Some`.
+            let is_still_starting = next_commit_due_ms(group, row) > Some(now_ms);
+            has_recovered_before || is_still_starting
+        }
         _ => false,
     }
 }
 
-/// Whether members keep leaving before the first commit. They may also have nothing to read.
+/// Whether members keep joining and leaving without ever committing. That suggests a crash at the start, but they may
+/// also have nothing to read.
 pub fn may_crash_at_start(group: &Group, now_ms: i64) -> bool {
     let last = group.findings.generations.last();
     let is_recent = last.is_some_and(|last| now_ms - last.time_ms < RESTART_MS);
@@ -54,18 +68,20 @@ fn next_commit_due_ms(group: &Group, row: &PartitionLag) -> Option<i64> {
         .filter(|generation| generation.members > 0)
         .map(|generation| generation.time_ms);
 
-    // After a restart, the backlog fills the first batch, which then takes longer than the earlier ones did.
+    // The present members have not committed yet. If the group has had members before, this is a restart. The backlog
+    // then makes the first batch unusually slow, so its commit may take a whole poll interval.
     if let Some(started_ms) = started_ms(group)
         && last_commit_ms < started_ms
     {
         let is_restart = joins_ms.any(|time_ms| time_ms < started_ms);
-        return is_restart.then(|| started_ms + max_poll_interval_ms(group).min(MAX_POLL_INTERVAL_MS));
+        return is_restart.then(|| started_ms + max_poll_interval_ms(group).min(MAX_COMMIT_WAIT_MS));
     }
 
-    // Until there are more commits, the time from the join to the first one stands for the commit interval.
+    // One or two commits do not show the commit interval, so the time from the join to the first commit stands in for
+    // it. A consumer with more commits no longer counts as new.
     let ([first] | [first, _]) = &row.commits[..] else {
         return None;
     };
     let interval_ms = first.time_ms - joins_ms.rfind(|time_ms| *time_ms <= first.time_ms)?;
-    Some(last_commit_ms + (MISSED_COMMITS * interval_ms).min(MAX_POLL_INTERVAL_MS))
+    Some(last_commit_ms + (MISSED_COMMITS * interval_ms).min(MAX_COMMIT_WAIT_MS))
 }

@@ -3,6 +3,9 @@
 //!
 //! A report comes with Burrow's verdicts, which see one partition at a time. The rules here also see the rest of the
 //! group, so they can excuse a stall, or find one that Burrow's rules miss.
+//!
+//! A partition "stands still" if its verdict is `Stall` (the same offset is committed again and again) or `Stop`
+//! (commits have ended). `Evidence` describes a whole group, and `Progress` one of its partitions.
 
 use super::progress::MISSED_COMMITS;
 use super::{Cause, Evidence, Progress, partition};
@@ -73,6 +76,8 @@ fn revise(
     let group = evidence.group;
     let row = progress.row;
 
+    // A job that runs on a schedule has no members between its runs, so it only looks abandoned. That excuse does not
+    // apply if the user has limited the age of its unread records.
     let is_between_runs = evidence.schedule.is_some() && policy.max_lag_ms.of(&group.name).is_none();
     match group.findings.causes.get(&row.partition) {
         Some(lag::Cause::Abandoned) if is_between_runs => return Some(Revision::OK),
@@ -83,6 +88,7 @@ fn revise(
 
     if matches!(row.verdict, Verdict::Stall | Verdict::Stop) {
         let revision = excuse(evidence, progress, may_miss_commits)?;
+        // The standstill is excused, but the user's limit on the age cannot be checked without an age.
         if row.lag_ms.is_none() && policy.max_lag_ms.of(&group.name).is_some() {
             return Some(Revision {
                 verdict: Verdict::Unknown,
@@ -92,6 +98,9 @@ fn revise(
         return Some(revision);
     }
 
+    // Burrow's rules have seen no standstill. The verdict becomes `Stall` if the rules here find one, unless the user
+    // allows this much lag, in records or in time. `None` is less than any `Some`, so an unknown lag is allowed, and an
+    // unset `allowed_lag_ms` allows nothing.
     let is_allowed = row.lag <= policy.allowed_lag.of(&group.name).or(Some(0))
         || (row.lag_ms.is_some() && row.lag_ms <= policy.allowed_lag_ms.of(&group.name));
     let is_stuck = matches!(partition::cause(evidence, progress), Some(Cause::StuckRecord { .. }));
@@ -107,7 +116,8 @@ fn excuse(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_commits: bo
     let is_running = evidence.is_consumed(progress) || evidence.schedule.is_some();
     let is_stuck = partition::cause(evidence, progress).is_some_and(|cause| cause.is_problem());
 
-    // In two samples, a few new records in another partition look like a backlog.
+    // Two samples cannot show that the consumer is busy with a backlog in another partition, because a few new records
+    // look the same. So with samples, the verdict is never better than a warning.
     if is_running && !is_stuck && may_miss_commits {
         return Some(Revision {
             verdict: Verdict::Warn,
@@ -116,6 +126,7 @@ fn excuse(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_commits: bo
     }
 
     if is_running && !is_stuck {
+        // The consumer is busy with a backlog in another partition, pauses no longer than usual, or is a scheduled job.
         let is_expected = evidence.waits_its_turn(progress) || progress.is_usual_pause() || evidence.schedule.is_some();
 
         return Some(if is_expected {
@@ -128,6 +139,7 @@ fn excuse(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_commits: bo
         });
     }
 
+    // The consumer seems stuck or absent, but it may just commit less often than it was sampled.
     if may_miss_commits && (is_running || evidence.may_have_standalone_consumers()) {
         // If even the oldest unread record is young, the group had caught up a few commits ago.
         let is_recent = progress

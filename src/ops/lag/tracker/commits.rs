@@ -1,5 +1,7 @@
 //! Fills the commit windows. The commits come from `__consumer_offsets` (the log) if it can be read. Otherwise each
 //! round adds the current committed offset as a sample.
+//!
+//! A window holds the recent commits of one group in one partition. A row is that partition's entry in the report.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -77,10 +79,10 @@ impl Tracker {
 
     /// Whether the group's commits are to be read from the log.
     fn needs_log(&self, group: &Group, report: &Report) -> bool {
-        // Before the ends are known, every partition may be behind.
+        // A row may be behind if the end is above both its offset and the log start, or if the end is not known yet.
         let may_be_behind = |row: &PartitionLag| {
-            let log = report.partition(&row.partition);
-            log.is_none_or(|log| log.end.is_none() || log.end > log.start.max(Some(row.offset)))
+            let bounds = report.partition(&row.partition);
+            bounds.is_none_or(|bounds| bounds.end.is_none() || bounds.end > bounds.start.max(Some(row.offset)))
         };
 
         // Consumers that crash before their first commit leave nothing but their rebalances.
@@ -219,6 +221,7 @@ impl Tracker {
     /// Without the log, a partition with a member is assumed to commit in every round, even if its offset is unchanged.
     pub(super) fn sample(&mut self, group: &mut Group, report: &Report) -> bool {
         let is_in_log = self.needs_log(group, report) && !self.lacks_commits(group, report);
+        // The time since which the log has supplied all commits of the group. `None` if it has not.
         let mut known_since_ms = None;
         group.findings.has_unread_commits = false;
         if is_in_log
@@ -237,7 +240,8 @@ impl Tracker {
             };
             window.end_of_log(&self.options.rules);
 
-            // The start offset of a share group waits for its slowest record, so progress is derived from the lag.
+            // The start offset of a share group waits for its slowest record, so its progress is derived from the lag,
+            // and never goes back. At this point only share groups have a `row.lag`, so other groups keep their offset.
             let end = report.partition(&row.partition).and_then(|partition| partition.end);
             let progress = end.zip(row.lag).map(|(end, lag)| end - lag);
             let last = window.commits.last().map(|last| last.offset);
@@ -247,6 +251,7 @@ impl Tracker {
             match known_since_ms {
                 // The log has no commit for this partition, so the last one is older than the part that was read.
                 Some(since_ms) if window.commits.is_empty() => window.add(offset, since_ms, &self.options.rules),
+                // The log has not supplied the group's commits, so this round's offset is a sample.
                 None if has_moved || (row.member.is_some() && !window.is_forgotten) => {
                     window.add(offset, report.time_ms, &self.options.rules);
                 }

@@ -3,6 +3,9 @@
 //!
 //! The submodules are the later steps of a round: `commits` fills the commit windows, `verdicts` gathers the remaining
 //! evidence and calls the judge, and `unread` searches for the oldest unread records on its behalf.
+//!
+//! A row is one partition of one group in the report, and its window holds its recent commits. "The log" is
+//! `__consumer_offsets`.
 
 mod commits;
 mod unread;
@@ -197,7 +200,7 @@ impl Tracker {
         } = self.read_history(&mut report).await;
         self.judge(&mut groups, &earlier_ends, &report).await;
 
-        // An unclaimed partition is worth a row only if it may have records.
+        // A partition with neither a commit nor a member is worth a row only if it may have records.
         for group in groups.iter_mut().filter(|group| !group.is_share()) {
             group
                 .partitions
@@ -358,7 +361,8 @@ impl Tracker {
         }
     }
 
-    /// Whether a group belongs in the report. For a group without partitions, this also sets the cause.
+    /// Whether a group belongs in the report. A group without rows is left out if they were removed by `forget`, or if
+    /// a topic filter is set and the user has not named the group. For a group without rows, this also sets the cause.
     fn belongs_in_report(&self, group: &mut Group, report: &Report) -> bool {
         if !group.partitions.is_empty() || group.state.is_none() {
             return true;
@@ -368,7 +372,7 @@ impl Tracker {
             .windows
             .values()
             .any(|window| window.is_forgotten);
-        let reads_others = self.policy.topics.is_some() && self.options.groups.is_none();
+        let is_filtered_out = self.policy.topics.is_some() && self.options.groups.is_none();
         if report.visibility.lacks_topics {
             group.findings.of_group = Some(Cause::MayBeHidden);
         } else if self.options.groups.is_some() {
@@ -382,6 +386,6 @@ impl Tracker {
                 group.findings.of_group = Some(Cause::NeverCommitted);
             }
         }
-        !is_forgotten && !reads_others
+        !is_forgotten && !is_filtered_out
     }
 }

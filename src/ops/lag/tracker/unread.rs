@@ -26,6 +26,8 @@ type SearchStart = (TopicPartition, i64);
 /// The results of searches. A value is `None` if the records cannot be read. A search that timed out has no entry.
 type Found = HashMap<SearchStart, Option<Unread>>;
 
+/// The search for one group's next record in one partition. It may begin after `committed`, if the offsets in between
+/// were deleted, or an earlier search has found no record there.
 pub(super) struct Search {
     group: String,
     committed: i64,
@@ -54,8 +56,8 @@ impl Tracker {
         window.is_some_and(|window| window.has_search_timed_out)
     }
 
-    /// Whether the next record is unknown in a partition in which the group lags and does not advance. Without a member
-    /// on the partition, only a timeout counts, and a refused fetch does not.
+    /// Whether the group lags and does not advance in some partition, and the search has not found out what it would
+    /// read next there. In a partition without a member, only a search that timed out counts, not one that was refused.
     pub(super) fn has_failed_search(&self, group: &Group, report: &Report) -> bool {
         let is_advancing = |row: &PartitionLag| {
             let mut steps = row.commits.windows(2).filter(|pair| pair[0].offset < pair[1].offset);
@@ -67,6 +69,7 @@ impl Tracker {
             .iter()
             .filter(|row| !group.findings.skipped_ages.contains(&row.partition))
             .filter(|row| row.member.is_some() || self.has_search_timed_out(&group.name, row))
+            // The lag includes deleted offsets, so only a lag above those leaves a record to search for.
             .filter(|row| row.lag > group.lost_in(row) && !is_advancing(row))
             .any(|row| self.unread(&group.name, row, report).is_none())
     }
@@ -108,7 +111,8 @@ pub(super) async fn run(admin: &Admin, searches: &[Search], required: usize, lim
         tokio::join!(fetch(admin, required, deadline), fetch(admin, first, deadline));
     found.extend(of_first);
 
-    // Groups at the same offset share a fetch.
+    // The first searches give the average bytes per fetch, and so the number of fetches that fit the budget. Groups at
+    // the same offset share a fetch, so a search whose place is already in the set (`insert` returns false) is free.
     let mut places: HashSet<&SearchStart> = first.iter().map(|search| &search.place).collect();
     let max_places = (BUDGET_BYTES * places.len() / first_bytes.max(1)).max(places.len());
     let more = others

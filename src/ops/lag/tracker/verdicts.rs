@@ -1,5 +1,9 @@
 //! Gathers the evidence that a verdict needs besides the commits, and passes it to the [`Judge`]: the end offset at the
 //! time of each commit, and the oldest unread record.
+//!
+//! A row is one partition of one group, and its window holds its recent commits. Verdicts are ordered: `Ok` and `Warn`
+//! are below `Err`, and `Stop`, `Stall` and `Rewind` are above it. An unknown lag is `None`, which is less than any
+//! `Some`.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -16,10 +20,12 @@ use crate::lag::history::Unread;
 use crate::lag::judge::{Evidence, Judge};
 use crate::lag::{Cause, Group, PartitionLag, Report, Verdict};
 
-/// How far back Burrow's end offsets reach. A consumer that was at the end then is idle, not stopped.
+/// A consumer that was at the end of its partition this long ago is idle, not stopped. Burrow, whose rules the judge
+/// applies, keeps end offsets for as long.
 const RECENT_MS: i64 = 100_000;
 /// How many records a monitor reads in a round only for their age.
 const MAX_READS: usize = 1000;
+/// The most ListOffsets requests for earlier end offsets that are in flight at once.
 const MAX_IN_FLIGHT: usize = 2000;
 
 /// The end offset of a partition at an earlier time in milliseconds. `None` if no record has arrived since.
@@ -29,7 +35,9 @@ pub(super) type EarlierEnds = HashMap<(TopicPartition, i64), Option<i64>>;
 struct RowRef {
     group: usize,
     partition: usize,
+    /// The lag that the broker reports for a share group.
     reported_lag: Option<i64>,
+    /// The lowest of the partition's recent end offsets.
     least_end: Option<i64>,
 }
 
@@ -110,8 +118,9 @@ impl Tracker {
     pub(super) fn unread(&self, group: &str, row: &PartitionLag, report: &Report) -> Option<Unread> {
         let start = report.partition(&row.partition)?.start?;
         let unread = self.groups.get(group)?.windows.get(&row.partition)?.unread?;
-        let is_left = unread.next >= start || !unread.is_record;
-        ((unread.from..=unread.next).contains(&row.offset.max(0)) && is_left).then_some(unread)
+        let is_not_deleted = unread.next >= start || !unread.is_record;
+        let covers_offset = (unread.from..=unread.next).contains(&row.offset.max(0));
+        (covers_offset && is_not_deleted).then_some(unread)
     }
 
     fn judge_row(&self, row: &RowRef, group: &mut Group, judge: &Judge, report: &Report) {
@@ -354,6 +363,9 @@ impl Tracker {
         report: &Report,
         may_have_transactions: bool,
     ) -> Option<Urgency> {
+        // A search is only for a row that has no commit yet, or more lag than its deleted offsets. It is not needed if
+        // the record is known, or if a healthy row has an estimated age. A lag of 1 is searched anyway, because it may
+        // be just a transaction marker.
         let is_new = group.findings.causes.get(&row.partition) == Some(&Cause::NeverCommitted);
         let is_found = self
             .unread(&group.name, row, report)
@@ -380,9 +392,9 @@ impl Tracker {
     }
 }
 
-/// Whether a member is stuck in one partition depends on the age of the backlog that it works on in another. So the
-/// largest backlog of each member that stands still somewhere is read, whatever the budget. `candidates` is sorted by
-/// lag.
+/// Whether a member is stuck in one partition depends on the age of the backlog that it works on in another. So for
+/// each member that stands still somewhere, the search in one partition in which it advances becomes required. That is
+/// the first such partition in `candidates`, which is sorted by urgency, and then by descending lag.
 fn require_backlog_ages(group: &Group, candidates: &mut [(Urgency, &RowRef)]) {
     let standing = group.partitions.iter().filter(|row| row.verdict > Verdict::Err);
     let mut members: BTreeSet<usize> = standing.filter_map(|row| row.member).collect();

@@ -118,6 +118,7 @@ impl Threat {
 
         (0..).zip(partitions).any(|(number, partition)| {
             let row = rows.binary_search_by_key(&number, |row| row.partition.partition);
+            // A group without a row for this partition counts as having read none of it.
             let committed = row.map_or(0, |index| rows[index].offset);
             self.offsets(number, partition)
                 .is_some_and(|offsets| offsets.start.max(committed) < offsets.end)
@@ -173,6 +174,7 @@ impl Threat {
 pub(super) fn may_destroy_indirectly(edit: &Edit) -> bool {
     match Risk::of(edit) {
         Risk::Cleanup(_) | Risk::MorePartitions(_) => true,
+        // Among the unknown risks, only that of an unclean leader election counts as a side effect.
         Risk::Unknown(_) => matches!(&edit.thing, Resource::Other { what, .. } if what == "leader"),
         Risk::Nothing | Risk::WholeTopic(_) | Risk::Before { .. } => false,
     }
@@ -219,6 +221,7 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
     threats.sort_by(|a, b| a.topic.cmp(&b.topic));
 
     let mut topics: BTreeSet<String> = threats.iter().map(|threat| threat.topic.clone()).collect();
+    // The empty name stands for a threat to no particular topic.
     topics.remove("");
     let report = if topics.is_empty() {
         None
@@ -231,6 +234,8 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
     }
 
     let losses = threats.into_iter().map(|threat| threat.into_loss(report.as_ref()));
+
+    // A deletion is listed even if it removes no record, so that `differences` can notice records that arrive later.
     losses
         .filter(|loss| loss.cause.is_deletion() || loss.records != Some(0))
         .collect()

@@ -2,6 +2,9 @@
 //!
 //! [`threats`] finds the topics whose cleanup becomes stricter. [`narrow`] then limits each threat to the affected
 //! offsets.
+//!
+//! A `Threat` is to all records of its topic, until its `safe_from` gives the first surviving offset of each affected
+//! partition. There, `i64::MAX` means that no record survives, and `None` that the offset is unknown.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -122,7 +125,7 @@ fn causes(settings: &Settings<'_>, gets_partitions: bool) -> Option<Vec<Cause>> 
     }
 
     if policy_after.contains("compact") {
-        // Brokers before Kafka 2.3 do not have this config, so an unknown value counts as unchanged.
+        // Brokers before Kafka 2.3 do not have `max.compaction.lag.ms`, so an unknown value counts as unchanged.
         let is_hastened = is_lowered(&MAX_COMPACTION_LAG_MS) == Some(true);
 
         if !policy_before.contains("compact")
@@ -157,6 +160,8 @@ pub(super) async fn narrow(admin: &Admin, report: &Report, threats: &mut [Threat
                 }
             }
             Cause::RetentionBytes(limit) => {
+                // It is not known which segments would remain, so all records of a partition count if it is too large,
+                // or if its size is unknown.
                 let too_large = partitions.filter(|partition| sizes.get(partition).is_none_or(|size| *size > limit));
                 threat.safe_from = Some(
                     too_large

@@ -46,6 +46,7 @@ impl<'a> Risk<'a> {
             Resource::Config { resource, key } => {
                 let key = match resource.resource_type {
                     ResourceType::Topic => KEYS.iter().find(|known| known.of_topic == key),
+                    // Only the first of a config's broker names, such as `log.retention.ms`, can be changed at runtime.
                     ResourceType::Broker => KEYS.iter().find(|known| known.of_broker[0] == key),
                     ResourceType::BrokerLogger | ResourceType::ClientMetrics | ResourceType::Group => None,
                 };
@@ -70,8 +71,10 @@ impl<'a> Risk<'a> {
         }
     }
 
+    /// Classifies a `Resource::Other` by its kind, `what`.
     fn of_other(what: &str, after: &State) -> Self {
         match what {
+            // The new leader is unknown in an unclean election, and in any election whose partitions were not read.
             "leader" if *after == State::Unknown => {
                 Self::Unknown("an unclean election drops what the new leader lacks")
             }

@@ -73,6 +73,7 @@ impl Settings<'_> {
         self.of_topic.iter().find(|entry| entry.name == key.of_topic)
     }
 
+    /// The edit of this config on a broker if `is_of_broker` is true, and otherwise on the topic.
     fn edit(&self, key: &Key, is_of_broker: bool) -> Option<&CleanupEdit<'_>> {
         self.edits
             .iter()
@@ -87,6 +88,8 @@ impl Settings<'_> {
     pub fn after(&self, key: &Key) -> Option<String> {
         let inherits = self.entry(key)?.source != ConfigSource::DynamicTopicConfig;
 
+        // An edit of the topic's own value decides. Without one, an edit of the broker's default matters only if the
+        // topic inherits that default.
         match self.edit(key, false).map(|edit| edit.after) {
             Some(value @ State::Is(_)) => Some(value.to_string()),
             Some(State::Absent) => self.inherited(key),
@@ -98,6 +101,8 @@ impl Settings<'_> {
 
     /// The default that the topic inherits from the broker once the edits are made.
     fn inherited(&self, key: &Key) -> Option<String> {
+        // If a broker's value is deleted, the next synonym in order of precedence takes effect. So the search below
+        // skips the source of the deleted value.
         let deleted_source = match self.edit(key, true).map(|edit| (edit.after, edit.resource)) {
             Some((value @ State::Is(_), _)) => return Some(value.to_string()),
             Some((State::Secret | State::Unknown, _)) => return None,

@@ -86,6 +86,7 @@ async fn first_observations<C: Change>(admin: &Admin, accepted: &Accepted<C>, br
     let mut deadline = accepted.deadline;
     let mut observations = Observations::new();
     while let Ok(Some((id, seen))) = timeout_at(deadline, in_flight.next()).await {
+        // A broker whose reads all ended in a timeout or a disconnect has not responded.
         if seen
             .iter()
             .all(|observation| matches!(observation, Observation::Unknown(Doubt::Unreadable(e)) if is_silence(e)))
@@ -151,6 +152,7 @@ async fn diagnose<C: Change>(
             continue;
         }
 
+        // A config that is not set as requested still holds if it inherits the requested value.
         *confirmation = match configs::not_in_effect(&up_to_date_broker, edits).await {
             Ok(unmet) if unmet.is_empty() => Confirmation::Holds,
             Ok(unmet) => Confirmation::DoesNotHold(Mismatch(unmet)),
@@ -159,7 +161,8 @@ async fn diagnose<C: Change>(
     }
 }
 
-/// Brokers read a topic's configs directly from ZooKeeper, and respond to a deletion only when the topic is gone.
+/// Whether a ZooKeeper cluster shows this edit without delay, so that a mismatch proves a failure. There, brokers read
+/// a topic's configs directly from ZooKeeper, and respond to a deletion only when the topic is gone.
 fn shows_at_once_with_zookeeper(edit: &Edit) -> bool {
     match edit.thing {
         Resource::Config { .. } => edit.thing.within_topic().is_some(),

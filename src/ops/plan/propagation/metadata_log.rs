@@ -55,6 +55,7 @@ async fn wait_for(admin: &Admin, broker: i32, high_watermark: i64) -> i32 {
     poll(admin, || async {
         let features = admin.once().describe_features(Some(broker)).await;
 
+        // The last committed record is at `high_watermark - 1`. A missing epoch (`None`) is less than any `Some`.
         features.is_ok_and(|features| features.finalized_epoch >= Some(high_watermark - 1))
     })
     .await;

@@ -113,6 +113,7 @@ fn is_in_metadata(edit: &Edit) -> bool {
     }
 }
 
+/// Whether an edit is confirmed by reading its resource again.
 fn is_read_back(edit: &Edit) -> bool {
     match &edit.thing {
         Resource::Offset { .. } => true,
@@ -133,7 +134,9 @@ fn is_confirmed_by_response(edit: &Edit) -> bool {
 /// requested.
 fn is_unmet(edit: &Edit) -> bool {
     match (&edit.thing, &edit.before, &edit.after) {
+        // These edits have no requested state that a node's could be compared with.
         (Resource::Other { .. } | Resource::Records { .. }, ..) | (.., State::Unknown) => false,
+        // Here it is enough that a new topic exists. `new_topics` checks its configs and leaders.
         (Resource::Topic { .. }, State::Is(_), State::Is(_)) => false,
         (_, shown, requested) => !shown.may_equal(requested),
     }
@@ -151,6 +154,7 @@ impl<C: Change> Accepted<C> {
             .map(|observation| match observation {
                 Observation::Shown => Confirmation::Holds,
                 Observation::Unknown(doubt) => Confirmation::NotConfirmed(doubt),
+                // The coordinator has the only copy of a group's offsets, so it cannot merely be behind.
                 Observation::Differs(mismatch) if is_of_offsets(&mismatch) => Confirmation::DoesNotHold(mismatch),
                 Observation::Differs(mismatch) => Confirmation::NotConfirmed(Doubt::NotShown(mismatch)),
             })
