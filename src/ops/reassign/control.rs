@@ -88,6 +88,7 @@ pub(super) async fn cancel(
 ) -> Result<BTreeSet<TopicPartition>, ApiError> {
     let cancellations = origins.keys().map(|partition| Reassign {
         partition: partition.clone(),
+        // Kafka cancels the reassignment of a partition that is sent without replicas.
         replicas: None,
         may_change_factor: true,
     });
@@ -130,7 +131,8 @@ pub async fn throttle(admin: &Admin, rate: i64) -> Result<usize, ApiError> {
         return Ok(0);
     }
 
-    // The moving replicas are added to each topic's lists of throttled replicas. Existing entries stay.
+    // The moving replicas are added to each topic's lists of throttled replicas, which are called its marks. Existing
+    // entries stay.
     let mut marks = throttles::on_topics(&throttles::moves(&moving, &[], &BTreeMap::new()))
         .changes()
         .to_vec();

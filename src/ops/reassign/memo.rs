@@ -17,7 +17,7 @@ use crate::journal::create_private_dir;
 
 const VERSION: u32 = 1;
 /// How many clusters with the same id can have a file at a time.
-const MAX_ALIKE: usize = 16;
+const MAX_CLUSTERS_PER_ID: usize = 16;
 
 /// The content of the file.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,7 +89,7 @@ pub(super) fn has_any(dir: &Path) -> bool {
 /// too. `now` must include all topics, because their ids tell such clusters apart.
 pub(super) fn name_for(dir: &Path, now: &Identity) -> String {
     let id = now.cluster_id.clone().unwrap_or_default();
-    let numbered = (2..=MAX_ALIKE).map(|number| format!("{id} {number}"));
+    let numbered = (2..=MAX_CLUSTERS_PER_ID).map(|number| format!("{id} {number}"));
 
     let mut first_unused = None;
     for name in std::iter::once(id.clone()).chain(numbered) {
@@ -101,7 +101,8 @@ pub(super) fn name_for(dir: &Path, now: &Identity) -> String {
         let recorded = serde_json::from_slice::<Memo>(&bytes)
             .ok()
             .and_then(|memo| memo.identity);
-        if recorded.is_none_or(|recorded| !recorded.kinship(now).is_elsewhere()) {
+        let is_of_other_cluster = recorded.is_some_and(|recorded| recorded.kinship(now).is_elsewhere());
+        if !is_of_other_cluster {
             return name;
         }
     }

@@ -22,11 +22,13 @@ const SAMPLE_INTERVAL: Duration = Duration::from_millis(1500);
 /// Longer than the 11 seconds over which Kafka enforces a throttle by default.
 const QUOTA_WINDOW: Duration = Duration::from_secs(12);
 
-/// How long [`find`] may watch the moves.
+/// How long [`find`] may watch the moves. This matters only if a broker hides the value of its throttle, so that the
+/// write rate cannot be compared with it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum WatchTime {
+    /// A hidden throttle is not examined.
     Short,
-    /// If a broker hides the value of its throttle, the backlog is watched for a whole quota window.
+    /// A hidden throttle counts as too low if the backlog has grown after a whole quota window.
     Long,
 }
 
@@ -60,8 +62,11 @@ struct Demand {
     partitions: Vec<TopicPartition>,
 }
 
-/// Samples the running moves, and returns those that the throttle keeps from finishing. This takes 1.5 seconds without
-/// writes, and 3 seconds with them. Also returns `None` if the cluster cannot be read.
+/// Samples the running moves, and returns those that the throttle keeps from finishing. Returns `None` if there are
+/// none, or if the cluster cannot be read.
+///
+/// This takes 1.5 seconds if nothing is written to the moving partitions, and otherwise 3 seconds. With
+/// `WatchTime::Long`, a hidden throttle can extend that to 15 seconds.
 #[boxed]
 pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> {
     let admin = &admin.with_timeout(answer_limit(admin));
@@ -80,7 +85,7 @@ pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> 
     if earlier.is_empty() {
         return None;
     }
-    let mut last = Sample::after(SAMPLE_INTERVAL, admin, &state).await;
+    let mut latest = Sample::after(SAMPLE_INTERVAL, admin, &state).await;
 
     let brokers: Vec<_> = state.live.iter().map(i32::to_string).collect();
     let settings: HashMap<_, _> = state
@@ -91,7 +96,7 @@ pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> 
 
     let mut needed_rate = 0;
     let mut stalled = BTreeSet::new();
-    for ((broker, key), demand) in demands(&state, &second, &last) {
+    for ((broker, key), demand) in demands(&state, &second, &latest) {
         // The lower rate of the two intervals counts, so that a single burst of writes is not taken for a steady rate.
         let steady_rate = earlier
             .get(&(broker, key))
@@ -108,14 +113,16 @@ pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> 
             Some(rate) => rate.parse().is_ok_and(|rate: i64| steady_rate >= rate),
             None => steady_rate > 0 && watch_time == WatchTime::Long,
         };
-        if !is_suspect || is_catching_up(&demand, &first, &last) {
+        if !is_suspect || is_catching_up(&demand, &first, &latest) {
             continue;
         }
 
-        if throttle.value.is_none() && last.at - first.at < QUOTA_WINDOW {
-            last = Sample::after(QUOTA_WINDOW, admin, &state).await;
+        // With a hidden throttle, only the backlog can show a stall, and it may have grown between two bursts. So one
+        // more sample is taken after a whole quota window. The remaining brokers reuse it, and do not wait again.
+        if throttle.value.is_none() && latest.at - first.at < QUOTA_WINDOW {
+            latest = Sample::after(QUOTA_WINDOW, admin, &state).await;
         }
-        if !is_catching_up(&demand, &first, &last) {
+        if !is_catching_up(&demand, &first, &latest) {
             stalled.extend(demand.partitions);
         }
     }
@@ -167,6 +174,9 @@ fn demands(state: &ClusterState, before: &Sample, after: &Sample) -> BTreeMap<(i
         if new.bytes_total <= old.bytes_total {
             continue;
         }
+
+        // `bytes_total` counts the partition's size once for each new replica. Dividing by their number gives the
+        // growth of the partition itself.
         let write_rate = (new.bytes_total - old.bytes_total) as f64 / running.adding_replicas.len() as f64 / seconds;
 
         // In-sync followers are never slowed down, but their traffic counts against the leader's throttle (KIP-73).

@@ -156,7 +156,8 @@ impl ClusterState {
         let in_sync = found.isr.iter().filter(|id| self.live.contains(id));
         let (lost, kept): (Vec<i32>, Vec<i32>) = in_sync.partition(|id| dropped.contains(id));
 
-        // An in-sync replica must remain. If in-sync replicas are dropped, the remaining one must also have responded.
+        // At least one in-sync replica must be kept. If others are lost, a kept one must also have responded to the
+        // probe, because a broker that has just died is still listed as in sync.
         kept.iter().any(|id| lost.is_empty() || !self.silent.contains(id))
     }
 }

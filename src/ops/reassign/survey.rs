@@ -34,7 +34,8 @@ pub(super) struct Disks {
 
 impl Disks {
     fn of(dirs: Vec<LogDirDescription>) -> Self {
-        // Directories on one volume report the same size, and nearly the same free space.
+        // Directories on one volume must count only once. Kafka does not name the volume, so they are recognized by the
+        // same total size, and by free space that differs by less than 1 MiB.
         let mut volumes: Vec<(i64, i64)> = dirs
             .iter()
             .filter_map(|dir| dir.total_bytes.zip(dir.usable_bytes))
@@ -126,6 +127,8 @@ pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Sn
             Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => continue,
             described => described?,
         };
+
+        // All partitions of the topic share this allocation of its name.
         let first = TopicPartition::new(topic.as_str(), 0);
         for partition in described.partitions {
             let tp = TopicPartition::new(first.topic.clone(), partition.partition);
@@ -292,6 +295,7 @@ pub async fn progress(
     .await;
 
     let progress_of = |(tp, running): &(TopicPartition, PartitionReassignment)| {
+        // The largest replica stands for the whole partition, and each new replica has to reach its size.
         let size = *running
             .replicas
             .iter()

@@ -94,6 +94,8 @@ pub async fn find(mut partitions: Partitions, count: usize, selection: &Selectio
         .map(|partition| (partition.clone(), tail(partition)))
         .collect();
 
+    // The first step gives each partition an equal share of twice `count`, or of `FIRST_STEP_OFFSETS` if that is more.
+    // It reads at most `count` offsets of one partition.
     let share = count
         .saturating_mul(2)
         .max(FIRST_STEP_OFFSETS)
@@ -147,6 +149,7 @@ fn next_spans(tails: &mut HashMap<TopicPartition, Tail>, count: usize, step: i64
 /// Drops the records that cannot be among the last `count`. A partition that loses a record needs no earlier records.
 fn keep_newest(order: &[TopicPartition], tails: &mut HashMap<TopicPartition, Tail>, count: usize) {
     let records: Vec<_> = order.iter().map(|partition| &tails[partition].records).collect();
+    // For each partition, this starts as the number of its records. Each of the newest is then subtracted.
     let mut outdated: Vec<_> = records.iter().map(|records| records.len()).collect();
     for index in newest_first(&records, count) {
         outdated[index] -= 1;
@@ -192,8 +195,8 @@ async fn read_step(
                 if let Gap::Offsets { partition, .. } = &gap
                     && let Some(tail) = tails.get_mut(partition)
                 {
-                    // The partition is not read beyond a gap: its earlier offsets are gone as well, or are not the last
-                    // ones.
+                    // The partition is not read further back. Either the earlier records are gone as well, or they
+                    // would be shown in place of the newer ones that are missing.
                     tail.lowest_offset = tail.read_from;
                 }
 

@@ -63,7 +63,7 @@ struct Step<T> {
     hits: VecDeque<Hit<T>>,
     /// Whether the step has found more matches than `hits` may hold.
     is_full: bool,
-    /// The timestamp of a record near the end of the step that borders on the unread offsets.
+    /// How far in time this step gets: the timestamp of a record near the step's border with the unread offsets.
     edge_ms: Option<i64>,
 }
 
@@ -308,12 +308,12 @@ impl<T> Cursor<T> {
             Order::OldestFirst => step.hits,
         };
 
-        let last = if step.is_full { self.buffered.back() } else { None };
-        self.reached_ms = last.map(|hit| hit.time_ms).or(step.edge_ms).or(self.reached_ms);
+        let cut_off_at = if step.is_full { self.buffered.back() } else { None };
+        self.reached_ms = cut_off_at.map(|hit| hit.time_ms).or(step.edge_ms).or(self.reached_ms);
 
         match order {
-            Order::NewestFirst => self.unread.end = last.map_or(step.offsets.start, |hit| hit.offset),
-            Order::OldestFirst => self.unread.start = last.map_or(step.offsets.end, |hit| hit.offset + 1),
+            Order::NewestFirst => self.unread.end = cut_off_at.map_or(step.offsets.start, |hit| hit.offset),
+            Order::OldestFirst => self.unread.start = cut_off_at.map_or(step.offsets.end, |hit| hit.offset + 1),
         }
     }
 }

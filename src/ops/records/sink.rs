@@ -38,6 +38,7 @@ impl Taken {
     }
 }
 
+/// Passes records to a sink, and advances the group's position after each flush.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Delivery {
@@ -64,7 +65,8 @@ impl Delivery {
             return chunk.visit(&mut |record| sink.take(record).flow()).map(drop);
         }
 
-        // The group does not rebalance while the turn is held.
+        // A turn is a guard that delays rebalances until it is dropped, and `is_over` says that one is waiting. There
+        // is no turn if a rebalance has already happened, so that the chunk may belong to another member.
         let Some(turn) = consumer.turn() else { return Ok(()) };
 
         let flush_and_advance = |sink: &mut dyn Sink, next_offset: i64| {
@@ -100,8 +102,8 @@ impl Delivery {
             }
         });
 
-        // If the sink has taken all records, the position also moves past any invisible offsets at the end of the
-        // chunk.
+        // If the sink has taken all records, the position also moves past any offsets without a visible record at the
+        // end of the chunk, such as transaction markers.
         if !is_stopped && let Ok(end) = &visited {
             next_offset = *end;
         }

@@ -43,6 +43,7 @@ pub async fn check(
             );
             await_majority(admin, quorum, stopping).await
         }
+        // `tolerates` is true if the cluster does not support the request, which is taken to mean ZooKeeper.
         Err(e) if !admin.tolerates(&e) => Err(e.into()),
         // With ZooKeeper, any other broker takes over as the controller.
         Err(_) if has_controller => Ok(None),
@@ -68,6 +69,7 @@ async fn await_majority(
         .iter()
         .find(|voter| voter.replica_id == quorum.leader_id)
         .ok_or(Unknown::NoLeader)?;
+    // The leader reports its current time as its own last fetch, so this is now by the leader's clock.
     let Some(start_ms) = leader.last_fetch_timestamp else {
         let stops_voter = quorum.voters.iter().any(|voter| stopping.contains(&voter.replica_id));
         return if stops_voter {
@@ -110,7 +112,10 @@ fn remaining_voters(quorum: &QuorumInfo, stopping: &BTreeSet<i32>, start_ms: i64
         .iter()
         .filter(|voter| !stopping.contains(&voter.replica_id))
     {
-        if voter.replica_id == quorum.leader_id || voter.last_caught_up_timestamp > Some(start_ms) {
+        // A voter without a timestamp has not caught up, and `None` is less than any `Some`.
+        let has_caught_up = voter.last_caught_up_timestamp > Some(start_ms);
+
+        if voter.replica_id == quorum.leader_id || has_caught_up {
             obstacle.remaining.push(voter.replica_id);
         } else {
             obstacle.lagging.push(voter.replica_id);

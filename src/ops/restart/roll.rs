@@ -21,7 +21,8 @@ use crate::health::ANSWER_LIMIT;
 use crate::identity;
 use crate::plan::leaders::ElectLeaders;
 
-/// Brokers and load balancers close idle connections, which must not pass for a restart.
+/// How often a `Witness` replaces its connection. Brokers and load balancers close idle connections, which must not be
+/// mistaken for a restart.
 const RENEW_INTERVAL: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,6 +63,7 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
     let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await?;
     let quorum = match admin.describe_metadata_quorum().await {
         Ok(quorum) => Some(quorum),
+        // A cluster with ZooKeeper does not support the request.
         Err(e) if admin.tolerates(&e) => None,
         Err(e) if e.is_retriable() => {
             let text = "the controllers have no quorum, or do not respond; see 'kt status'";
@@ -70,7 +72,8 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
         Err(e) => return Err(e),
     };
 
-    // With KRaft, the cluster's description names any broker as the controller.
+    // With KRaft, the cluster's description names an arbitrary broker as the controller, so the quorum's leader is
+    // used.
     let active = quorum
         .as_ref()
         .map(|quorum| quorum.leader_id)
@@ -117,7 +120,8 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
         });
     }
 
-    // The other brokers of the active controller's rack come just before it.
+    // `false` sorts first, so the order is the brokers rack by rack, the dedicated controllers, and the active
+    // controller. The active controller's rack is the last of the racks.
     let last_rack = nodes
         .iter()
         .find(|node| node.is_active_controller)
@@ -188,6 +192,8 @@ impl Witness {
             let Ok(renewed) = connect(&self.admin, &self.address).await else {
                 return;
             };
+            // A read that would block shows that the old connection is still open. Any other result means that it was
+            // closed while the new one was made.
             let has_ended_meanwhile = !self
                 .connection
                 .try_read(&mut [0])
@@ -267,11 +273,15 @@ impl Return {
     fn check_voter(&mut self, quorum: &QuorumInfo) -> Result<(), Absence> {
         let voter = |id: i32| quorum.voters.iter().find(|voter| voter.replica_id == id);
 
+        // The leader reports its current time as its own last fetch.
         let now_ms = voter(quorum.leader_id).and_then(|leader| leader.last_fetch_timestamp);
         self.since_ms = self.since_ms.or(now_ms);
         let caught_up_ms = voter(self.node.id).and_then(|voter| voter.last_caught_up_timestamp);
 
-        if quorum.leader_id == self.node.id || (self.since_ms.is_some() && caught_up_ms > self.since_ms) {
+        // Both times must be known. An unknown `caught_up_ms` fails, because `None` is less than any `Some`.
+        let has_caught_up = self.since_ms.is_some() && caught_up_ms > self.since_ms;
+
+        if quorum.leader_id == self.node.id || has_caught_up {
             return Ok(());
         }
         Err(Absence::BehindQuorum)

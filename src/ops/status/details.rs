@@ -89,6 +89,8 @@ pub(super) async fn add_for_writes(admin: &Admin, status: &mut Status) -> Result
     status.add_min_isrs(min_isrs(admin, &names).await);
     status.evidence.add_min_isr_rule(admin).await;
 
+    // Commits also fail if `__consumer_offsets` does not exist and cannot be created, which a broker's configs show.
+    // That the topic is not listed proves its absence only if the user may describe all topics.
     if !status.evidence.topics.contains_key(GROUP_METADATA) && !lag::Visibility::of(admin).await?.lacks_topics {
         let any_broker: Vec<String> = status
             .responding_brokers()
@@ -122,9 +124,10 @@ async fn visibility(admin: &Admin, status: &Status) -> Result<Visibility, ApiErr
     let has_seen_disks = disks.error.is_none() && !disks.all.is_empty();
     let mut unlisted: BTreeSet<String> = disks.topic_sizes.iter().map(|(name, _)| name.clone()).collect();
 
-    // The disks name every topic, but managed clusters do not show them, and neither does a broker that is down.
+    // The disks name every topic, but managed clusters do not show them, and neither does a broker that is down. The
+    // names in Deny ACLs are then the other candidates for hidden topics.
     if !has_seen_disks || !status.missing_brokers.is_empty() || status.is_unhealthy() {
-        // Some of those clusters refuse this request too, which must not fail their status.
+        // Some managed clusters refuse to list ACLs too, which must not fail their status.
         let denied = denied_names(admin, AclResourceType::Topic).await.unwrap_or_default();
 
         // A Metadata request that names an internal topic would create it.
@@ -194,6 +197,7 @@ impl Status {
             }
 
             for entry in entries.into_iter().filter(is_throttle) {
+                // Only the source of the first throttle is recorded.
                 if self.throttles.is_empty() {
                     self.evidence.has_default_throttle = entry.source == ConfigSource::DynamicDefaultBrokerConfig;
                 }

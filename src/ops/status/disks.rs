@@ -29,6 +29,7 @@ impl Disk {
     /// Whether it is 99% full, or 90% with less than 1 GiB left, which is one segment by default.
     pub fn is_nearly_full(&self) -> bool {
         let has_little_room = self.usable_bytes.is_some_and(|bytes| bytes < 1 << 30);
+        // A disk of unknown size does not count, because `None` is less than any `Some`.
         self.percent_full() >= Some(if has_little_room { 90 } else { 99 })
     }
 }

@@ -17,8 +17,9 @@ use crate::broker_load::BrokerLoad;
 use crate::configs::setting;
 use crate::lag::PartitionLag;
 
-/// The version of Produce in Kafka 3.7, which no longer demands more in-sync replicas than a partition has.
-const FIRST_TO_LIMIT_MIN_ISR: i16 = 10;
+/// Since Kafka 3.7, a broker caps `min.insync.replicas` at the number of replicas. Such a broker is recognized by this
+/// version of Produce.
+const PRODUCE_VERSION_OF_KAFKA_3_7: i16 = 10;
 
 #[derive(Debug, Default)]
 #[non_exhaustive]
@@ -117,6 +118,7 @@ impl Evidence {
 
     /// Whether a topic refuses writes even with all replicas in sync. Since Kafka 3.7, no topic does.
     pub(crate) fn has_too_few_replicas(&self, topic: &TopicFacts) -> bool {
+        // An unknown `min_isr` does not count, because `None` is less than any `Some`.
         self.enforces_any_min_isr && topic.min_isr > Some(topic.replicas)
     }
 
@@ -212,14 +214,15 @@ async fn enforces_any_min_isr(admin: &Admin) -> bool {
     let brokers = admin.api_versions().await.unwrap_or_default();
     let mut all_apis = brokers.into_iter().flat_map(|(_, apis)| apis.unwrap_or_default());
 
-    all_apis.any(|(key, versions)| key == ApiKey::Produce as i16 && versions.max < FIRST_TO_LIMIT_MIN_ISR)
+    all_apis.any(|(key, versions)| key == ApiKey::Produce as i16 && versions.max < PRODUCE_VERSION_OF_KAFKA_3_7)
 }
 
 fn degraded(topic: &str, partition: &TopicPartitionInfo) -> Degraded {
     let is_in_sync = |id: &i32| partition.isr.iter().any(|node| node.id == *id);
     let replicas = partition.replicas.iter().map(|node| node.id);
 
-    // With eligible leader replicas, a partition without a leader has no in-sync replica either.
+    // Without a leader, the ISR has the replicas that were last in sync, and the partition waits for those. With
+    // eligible leader replicas (KIP-966), the ISR is empty instead, so all replicas are listed.
     let lagging = match partition.leader {
         None if !partition.isr.is_empty() => replicas.filter(is_in_sync).collect(),
         _ => replicas.filter(|id| !is_in_sync(id)).collect(),

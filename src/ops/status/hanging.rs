@@ -22,7 +22,7 @@ use crate::health::lookups_at_once;
 use crate::lag::UNLIKELY_NAME;
 use crate::plan::acls::denied_names;
 
-/// While its request is in flight, a partition takes more than a kilobyte.
+/// How many partitions are looked up together. This limits memory: each takes over a kilobyte while it is in flight.
 const PARTITIONS_AT_ONCE: usize = 2000;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -42,6 +42,7 @@ impl std::fmt::Display for OpenTransaction {
 /// The partitions with an open transaction.
 #[derive(Default)]
 pub(super) struct Blocked {
+    /// The last stable offset of each partition. `blockers` has the transaction at that offset.
     stable_ends: BTreeMap<TopicPartition, i64>,
     blockers: BTreeMap<TopicPartition, Blocker>,
     orphans: Vec<OpenTransaction>,
@@ -78,7 +79,8 @@ impl Status {
         self.evidence.orphaned_transactions = blocked.orphans;
 
         if let Some(e) = blocked.error {
-            // Brokers before Kafka 2.8 cannot describe producers. The report lists that as unchecked.
+            // Brokers before Kafka 2.8 cannot describe producers, and the report lists that as unchecked. `tolerates`
+            // is called for its side effect: the command then does not end with a hint to upgrade Kafka.
             admin.tolerates(&e);
             self.unknown.push(("open transactions", e));
         }
@@ -87,6 +89,9 @@ impl Status {
 
 /// Searches all partitions as soon as they are known. If the other checks find the cluster unhealthy, the search starts
 /// again with a short timeout, and only in the partitions whose leaders respond.
+///
+/// The other checks send those partitions through `reachable_if_unhealthy`. If the cluster is healthy, they drop the
+/// sender instead, so an error of that channel means "healthy".
 pub(super) async fn read(
     admin: &Admin,
     timeouts: Timeouts,
@@ -146,7 +151,8 @@ async fn orphans(
     suspects: Vec<OpenTransaction>,
 ) -> Result<Vec<OpenTransaction>, ApiError> {
     let visibility = async {
-        // Looking for a coordinator would create its topic.
+        // The check needs a transaction coordinator, and looking for one would create `__transaction_state`. If that
+        // topic does not exist, there is no transactional id that ACLs could hide.
         if partitions
             .iter()
             .any(|partition| *partition.topic == *TRANSACTION_STATE)
@@ -185,10 +191,12 @@ async fn uncoordinated(admin: &Admin, mut suspects: Vec<OpenTransaction>) -> Res
     Ok(suspects)
 }
 
-/// Coordinators omit the transactions that the user may not describe, so those would look orphaned.
+/// Fails unless the user may describe all transactional ids. Coordinators omit the transactions that the user may not
+/// describe, so those would look orphaned.
 async fn ensure_ids_are_visible(admin: &Admin) -> Result<(), ApiError> {
     let doubt = |e: &ApiError, reason: &str| ApiError::new(e.code, Some(reason.to_owned()));
 
+    // The probes are each name in a Deny ACL, and a made-up name that only a permission on all ids covers.
     let denied = denied_names(admin, AclResourceType::TransactionalId).await;
     let mut probes: Vec<String> = denied.iter().flatten().cloned().collect();
     probes.push(UNLIKELY_NAME.to_owned());

@@ -12,7 +12,7 @@ use kt_formats::{TopicPartition, boxed, join_all};
 use super::{Status, Timeouts, disks};
 use crate::health::{self, Quorum};
 
-/// The descriptions of all topics of a large cluster would take much memory.
+/// Topics are described in chunks of this size, because all descriptions of a large cluster would take much memory.
 const TOPICS_AT_ONCE: usize = 1000;
 
 /// Returns the beginning of a status, and the partitions whose leaders respond. `known` has the brokers of the cached
@@ -39,6 +39,7 @@ pub(super) async fn check(
     );
     let (mut status, mut leaders) = described?;
 
+    // The cached list of brokers was outdated, so the current brokers are checked.
     if status.brokers != known {
         silent_brokers = health::silent_brokers(&for_brokers, &status.brokers).await;
     }
@@ -48,7 +49,7 @@ pub(super) async fn check(
     if let Some(timeout) = timeouts.disks {
         status.disks = disks::describe(&for_brokers.with_timeout(timeout), &responding).await;
 
-        // Managed clusters do not show their disks, which is no problem.
+        // Managed clusters refuse to show their disks, which is no problem. So only a retriable error is reported.
         let disk_error = status.disks.error.clone().filter(ApiError::is_retriable);
         status.unknown.extend(disk_error.map(|e| ("disks", e)));
     }
@@ -82,7 +83,8 @@ pub async fn check_new_connections(admin: &Admin, status: &mut Status) {
 
     let brokers = status.brokers.iter().filter(|node| responding.contains(&node.id));
     let attempts = brokers.cloned().map(|node| async move {
-        // The broker has just responded, so a slow handshake is no outage.
+        // Only a failed connection or authentication counts. The broker has just responded, so a slow handshake is no
+        // outage, and a broker that refuses a request has accepted the connection.
         match tokio::time::timeout(limit, admin.try_new_connection(node.id)).await {
             Ok(Err(e)) if !e.is_refusal() => Some((node, wording::obstacle(&e))),
             Ok(_) | Err(_) => None,

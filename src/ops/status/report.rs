@@ -42,7 +42,8 @@ pub fn problems_among(findings: &[Finding]) -> Vec<Problem> {
     problems.collect()
 }
 
-/// Whether a healthy cluster can give this error too, so that it counts as unchecked and not as a problem.
+/// Whether a healthy cluster can give this error too, so that it counts as unchecked and not as a problem. `part` names
+/// what could not be read, as in `Status::unknown`.
 pub(crate) fn is_harmless(part: &str, e: &ApiError) -> bool {
     part == super::load::PART || e.is_authorization() || e.is_not_offered()
 }
@@ -75,6 +76,7 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
     let ignored = &status.evidence.ignored_groups;
     let groups = snapshot.groups.iter().filter(|group| !ignored.contains(&group.name));
 
+    // A group whose lag is unknown (`None`) does not count as behind. The last loop reports it.
     let behind: Vec<&Group> = groups.clone().filter(|group| group.lag() > Some(0)).collect();
     if !snapshot.lacks_commit_history {
         sentences.extend(unread_evidence(&behind));

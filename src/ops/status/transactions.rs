@@ -113,7 +113,8 @@ async fn add_start_times(admin: &Admin, blockers: &mut BTreeMap<TopicPartition, 
 
         blocker.is_coordinated = transaction.partitions.contains(partition);
         if transaction.state == "Ongoing" && !blocker.is_coordinated {
-            // The producer has left this transaction hanging, and aborting its current transaction would not help.
+            // The producer's current transaction does not include this partition, so the one that blocks it is an
+            // older, hanging one. The id is dropped, because aborting the current transaction would not help.
             blocker.transactional_id = None;
         } else {
             blocker.start_ms = transaction.start_time_ms;

@@ -63,6 +63,7 @@ impl Topic {
             .remove(0);
         match described {
             Ok(_) => return Ok(false),
+            // A missing topic gives a retriable error. After any other such error, the attempt to create it decides.
             Err(e) if e.is_retriable() => {}
             Err(e) => return Err(e.about(format_args!("topic {name}"))),
         }

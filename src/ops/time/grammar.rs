@@ -106,6 +106,7 @@ fn parse_number(digits: &str, now_ms: i64) -> Result<i64, Reason> {
         (6, Ok(year_month @ 200_101..=209_912)) if (1..=12).contains(&(year_month % 100)) => {
             Err(", but perhaps a month".into())
         }
+        // Three kinds of numbers are milliseconds: those too short for a date, epoch times since 1990, and `i64::MAX`.
         (..=7, Ok(ms)) | (12 | 13, Ok(ms @ OLDEST_MS..)) | (_, Ok(ms @ i64::MAX)) => Ok(ms),
         _ => Err(", neither as a date nor as a count since 1970".into()),
     }
@@ -127,7 +128,8 @@ fn parse_by_length(digits: &str, now_ms: i64) -> Result<Option<i64>, Reason> {
     let ms = ms.and_then(|ms| i64::try_from(ms).ok());
     let ms = ms.filter(|ms| *ms <= now_ms.saturating_add(HORIZON_MS));
 
-    // The epoch time is too far in the future, but the digits start with a valid date and hour.
+    // `ms` is `None` if the epoch time is too far in the future. If the digits then start with a valid date and hour,
+    // as in `2026112109`, they are rejected as ambiguous.
     match parse_compact(&digits[..10]) {
         Some(date) if ms.is_none() && date.year() >= 2000 => Err(format!(
             ", because it can be a date on {} or a count since 1970",
@@ -142,6 +144,7 @@ fn parse_compact(digits: &str) -> Option<NaiveDateTime> {
     let (date, rest) = digits.split_at_checked(8)?;
     let (time, fraction) = rest.split_at_checked(6).unwrap_or((rest, ""));
     let date = parse_date(date).filter(|date| (1970..2200).contains(&date.year()))?;
+    // Missing digits are filled with zeros, so `0930` becomes `093000.000`.
     Some(date.and_time(parse_clock(&format!("{time:0<6}.{fraction:0<3}"))?))
 }
 

@@ -61,6 +61,7 @@ impl Mover<'_> {
                 )));
             }
 
+            // `elect_leaders` takes the partitions to elect from this list.
             self.memo.moved.extend(
                 led.keys()
                     .map(|partition| (partition.topic.to_string(), partition.partition)),
@@ -74,6 +75,7 @@ impl Mover<'_> {
     /// elections are retried until the deadline, after which the user gets a note.
     #[boxed]
     pub(super) async fn elect_leaders(&mut self) -> Result<(), String> {
+        // Bypassing the client's gate keeps these elections out of the journal of changes.
         let admin = Gate::bypass(self.admin);
         let deadline = Instant::now() + ELECTION_LIMIT;
         let mut pending: Vec<TopicPartition> = std::mem::take(&mut self.memo.moved)

@@ -1,8 +1,9 @@
-//! Executes moves in phases under a replication throttle, and cleans up however the run ends.
+//! Executes moves under a replication throttle, and cleans up however the run ends. The moves are split into batches,
+//! called *phases*, which run one after the other.
 //!
 //! After a stop, the running phase is cancelled where that is safe, because without its throttle it would flood the
-//! network. Finished phases stay. Planning again for the same goal finds the remaining moves, so only the cleanup needs
-//! to be saved in a file.
+//! network. Finished phases stay. Planning again for the same goal finds the remaining moves, so only what has to be
+//! cleaned up is saved in a file, the *memo*.
 //!
 //! Read `step` first: it decides the next step as a pure function, which `simulation` tests with seeded faults.
 //! `reconcile` is the loop that reads the cluster and performs those steps. It uses `throttle` to set and restore the
@@ -153,7 +154,8 @@ struct Mover<'a> {
     admin: &'a Admin,
     options: &'a Options<'a>,
     task: Task,
-    /// Moves of an earlier run that wait for a broker. They keep their throttles, and their place in the file.
+    /// Moves of an earlier run that wait for a broker which is down. This run does not wait for them, but keeps their
+    /// throttles, and keeps them in the memo.
     parked: Vec<Move>,
     throttling: throttle::Throttling,
     memo: Memo,
@@ -228,6 +230,7 @@ pub async fn reach(
         meter: progress::Meter::new(moves.len()),
     };
 
+    // The outer `Result` of `end` is an error if the time limit has passed. The inner one is the result of the moves.
     let limit = options.time_limit.unwrap_or(Duration::MAX);
     let end = tokio::select! {
         biased;
@@ -237,7 +240,7 @@ pub async fn reach(
 
     match end {
         Ok(end) => mover.finish(end.err()).await,
-        Err(_) => Report {
+        Err(_time_is_over) => Report {
             progress: mover.meter.progress,
             stop: Some(Stop::Failed("the time limit is over".to_owned())),
             left_over: vec!["the moves that have started continue, with their throttles".to_owned()],
@@ -314,7 +317,8 @@ impl Mover<'_> {
             }
         }
 
-        // What an earlier run has noted of a topic does not apply to a new one of that name.
+        // If a topic has been deleted and created again since the earlier run, its saved moves and throttles no longer
+        // apply.
         if let Some(earlier) = self.memo.identity.take() {
             let topics = earlier
                 .topics
@@ -362,6 +366,8 @@ impl Mover<'_> {
             self.task.current().is_none() && self.meter.has_begun && !matches!(stop, Some(Stop::Interrupted));
         let mut left_over = Vec::new();
 
+        // With this flag, `reconcile` cancels the moves of the phase. It leaves those in `task.phase` that cannot be
+        // cancelled safely.
         self.task.is_stopping = true;
         if !self.task.phase.is_empty() {
             match self.reconcile().await {

@@ -25,6 +25,8 @@ pub(super) struct Meter {
     partitions_done: usize,
     bytes_done: i64,
     last_progress: Instant,
+    /// How often the phase has been examined since `last_progress`. `STALL_CHECKS` means that the stall has been
+    /// reported.
     stall_checks: u32,
 }
 
@@ -47,6 +49,7 @@ impl Meter {
     pub fn begin(&mut self, task: &Task, partitions_done: usize) {
         self.has_begun = true;
         self.partitions_done = partitions_done;
+        // A phase that is resumed from an earlier run counts as phase 1.
         self.progress.phase = usize::from(!task.phase.is_empty());
         self.recount(task);
     }
@@ -108,6 +111,7 @@ impl Mover<'_> {
         });
         let bytes_pending: i64 = self.task.pending.iter().flatten().map(Move::bytes_to_copy).sum();
 
+        // The sum is `None` if the progress of any running move is unknown, which counts as no progress.
         match left.sum::<Option<i64>>() {
             Some(left) if bytes_pending + left < self.meter.progress.bytes_left => {
                 self.meter.progress.bytes_left = bytes_pending + left;
@@ -118,6 +122,7 @@ impl Mover<'_> {
         self.report();
     }
 
+    /// Looks for the cause of a stall after each `STALL_INTERVAL` without progress, until the stall has been reported.
     async fn examine_stall(&mut self, running: &[Move]) {
         let checks = self.meter.stall_checks;
         if checks == STALL_CHECKS || self.meter.last_progress.elapsed() < STALL_INTERVAL * (checks + 1) {

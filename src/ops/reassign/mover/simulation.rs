@@ -18,9 +18,11 @@ const BROKERS: [i32; 5] = [1, 2, 3, 4, 5];
 const DRAINED: i32 = 1;
 
 struct Partition {
+    /// The replicas before the running move. Without a move, they equal `target`.
     source: Vec<i32>,
     target: Vec<i32>,
     isr: BTreeSet<i32>,
+    /// Whether ACLs hide the topic from the metadata.
     is_hidden: bool,
 }
 
@@ -44,7 +46,7 @@ fn without(all: &[i32], others: &[i32]) -> Vec<i32> {
 struct Cluster {
     rng: StdRng,
     running: BTreeSet<i32>,
-    /// The controller notices a death only later.
+    /// The brokers that the controller considers alive. It notices only later that a broker has stopped running.
     unfenced: BTreeSet<i32>,
     cordoned: BTreeSet<i32>,
     partitions: BTreeMap<TopicPartition, Partition>,
@@ -85,14 +87,18 @@ impl Cluster {
             .insert(TopicPartition::new(format!("t{}", self.partitions.len()), 0), partition);
     }
 
+    /// Lets at most one random event happen, and then lets the replicas catch up.
     fn tick(&mut self) {
         let broker = self.rng.random_range(1..=5);
         match self.rng.random_range(0..40) {
+            // The ranges only set each event's probability. A broker crashes in 4 of 40 ticks, and starts in 8.
             0 | 1 | 19 | 20 => drop(self.running.remove(&broker)),
             2..=5 | 21..=24 => drop(self.running.insert(broker)),
+            // The controller notices the crashes.
             6..=15 => self.unfenced.clone_from(&self.running),
             16 => self.create_topic(),
             17 => self.cordoned = [broker].into(),
+            // Another client reassigns a partition.
             18 => {
                 let target = self.some_of(&BROKERS);
                 self.partitions
@@ -105,6 +111,7 @@ impl Cluster {
         }
         self.unfenced.extend(&self.running);
 
+        // In each available partition, a random replica catches up. A move ends once its whole target is in sync.
         for partition in self
             .partitions
             .values_mut()
@@ -190,6 +197,7 @@ impl Cluster {
             .count()
     }
 
+    /// Performs a step of the mover, and asserts that it was safe.
     fn take(&mut self, step: &Step, seed: u64) {
         let available = self.available();
 

@@ -19,8 +19,9 @@ use crate::words::size;
 /// The goal, and how much of it has been started.
 #[derive(Debug, Default)]
 pub(super) struct Task {
-    /// The moves that may be running.
+    /// The current phase: the batch of moves that has been started, and may still be running.
     pub phase: Vec<Move>,
+    /// The phases that have not been started.
     pub pending: VecDeque<Vec<Move>>,
     /// Where partitions must be at the end.
     pub expected: Assignment,
@@ -285,8 +286,8 @@ pub(super) fn start(phase: &[Move], state: &ClusterState) -> Step {
     Step::Start(moves)
 }
 
-/// Checks that the goal holds after the last phase. Here `state` has all topics, and any move that is still running is
-/// blocked.
+/// Checks that the goal holds after the last phase. Here `state` has all topics. Any move that is still running is
+/// blocked by a broker that is down, because `next_step` waits for all other moves.
 fn verify(task: &Task, options: &Options<'_>, state: &ClusterState) -> Step {
     if !task.replaced.is_empty() {
         return Step::Abort(Obstacle::Replaced(task.replaced.iter().cloned().collect()));
@@ -295,6 +296,7 @@ fn verify(task: &Task, options: &Options<'_>, state: &ClusterState) -> Step {
     let mut elsewhere = Vec::new();
     for (partition, replicas) in &task.expected {
         if let Some(running) = state.moving.get(partition) {
+            // A blocked move lacks either a target broker or a replica to copy from.
             let mut down: BTreeSet<i32> = Placement::during(running).target.into_iter().collect();
             down.retain(|id| !state.live.contains(id));
 
@@ -348,6 +350,8 @@ fn remains_on(broker: i32, options: &Options<'_>, state: &ClusterState) -> Optio
     if has_listed_all {
         return None;
     }
+    // The broker is down or has an offline directory, so only the metadata says that it is empty. That is enough,
+    // unless `blind_spot` gives a reason why the metadata may hide topics from this user.
     let reason = state.blind_spot.clone()?;
     Some(Obstacle::Unconfirmed(broker, reason))
 }

@@ -5,6 +5,10 @@
 //!
 //! Each broker gets its rate only once, so that a rate that the user changes from another terminal stays in effect.
 //! Only the marks change from phase to phase.
+//!
+//! The user can also throttle a running move with `kt reassign-partitions throttle`. The mover notices that by reading
+//! the configs before and after each phase. It then *adopts* that throttle: it marks the replicas of later phases too,
+//! and restores the previous values at the end.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -59,8 +63,8 @@ impl Mover<'_> {
             desired.append(&mut marks);
         }
 
-        // The configs that this mover does not set are watched for changes. They are only read, so the rate 0 is a
-        // placeholder.
+        // The configs that this mover does not set are watched for changes. `marks` is empty here if they were moved to
+        // `desired` above. The configs are only read, so the rate 0 is a placeholder.
         let others = [throttles::rates(&(&live - &brokers_with_rate), 0).changes(), &marks].concat();
         self.throttling.watched = self.read_if_possible(others).await;
 
@@ -201,6 +205,7 @@ impl Mover<'_> {
 
         let mut chosen = self.memo.throttles.clone();
         chosen.retain(|saved| {
+            // Marks are needed while their own topic is moving, and rates while any topic is.
             let is_needed = if throttles::is_mark(&saved.key) {
                 moving.contains(&saved.resource.name)
             } else {
@@ -239,7 +244,8 @@ impl Mover<'_> {
             Err(e) => return [format!("the throttles remain: {}", e.text())].into(),
         };
 
-        // A rate has no effect without throttled replicas, and its broker may be gone for good. So this is no failure.
+        // The rate of a broker that is down cannot be restored. That is no failure, because a rate has no effect
+        // without throttled replicas, and the broker may be gone for good.
         let down = chosen.extract_if(.., |saved| saved.is_out_of_reach(&live));
         for broker in down.map(|saved| saved.resource.name).collect::<BTreeSet<_>>() {
             if broker

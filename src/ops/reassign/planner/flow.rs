@@ -35,8 +35,9 @@ pub trait Units {
 /// The units that could move from one broker to another. Outdated candidates are dropped lazily, in [`Graph::refresh`].
 #[derive(Clone, Default)]
 struct Edge {
-    /// How many of the source broker's original units have been skipped because they cannot take this edge.
-    passed: usize,
+    /// How many of the source broker's units in `Graph::original` have been skipped because they cannot take this edge.
+    /// The next one there is the cheapest candidate among them.
+    skipped: usize,
     /// Units that cost less than their price, or have become movable later, as pairs of cost and unit.
     others: BinaryHeap<Reverse<(i32, u32)>>,
     /// The cheapest candidate, or `usize::MAX` if there is none.
@@ -53,8 +54,8 @@ struct Graph<'a, U> {
     weights: Vec<i64>,
 }
 
-/// Moves units until the sum of the brokers' penalties is the least possible. `penalty` takes a broker and its count,
-/// and must be convex.
+/// Moves units until the sum of the brokers' penalties is the least possible. `counts` has the number of units on each
+/// broker. `penalty` takes a broker and its count, and must be convex, such as the square of the count.
 pub fn balance(units: &mut impl Units, mut counts: Vec<i64>, penalty: impl Fn(usize, i64) -> i64) {
     let mut graph = Graph::new(units, counts.len());
 
@@ -127,8 +128,9 @@ impl<'a, U: Units> Graph<'a, U> {
         graph
     }
 
-    /// The weight of an edge. The added 1 makes the path with the fewest edges win among paths of equal cost. That path
-    /// never moves two units that exclude each other.
+    /// The weight of an edge. The added 1 makes the path with the fewest edges win among paths of equal cost, and the
+    /// factor keeps those additions from outweighing a point of cost. The path with the fewest edges never moves two
+    /// units that exclude each other, such as two replicas of a partition into the same rack.
     fn weight(&self, cost: i64) -> i64 {
         cost * (self.brokers as i64 + 1) + 1
     }
@@ -149,8 +151,11 @@ impl<'a, U: Units> Graph<'a, U> {
         };
 
         let original = &self.original[from];
-        while original.get(edge.passed).is_some_and(|unit| candidate(*unit).is_none()) {
-            edge.passed += 1;
+        while original
+            .get(edge.skipped)
+            .is_some_and(|unit| candidate(*unit).is_none())
+        {
+            edge.skipped += 1;
         }
         while edge
             .others
@@ -162,7 +167,7 @@ impl<'a, U: Units> Graph<'a, U> {
 
         let other = edge.others.peek().map(|Reverse((_, unit))| *unit as usize);
         let best = original
-            .get(edge.passed)
+            .get(edge.skipped)
             .copied()
             .into_iter()
             .chain(other)
@@ -228,7 +233,8 @@ impl<'a, U: Units> Graph<'a, U> {
     }
 }
 
-/// Replicas as units. A unit is a slot of the layout, and its price grows with the size of its partition.
+/// Replicas as units. A unit is a slot, which is the layout's index for a replica. Its price grows with the size of its
+/// partition.
 struct Replicas<'l, 'a> {
     layout: &'l mut Layout<'a>,
     /// How many bytes make one point of cost. This scales the largest partition to at most [`MAX_COST`].

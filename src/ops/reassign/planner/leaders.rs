@@ -1,4 +1,7 @@
 //! Chooses the first replica of each partition, which is its preferred leader.
+//!
+//! An *item* is a partition that the plan may change. `flow::balance` evens out a count over the brokers at the least
+//! cost, and calls what it counts *units*.
 
 use std::ops::Range;
 
@@ -46,6 +49,7 @@ impl Units for Leaders<'_, '_> {
             return Some(0);
         };
 
+        // The cost is 1 for leaving the old leader, -1 for returning to it, and otherwise 0.
         let may_lead = to == leader || *problem.goal == Goal::BalanceLeaders || problem.is_added(to);
         may_lead.then(|| i64::from(from == leader) - i64::from(to == leader))
     }
@@ -89,7 +93,9 @@ pub fn choose(layout: &Layout<'_>) -> Vec<usize> {
     let mut leaders = Leaders { layout, first };
     let band = problem.leader_share.band(BAND_PERCENT);
     match problem.goal {
+        // The sum of the squares is lowest when all brokers lead equally many partitions.
         Goal::BalanceLeaders => flow::balance(&mut leaders, counts, |_, count| count * count),
+        // Only an added broker is penalized, by how far its count is outside the band around the fair share.
         Goal::Add(_) => {
             let penalty = |broker, count| {
                 if problem.is_added(broker) {

@@ -11,7 +11,9 @@ use super::{Goal, Refusal};
 pub const BAND_PERCENT: i64 = 10;
 const UNLIMITED: (i64, i64) = (0, i64::MAX);
 
-/// The inclusive lower and upper limit, for each broker and each part of a [`Load`].
+/// The inclusive lower and upper limit, for each broker and each part of a [`Load`]. The four parts are the bytes and
+/// the number of the replicas that are being balanced (`BYTES`, `REPLICAS`), the partitions with a single replica,
+/// which their broker has to lead (`SOLE`), and the bytes of all topics (`DISK`).
 #[derive(Clone, Debug)]
 pub struct Limits(pub Vec<[(i64, i64); 4]>);
 
@@ -41,6 +43,7 @@ impl Limits {
         let now = problem.before[broker];
         let bytes = problem.byte_shares[broker].band(percent);
         let replicas = problem.replica_shares[broker].band(percent);
+        // A broker that already holds more than its capacity may keep that much.
         let capacity = problem.capacities[broker].map_or(i64::MAX, |bytes| bytes.max(now[DISK]));
         let disk = (0, capacity);
 

@@ -14,6 +14,9 @@ use super::racks::{Racks, Share};
 use super::{Goal, Refusal};
 
 /// What a broker holds, indexed by [`BYTES`], [`REPLICAS`], [`SOLE`] and [`DISK`].
+///
+/// For a drain or a new replication factor, all topics *count for the balance*. For the other goals, only the topics
+/// that the user has chosen do.
 pub type Load = [i64; 4];
 /// The bytes of the replicas that count for the balance.
 pub const BYTES: usize = 0;
@@ -36,7 +39,7 @@ pub struct Item<'a> {
     pub leader: Option<usize>,
     /// The slots of its replicas in a layout, one for each replica that it has after the moves.
     pub slots: Range<usize>,
-    /// See [`Racks::level`].
+    /// How many of its replicas each rack must have at least, such as 1 for four replicas in three racks.
     pub level: usize,
     /// The load that one replica adds to its broker.
     pub load: Load,
@@ -130,14 +133,17 @@ impl<'a> Problem<'a> {
 
                 let may_change = is_chosen
                     && match goal {
+                        // `old` lacks the replicas on drained brokers, because those brokers are not usable.
                         Goal::Drain(_) => old.len() < source.replicas.len(),
                         Goal::ReplicationFactor(factor) => old.len() != *factor,
                         // A partition that already violates rack awareness is left alone: the repair may need a copy to
-                        // an old broker, and this goal copies only to the added ones.
+                        // an old broker, and this goal copies only to the added ones. A partition without a replica on
+                        // an added broker is judged by the racks that the cluster had before.
                         Goal::Add(_) => {
-                            let among_others: Option<Vec<_>> =
+                            // `old_racks` numbers the brokers by their position in `others`.
+                            let renumbered: Option<Vec<_>> =
                                 old.iter().map(|broker| others.binary_search(broker).ok()).collect();
-                            among_others.map_or_else(|| problem.racks.is_spread(&old), |old| old_racks.is_spread(&old))
+                            renumbered.map_or_else(|| problem.racks.is_spread(&old), |old| old_racks.is_spread(&old))
                         }
                         _ => true,
                     };
@@ -164,7 +170,8 @@ impl<'a> Problem<'a> {
         Ok(problem)
     }
 
-    /// An excluded broker cannot grow to its share, so the others divide what it lacks.
+    /// Adjusts the fair shares for the excluded brokers, which get no new replicas. Such a broker cannot grow to its
+    /// share, so the others divide what it lacks.
     fn exclude(&mut self, excluded: &BTreeSet<i32>) {
         let (excluded_brokers, other_brokers): (Vec<usize>, Vec<usize>) =
             (0..self.ids.len()).partition(|broker| excluded.contains(&self.ids[*broker]));
@@ -174,7 +181,7 @@ impl<'a> Problem<'a> {
         self.targets.retain(|broker| other_brokers.contains(broker));
 
         for (part, shares) in [(BYTES, &mut self.byte_shares), (REPLICAS, &mut self.replica_shares)] {
-            // In thousandths, because shares are fractions.
+            // A share is the fraction `total / brokers`, so `lacking` is counted in thousandths to keep it precise.
             let mut lacking = 0;
             for &broker in &excluded_brokers {
                 let held = i128::from(self.before[broker][part]);
@@ -188,6 +195,7 @@ impl<'a> Problem<'a> {
                 }
             }
 
+            // Each other share grows by `lacking / parts`. The two fractions are added over their common denominator.
             let parts = other_brokers.len() as i128 * 1000;
             for &broker in &other_brokers {
                 let Share { total, brokers } = shares[broker];

@@ -1,7 +1,8 @@
 //! Brings brokers within their limits with few copies: simulated annealing, with a price on each broken limit.
 //!
 //! A *step* tries to move one replica, a *sweep* has a step for each replica, and a *round* is a series of sweeps. A
-//! warm sweep also accepts some moves that make things worse. A cold sweep does not.
+//! warm sweep also accepts some moves that make things worse. A cold sweep does not. A *slot* is the layout's index for
+//! a replica. A broker's load has four *parts* (`BYTES`, `REPLICAS`, `SOLE` and `DISK`), each with its own limits.
 //!
 //! A price rises while its limit is broken, so the cheapest remedies are taken first. In a large cluster, partitions
 //! are small compared to the limits, and one cold round comes close to the optimum. In a small cluster, further rounds
@@ -24,8 +25,17 @@ const MIN_SWEEP: usize = 60;
 const PAIRS_PER_SWEEP: usize = 10_000;
 /// In a small cluster a warm round may end far from the best, so there must be many.
 const MAX_SWEEPS: usize = 60_000;
+/// The most cold and warm sweeps of a round.
 const COLD_SWEEPS: usize = 150;
 const WARM_SWEEPS: usize = 1_200;
+/// A round is started only if at least this many cold sweeps are left for it.
+const MIN_COLD_SWEEPS: usize = COLD_SWEEPS / 5;
+/// Over the warm sweeps of a round, the temperature falls geometrically to this fraction of its first value.
+const COOLING: f64 = 0.000_3;
+/// The factor by which a warm sweep raises the price of a broken limit.
+const WARM_RISE: f64 = 1.05;
+/// The factor by which a warm sweep lowers the price of a limit that holds.
+const WARM_DECAY: f64 = 0.995;
 /// A round within the limits ends after so many steps without a gain.
 const MAX_IDLE_STEPS: usize = 200_000;
 /// The search ends once the cost is within this factor of the lower bound.
@@ -71,7 +81,7 @@ pub fn improve(layout: &mut Layout<'_>, limits: &Limits, steps: usize) {
 
     let problem = layout.problem;
     let steps_per_sweep = layout.brokers().len().max(MIN_SWEEP);
-    let mut sweeps_left = (steps / steps_per_sweep).clamp(COLD_SWEEPS / 5, MAX_SWEEPS * steps / STEPS);
+    let mut sweeps_left = (steps / steps_per_sweep).clamp(MIN_COLD_SWEEPS, MAX_SWEEPS * steps / STEPS);
     let mut search = Search::new(layout, limits);
 
     let acceptable_cost = search.lower_bound() * GOOD_ENOUGH;
@@ -84,8 +94,9 @@ pub fn improve(layout: &mut Layout<'_>, limits: &Limits, steps: usize) {
 
     // Each iteration is a round: `warm` sweeps, and then `cold` ones. The first round has no warm sweeps.
     let mut warm = 0;
-    while sweeps_left >= warm + COLD_SWEEPS / 5 && !is_done(search.best_score) {
-        // A round that has missed the limits ends with prices at which nothing moves, however warm the next one is.
+    while sweeps_left >= warm + MIN_COLD_SWEEPS && !is_done(search.best_score) {
+        // The prices are reset, because a round that has missed the limits leaves them so high that nothing would move,
+        // however warm the next round is.
         search.prices.fill(search.first_prices);
         let cold = COLD_SWEEPS.min(sweeps_left - warm);
 
@@ -93,10 +104,11 @@ pub fn improve(layout: &mut Layout<'_>, limits: &Limits, steps: usize) {
         for sweep in 0..warm + cold {
             let cost_before = search.cost;
             if sweep < warm {
-                let temperature = hottest * 0.000_3_f64.powf(sweep as f64 / warm as f64);
-                search.sweep(steps_per_sweep, temperature, 1.05);
+                let temperature = hottest * COOLING.powf(sweep as f64 / warm as f64);
+                search.sweep(steps_per_sweep, temperature, WARM_RISE);
             } else {
-                // Prices rise slowly at first. In the end, a missing byte must be worth a whole partition.
+                // Prices rise slowly at first, and then ever faster. In the end, one byte outside a limit must outweigh
+                // the copy of a whole partition.
                 let rise = 1.0 + 100.0 * (sweep + 1 - warm) as f64 / (cold * cold) as f64;
                 search.sweep(steps_per_sweep, 0.0, rise);
             }
@@ -125,6 +137,7 @@ impl<'l, 'a> Search<'l, 'a> {
         let mean_size = items.iter().map(|item| item.source.size_bytes as f64).sum::<f64>() / items.len() as f64;
         let overhead = (mean_size / 2000.0).max(1.0);
         let per_replica = overhead.max(mean_size / 50.0);
+        // Prices and costs are in bytes to copy. The order is `BYTES`, `REPLICAS`, `SOLE`, `DISK`.
         let first_prices = [FIRST_BYTE_PRICE, per_replica, per_replica, 100.0];
 
         let mut search = Self {
@@ -220,7 +233,7 @@ impl<'l, 'a> Search<'l, 'a> {
             for (part, price) in self.prices[broker].iter_mut().enumerate() {
                 let first = self.first_prices[part];
                 let factor = match excess[part] {
-                    0 if temperature > 0.0 => 0.995,
+                    0 if temperature > 0.0 => WARM_DECAY,
                     0 => 1.0,
                     _ => rise,
                 };
@@ -284,6 +297,7 @@ impl<'l, 'a> Search<'l, 'a> {
         // One random number serves all choices: its two low bits select the kind of broker, and its high half the
         // broker.
         let random: u64 = self.rng.random();
+        // Multiplying and shifting maps the high half onto the indexes of `brokers`, without a division.
         let pick = |brokers: &[usize]| brokers[((random >> 32) as usize * brokers.len()) >> 32];
         let vacated = || {
             item.old
@@ -292,16 +306,17 @@ impl<'l, 'a> Search<'l, 'a> {
                 .filter(|old| !layout.replicas(item).contains(old))
         };
 
-        let home = match random & 1 {
+        let former_broker = match random & 1 {
             0 => vacated().nth((random >> 32) as usize % vacated().count().max(1)),
             _ => None,
         };
-        let to = home.unwrap_or_else(|| match (random & 2, back) {
+        let to = former_broker.unwrap_or_else(|| match (random & 2, back) {
             (0, Some(back)) => back,
             (0, None) if !self.needy.is_empty() => pick(&self.needy),
             _ => pick(&layout.problem.targets),
         });
 
+        // A drain or a new replication factor copies only what it must, so it allows only moves that add no bytes.
         let is_free = || item.load[DISK] == 0 || layout.more_copies(slot, to) <= 0;
         (layout.may_move(slot, to) && (layout.problem.copies_for_balance() || is_free())).then_some(to)
     }

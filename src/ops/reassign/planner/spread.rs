@@ -14,7 +14,7 @@ use super::problem::{DISK, Load, add};
 const TRIES: usize = 400;
 const MAX_TRIES: usize = 500_000;
 
-/// A slot, and the broker that it moves to.
+/// A slot, which is the layout's index for a replica, and the broker that the replica moves to.
 type Shift = (usize, usize);
 
 /// One half of a shift: a broker loses the replica in `slot` (`by` is -1), or gains it (`by` is 1).

@@ -1,5 +1,9 @@
 //! Builds the first layout, in which each partition is spread over the racks with as few copies as possible. Balance
 //! only decides between brokers that are otherwise equally good. The later stages improve it.
+//!
+//! An *item* is a partition that the plan may change. `old` has the usable brokers that hold it now, and `slots` the
+//! positions of its replicas in the layout. It is *spread* if each rack has `level` of its replicas or one more, as far
+//! as the rack has brokers. With four replicas in three racks, the level is 1.
 
 use std::cmp::Reverse;
 

@@ -108,7 +108,8 @@ impl Decoder for Deserializers {
     }
 }
 
-/// Returns the format with which an export labels a deserializer's text. `None` if the text equals the data.
+/// Returns the format that an export records for a deserializer's text, such as `"value_format":"long"`, so that an
+/// import can encode the text again. `None` if the text equals the data: Kafka serializes a UUID as a string.
 fn format_of(deserializer: Configured) -> Option<&'static str> {
     Some(match deserializer.plain() {
         Some(Deserializer::Uuid) => return None,
@@ -124,6 +125,7 @@ fn is_json(deserializer: Option<Configured>, text: &str) -> bool {
     use Deserializer::{Boolean, Double, Float, Integer, Long, Short};
     match deserializer.and_then(Configured::plain) {
         Some(Boolean | Short | Integer | Long) => true,
+        // `NaN` and `Infinity` are not JSON.
         Some(Float | Double) => text.ends_with(|c: char| c.is_ascii_digit()),
         _ => false,
     }

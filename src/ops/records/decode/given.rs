@@ -3,6 +3,8 @@
 //! Such a record may begin with a registry's schema id (it is *framed*), or may not (it is *bare*). Only in Avro can
 //! bare data look like an id. An Avro record is therefore tried both ways, and read in the way that uses all its bytes.
 //! If both ways do, the user must choose with `--framing`.
+//!
+//! The *writer's schema* is the one that a framed record's id names in the registry. It may differ from the given one.
 
 use std::collections::HashMap;
 
@@ -31,8 +33,9 @@ pub enum Framing {
 pub struct Given {
     path: String,
     pub(super) schema: Schema,
-    /// The message type of records without an id.
+    /// The Protobuf message type of records without an id, as the indexes that lead to it in the schema.
     message: Vec<usize>,
+    /// The value of `--framing`. `None` if it was not given, so that the framing is detected for each record.
     framing: Option<Framing>,
     /// Avro's schema resolutions, by the address of the writer's schema (which the client keeps alive), and by whether
     /// the dialect is [`Dialect::Readable`].
@@ -93,6 +96,7 @@ impl Given {
         self.read_framed(&framed, &part.lookup.schema(&framed.id, part.subject), part)
     }
 
+    /// Whether a Protobuf record has none of the fields of the given schema, and so is probably another message type.
     pub(super) fn has_only_unknown_fields(&self, part: Part<'_>) -> bool {
         let Schema::Protobuf(schema) = &self.schema else {
             return false;
@@ -135,12 +139,15 @@ impl Given {
         let fits = |schema: &Schema| reject_flaws(framed.decode(schema, Dialect::Exact)).is_ok();
 
         match (bare, &writer) {
+            // The record cannot be read as bare, and the registry does not know its id.
             (Err(why), Err(Missing::Unknown)) => Err(format!(
                 "{}; it begins like a record of schema {id}, which the registry does not know: name the right one with \
                  --schema-registry, or add '--framing registry' if it was written with {path}",
                 self.misfit_error(&why)
             )),
+            // The record cannot be read as bare, so it must be framed.
             (Err(_), _) => self.read_framed(framed, &writer, part),
+            // From here on, the bare reading is valid. It wins, unless the framed reading is valid too.
             (Ok(bare), Err(Missing::Unknown)) => Ok(bare),
             (Ok(_), _) if fits(writer.as_deref().unwrap_or(&self.schema)) => Err(format!(
                 "it can be read both with and without a schema id in its first 5 bytes: add '--framing registry' if it \
@@ -227,8 +234,8 @@ pub(super) fn other_type(id: &SchemaId, schema: &Schema, expected: SchemaType) -
     format!("schema {id} is of type {}, not {expected}", schema.schema_type())
 }
 
-/// Turns a flaw in the data into an error. Callers use this where they only guess the schema, because a flaw then shows
-/// that the guess is wrong.
+/// Turns a flaw into an error. Data has a flaw if it can be decoded, but no serializer would have written it that way.
+/// Callers use this where they only guess the schema, because a flaw then shows that the guess is wrong.
 pub(super) fn reject_flaws(read: Result<Decoded, InvalidData>) -> Result<Decoded, String> {
     let mut read = read.map_err(|e| e.to_string())?;
     read.flaw.take().map_or(Ok(read), Err)

@@ -39,6 +39,7 @@ pub(super) struct Lookup {
     fast_cache: Mutex<Vec<CachedSchema>>,
     /// The failed lookups, by id and subject.
     failures: Mutex<HashMap<(SchemaId, Option<String>), Missing>>,
+    /// The failure after which no more requests are sent. Schemas that the client already has are still used.
     unreachable: Mutex<Option<Missing>>,
 }
 
@@ -108,7 +109,10 @@ impl Lookup {
                 Missing::Failed(e.to_string())
             };
 
-            if !e.is_not_found() && !matches!(e, ClientError::Schema { .. } | ClientError::Credentials { .. }) {
+            // An unknown id, an invalid schema or denied access may concern only this id. Others are still requested.
+            let is_about_this_id =
+                e.is_not_found() || matches!(e, ClientError::Schema { .. } | ClientError::Credentials { .. });
+            if !is_about_this_id {
                 *self.unreachable.lock() = Some(missing.clone());
             }
 

@@ -1,9 +1,15 @@
 //! Decodes keys and values to JSON, with schemas from a registry or from a file.
 //!
 //! The keys and the values each have a [`Source`]. If the user has named a format, a record that does not have it is an
-//! error. If the format is detected, such a record is left as it is. A record has a *flaw* if it can be decoded, but no
-//! serializer would have written it that way. A flaw tells data that only happens to begin like a schema id from a
-//! record that really has one.
+//! error. If the format is detected, such a record is left as it is. Three terms are used here:
+//!
+//! A record has a *flaw* if it can be decoded, but no serializer would have written it that way. A flaw distinguishes
+//! data that only happens to begin like a schema id from a record that really has one.
+//!
+//! An Avro record with unions or logical types has two *spellings* in JSON: Avro's own, such as
+//! `{"city":{"string":"Oslo"}}`, and a readable one, such as `{"city":"Oslo"}`. A filter may be written for either.
+//!
+//! A *label* is a field with which an export records how data was decoded, such as `"value_format":"avro"`.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -53,6 +59,7 @@ pub struct Side {
 impl Side {
     /// Returns the subject `TOPIC-key` or `TOPIC-value`. It is only built for data that may have a schema id.
     fn subject(&self, names: &SideNames, received: &Received<'_>, data: &[u8]) -> Option<String> {
+        // A numeric schema id follows the magic byte 0. A header can also name the schema.
         let may_have_id = data.first() == Some(&0) || !received.headers.is_empty();
         if !may_have_id || !self.has_topic_subject || received.topic.is_empty() {
             return None;
@@ -70,7 +77,9 @@ pub struct Settings {
     pub is_confluent: bool,
     /// The formatter to imitate, if kt runs as one of Confluent's console scripts.
     pub formatter: Option<Formatter>,
-    /// Whether a record that violates its JSON Schema is an error. `None` if the user has not chosen.
+    /// Whether a record that violates its JSON Schema is an error (`json.fail.invalid.schema`). `None` if the user has
+    /// not chosen: a violation is then a warning with a schema from a file, and is not checked with one from a
+    /// registry.
     pub validates: Option<bool>,
 }
 
@@ -99,8 +108,10 @@ pub struct SchemaDecoder {
     validators: Mutex<HashMap<usize, Option<Validator>>>,
     warnings: Warnings,
     labels: Labels,
-    /// Whether any schema so far had Avro's unions or logical types.
+    /// Whether any schema so far had Avro's unions or logical types. Until then, `respell` need not decode records
+    /// again.
     has_two_spellings: AtomicBool,
+    /// Whether a record could not be decoded because the registry failed, and not because of its data.
     has_lost_registry: AtomicBool,
 }
 
@@ -253,7 +264,10 @@ impl SchemaDecoder {
     fn decode_with_file(&self, part: Part<'_>, given: &Given) -> Result<record::Decoded, String> {
         let read = given.read(part)?;
         self.note_use(&given.schema);
-        self.validate_json(&given.schema, read, self.settings.validates != Some(false))
+
+        // A schema from a file is checked by default, unlike one from a registry.
+        let should_validate = self.settings.validates != Some(false);
+        self.validate_json(&given.schema, read, should_validate)
     }
 
     fn part<'a>(
@@ -295,10 +309,12 @@ impl SchemaDecoder {
         let schema = self.lookup.cached_or(&framed.id, part.subject, || {
             registry.schema_of(&framed.id, part.subject)
         });
-        if schema
+
+        // An unknown id or an invalid schema comes from a registry that works. Any other error means that it does not.
+        let has_registry_failed = schema
             .as_ref()
-            .is_err_and(|e| !e.is_not_found() && !matches!(e, ClientError::Schema { .. }))
-        {
+            .is_err_and(|e| !e.is_not_found() && !matches!(e, ClientError::Schema { .. }));
+        if has_registry_failed {
             self.has_lost_registry.store(true, Relaxed);
         }
 
@@ -312,8 +328,8 @@ impl SchemaDecoder {
             None => framed.decode(&schema, part.dialect).map_err(|e| e.to_string()),
         };
 
-        // The record is validated without the formatter, because the defaults that a formatter fills in need not be
-        // valid.
+        // A schema from a registry is checked only on request. The record is validated without the formatter, because
+        // the defaults that a formatter fills in need not be valid.
         if kind == SchemaType::Json && self.settings.validates == Some(true) {
             self.validate_json(&schema, decode(None)?, true)?;
         }
@@ -536,6 +552,7 @@ impl Decoder for SchemaDecoder {
             (Ok(schema), Source::Registry(kind)) if schema.schema_type() != *kind => {
                 Fit::No(given::other_type(&framed.id, &schema, *kind))
             }
+            // The arguments are the writer's and the reader's schema. Without a file, the registry's schema is both.
             (Ok(schema), _) if validates && framed.has_only_unknown_fields(&schema, &schema) => other_message(),
             (Ok(schema), _) => judge(&schema, given::reject_flaws(framed.decode(&schema, Dialect::Exact))),
             // A key that is a binary number often begins like a schema id.

@@ -1,8 +1,10 @@
 //! Evaluates a condition for one record.
 //!
 //! Besides comparing, this module detects comparisons whose plain result would mislead the user, such as text against
-//! binary data, or a date against a number. Those give an unknown result with a [`Reason`]. `Reason::outcome` does that
-//! with "no" as the best guess, and `Reason::in_place_of` keeps the plain result as the best guess.
+//! binary data, or a date against a number. Those give an unknown result with a [`Reason`].
+//!
+//! An unknown result carries a best guess (`is_shown`) for the commands that only show records. `Reason::outcome`
+//! builds such a result with the guess "no", and `Reason::in_place_of` builds one with the plain result as the guess.
 
 use std::cmp::Ordering;
 
@@ -23,6 +25,7 @@ fn is_undecoded(record: &Received<'_>, part: Part, bytes: &[u8]) -> bool {
         Part::Value => (record.value_decoded, "__value_schema_id"),
     };
 
+    // The wire format begins with the magic byte 0 and a schema id of 4 bytes. No schema has the id 0.
     let has_id = matches!(bytes.first_chunk::<5>(), Some([0, id @ ..]) if *id != [0; 4]);
     let names_schema = has_id || record.headers.iter().any(|(name, _)| *name == id_header);
     names_schema && !decoded.is_json && decoded.schema.is_none()
@@ -43,6 +46,7 @@ fn is_binary(bytes: &[u8]) -> bool {
         return false;
     }
 
+    // `error_len` is `None` if the last character is merely cut off, which does not make the data binary.
     start.iter().any(|byte| *byte < b'\t') || std::str::from_utf8(start).is_err_and(|e| e.error_len().is_some())
 }
 
@@ -134,6 +138,7 @@ fn why_path_is_blocked(json: &[u8], steps: &[Step]) -> Option<Reason> {
             (Value::Array(_), Step::Field(name)) => Some(Reason::PathIntoList { field: name.clone() }),
             (Value::Array(items), Step::Each) => items.iter().find_map(|item| walk(item, rest)),
             (Value::Array(items), Step::Index(index)) => {
+                // A negative index counts from the end.
                 let from_start = usize::try_from(*index).ok();
                 walk(items.get(from_start.or(items.len().checked_add_signed(*index))?)?, rest)
             }
@@ -146,8 +151,7 @@ fn why_path_is_blocked(json: &[u8], steps: &[Step]) -> Option<Reason> {
     walk(&serde_json::from_slice(json).ok()?, steps)
 }
 
-/// Runs a jq condition. If it has compared values of different types, the result is unknown, unless that only made an
-/// `==` false and the record has passed anyway.
+/// Runs a jq condition. The result is unknown if the condition has compared values of different types.
 fn evaluate_jq(condition: &Jq, json: Json) -> Outcome {
     let (outcome, mismatch) = comparisons::observe(|| {
         Truth::any(condition.run(json).map(|result| match result {
@@ -156,10 +160,12 @@ fn evaluate_jq(condition: &Jq, json: Json) -> Outcome {
         }))
     });
 
+    // In `.n == 5 or .n == "5"`, the types of one `==` can differ on purpose. So a mismatch that only made an `==`
+    // false is harmless if the record has passed anyway.
+    let is_harmless = outcome == Truth::Yes && mismatch.as_ref().is_some_and(|mismatch| mismatch.is_missed_match);
+
     match mismatch {
-        Some(mismatch) if !(mismatch.is_missed_match && outcome == Truth::Yes) => {
-            Reason::jq_mismatch(&mismatch).in_place_of(&outcome)
-        }
+        Some(mismatch) if !is_harmless => Reason::jq_mismatch(&mismatch).in_place_of(&outcome),
         _ => outcome,
     }
 }
@@ -173,6 +179,7 @@ impl Test {
         }
 
         Truth::any(headers.map(|(_, value)| match (self.on_nullable(*value), self, value) {
+            // A binary header, such as a big-endian number, may have the wanted value without being equal to its text.
             (Truth::No, Self::Equals { or_null: false, .. }, Some(bytes)) if is_binary(bytes) => {
                 Reason::mismatch(bytes, "text").outcome()
             }
@@ -193,17 +200,22 @@ impl Test {
 
         let outcome = self.on_nullable(Some(bytes));
 
+        // The order of the arms matters: the first two name the results that can be trusted whatever the data is, and
+        // so are exceptions to the later ones.
         match self {
-            // A match, or a test for null or for empty data, is reliable for any data.
+            // Bytes that are equal are a match in any format. `key=null` and `key=` do not depend on the format either.
+            // `texts[0]` is the operand exactly as it was typed, so it is empty for `key=`.
             Self::Equals { or_null, texts } if *or_null || outcome == Truth::Yes || texts[0].is_empty() => outcome,
-            // The user has written these patterns to tell binary data from JSON, so they apply to undecoded bytes.
+            // A pattern with a byte such as `\x00`, or the pattern `^\{`, is meant to distinguish binary data from
+            // JSON. It therefore applies to undecoded bytes.
             Self::Matches(regex)
                 if is_undecoded(record, part, bytes)
                     && (regex.as_str().contains(r"\x") || regex.as_str() == r"^\{") =>
             {
                 outcome
             }
-            // The text that the pattern searches for may be inside the compressed data.
+            // The text that the pattern searches for may be inside the compressed data. A pattern with `^` is taken to
+            // be about the first raw bytes, so its result stands.
             Self::Matches(regex)
                 if outcome == Truth::No && is_compressed(bytes) && !regex.as_str().starts_with('^') =>
             {
@@ -222,6 +234,7 @@ impl Test {
         if !fields.is_jq && !looks_like_object_or_list(json) && json.trim_ascii() != b"null" {
             return None;
         }
+        // The sieve is a byte search that rejects most records without parsing their JSON.
         if fields.sieve.as_ref().is_some_and(|sieve| sieve.rules_out(json, self)) {
             return Some(Truth::No);
         }
@@ -314,7 +327,8 @@ impl Test {
         }
     }
 
-    /// The value that a field is compared with, unless that is null.
+    /// The value that a field is compared with, unless that is null. `texts` has the ways to read the operand, of which
+    /// the last is without blanks and quotes.
     fn operand(&self) -> Option<&str> {
         match self {
             Self::Equals { texts, or_null: false } => texts.last().map(String::as_str),

@@ -68,8 +68,9 @@ enum Field {
 
 #[derive(Debug)]
 enum Test {
-    /// The field equals any of `texts`: the operand as it was typed, or without the blanks and quotes around it. With
-    /// `or_null`, a null or missing field matches too.
+    /// The field equals any of `texts`, which are the ways to read the operand. The first is exactly as it was typed,
+    /// and the last is without the blanks and quotes around it: `key="a"` matches both `"a"` and `a`. With `or_null`, a
+    /// null or missing field matches too.
     Equals {
         texts: Vec<String>,
         or_null: bool,
@@ -90,31 +91,32 @@ enum Test {
 #[derive(Debug)]
 struct Fields {
     /// The path, applied to the whole key or value.
-    whole: Jq,
-    /// The name of the outermost field, and the path inside that field. With these, only that one field has to be
-    /// parsed.
-    inside: Option<(String, Jq)>,
+    full_path: Jq,
+    /// The same path, split into the name of the outermost field and the rest: `.order.id` becomes `order` and `.id`.
+    /// With these, only that one field has to be parsed.
+    split_path: Option<(String, Jq)>,
     /// A fast test that rejects most records without parsing them.
     sieve: Option<Box<Sieve>>,
-    /// Empty if the user has written `whole` in jq's language.
+    /// Empty if the user has written the path in jq's language.
     steps: Vec<Step>,
-    /// Whether the user has written `whole` in jq's language.
+    /// Whether the user has written the path in jq's language.
     is_jq: bool,
 }
 
 impl Fields {
+    /// Like `results`, but skips the errors, and returns nothing if the bytes are not JSON.
     fn of(&self, json: &[u8]) -> impl Iterator<Item = Json> {
         self.results(json).into_iter().flatten().flatten()
     }
 
     /// Returns the fields at the path. A missing field is null. Returns `None` if the bytes are not JSON.
     fn results(&self, json: &[u8]) -> Option<impl Iterator<Item = Result<Json, String>>> {
-        let narrowed = self.inside.as_ref().and_then(|(name, rest)| {
+        let narrowed = self.split_path.as_ref().and_then(|(name, rest)| {
             let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(std::str::from_utf8(json).ok()?).ok()?;
             let field = fields.get(name.as_str()).map_or("null", |field| field.get());
             Some((rest, field.as_bytes()))
         });
-        let (path, json) = narrowed.unwrap_or((&self.whole, json));
+        let (path, json) = narrowed.unwrap_or((&self.full_path, json));
         Some(path.run(Json::parse(json).ok()?))
     }
 }
@@ -245,6 +247,7 @@ impl Filter {
             Truth::Unknown(unknown) => unknown,
         };
 
+        // No filter says no. So the record is shown, unless the best guess of a filter with an unknown result is no.
         let is_hidden_by =
             |filter: &Self| matches!(filter.evaluate(record), Truth::Unknown(unevaluated) if !unevaluated.is_shown);
         let is_shown = !filters.iter().any(is_hidden_by);

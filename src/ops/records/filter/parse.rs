@@ -19,6 +19,7 @@ const OPERATORS: &[u8] = b"=~<>";
 /// Characters that show that a field is jq code, not a plain path.
 const JQ_OPERATORS: [char; 9] = ['|', '(', '+', '*', '/', '%', ',', '?', ':'];
 
+/// Finds the start of another condition, such as ` and value=` in `key=a and value=b`.
 static SECOND_CONDITION: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?i)(\s(and|or)\s|&&|\|\|)\s*(key|value|header)\b\S*\s*!?[=~<>]";
     Regex::new(pattern).expect("a valid pattern")
@@ -29,12 +30,17 @@ pub(super) fn condition(text: &str) -> Result<Condition, String> {
         return jq_condition(text);
     }
 
-    // A path may have operator characters inside its quotes and brackets.
+    // The operator begins at the first operator character. A path may have such characters inside its quotes and
+    // brackets, as in `value."a=b"=1`, so there only those outside of them count.
     let is_path = ["key.", "key[", "value.", "value["]
         .iter()
         .any(|start| text.trim_start().starts_with(start));
     let mut nesting = Nesting::default();
-    let is_operator = |byte: u8| (!is_path || nesting.take(byte) == 0) && OPERATORS.contains(&byte);
+    let is_operator = |byte: u8| {
+        // `take` must see every byte of a path, and returns how many quotes and brackets are open after it.
+        let is_nested = is_path && nesting.take(byte) > 0;
+        !is_nested && OPERATORS.contains(&byte)
+    };
     let operator_start = text.bytes().position(is_operator).ok_or("expected =, !=, ~ or !~")?;
 
     let (head, rest) = text.split_at(operator_start);
@@ -128,10 +134,13 @@ fn compile_condition(code: &str) -> Result<Jq, String> {
     Ok(instrumented.unwrap_or(plain))
 }
 
-/// Whether code has a lone `=` outside of its strings.
+/// Whether code has a lone `=` outside of its strings. The sign of a negative number can follow it directly, as in
+/// `.a=-1`, so `=-` counts too.
 fn has_assignment(code: &str) -> bool {
     let without_escapes = code.replace("\\\\", "").replace("\\\"", "");
     let is_in_operator = |c: char| "=!<>|+-*/%".contains(c);
+
+    // Without escaped quotes, every second piece between quotes is outside of the strings.
     let mut outside = without_escapes.split('"').step_by(2);
     outside.any(|part| {
         part.split(|c| !is_in_operator(c))
@@ -156,9 +165,9 @@ fn json_field(name: &str) -> Result<Field, String> {
     let fields = match (name.parse::<Path>(), as_jq()) {
         (Ok(path), Err(_)) => fields_at(&path.steps)?,
         (Ok(path), Ok(_)) if !has_operator => fields_at(&path.steps)?,
-        (_, Ok(whole)) => Fields {
-            whole,
-            inside: None,
+        (_, Ok(full_path)) => Fields {
+            full_path,
+            split_path: None,
             sieve: None,
             steps: Vec::new(),
             is_jq: true,
@@ -168,15 +177,17 @@ fn json_field(name: &str) -> Result<Field, String> {
     Ok(Field::Inside(part, fields))
 }
 
+/// Compiles a plain path, with two shortcuts. `split_path` allows parsing only the outermost field of the path, and
+/// `sieve` is a byte search that rejects most records without any parsing.
 fn fields_at(steps: &[Step]) -> Result<Fields, String> {
-    let inside = match steps {
+    let split_path = match steps {
         [Step::Field(name), rest @ ..] => Some((name.clone(), Jq::compile(&path::as_jq(rest))?)),
         _ => None,
     };
-    let whole = Jq::compile(&path::as_jq(steps))?;
+    let full_path = Jq::compile(&path::as_jq(steps))?;
     Ok(Fields {
-        whole,
-        inside,
+        full_path,
+        split_path,
         sieve: Sieve::new(steps).map(Box::new),
         steps: steps.to_vec(),
         is_jq: false,
@@ -196,6 +207,8 @@ fn unquoted(text: &str) -> String {
     serde_json::from_str(text).unwrap_or_else(|_| between_quotes(text).unwrap_or(text).to_owned())
 }
 
+/// `typed` is the text after the first `=`, or after `<>`. Further `=` may belong to the operator, as in `key==a`, and
+/// blanks and quotes may or may not be meant literally. So the test accepts each of these readings.
 fn equality_test(typed: &str) -> Test {
     let operand = typed.strip_prefix("==").or(typed.strip_prefix('=')).unwrap_or(typed);
     let mut texts = vec![typed.to_owned(), operand.trim().to_owned(), unquoted(operand)];
@@ -207,6 +220,7 @@ fn equality_test(typed: &str) -> Test {
 }
 
 fn regex_test(typed: &str, is_spaced: bool, field: &Field) -> Result<Test, String> {
+    // In `value ~ abc`, the blanks only surround the operator. In `value~ abc`, the blank is part of the pattern.
     let pattern = if is_spaced { typed.trim() } else { typed };
     // A whole key or value may be JSON, so quotes in the pattern may be part of what the user searches for.
     let keeps_quotes = matches!(field, Field::Whole(_)) && !is_spaced;

@@ -2,9 +2,11 @@
 //! evaluation would say no.
 //!
 //! The sieve searches the bytes for the name of the path's last field, at any depth, and tests the value behind each
-//! occurrence. If none of those values passes, the value at the filter's path does not pass either.
+//! occurrence. For `value.order.id=5`, it tests whatever follows each `"id":`. If none of those values passes, the
+//! value at the filter's path does not pass either.
 //!
-//! A path that runs into a list or a string makes the result unknown instead, so the sieve lets such records through.
+//! A path is *blocked* if it runs into a list or a string where it expects an object. The result is then unknown
+//! instead of no, so the sieve lets such records through.
 
 use memchr::memmem::Finder;
 
@@ -22,7 +24,8 @@ pub(super) struct Sieve {
     parents: Vec<(Finder<'static>, Vec<Step>)>,
 }
 
-/// Whether the JSON may write an ASCII character as an escape sequence, so that a byte search could miss a name.
+/// Whether the JSON may write an ASCII character as an escape sequence, such as `\u0061` for `a`, so that a byte search
+/// could miss a name.
 fn may_escape_names(json: &[u8]) -> bool {
     memchr::memchr_iter(b'\\', json)
         .any(|at| matches!(json[at + 1..], [b'u', b'0', b'0', b'2'..=b'7', ..] | [b'x', ..]))
@@ -95,6 +98,7 @@ impl Sieve {
                 // The name is a string value here, not a key.
                 [b',' | b']' | b'}', ..] => {}
                 [b':', value @ ..] if test_leading_value(value.trim_ascii_start(), test) == Some(Outcome::No) => {}
+                // The value passes, or cannot be tested without a parser.
                 _ => return false,
             }
         }
@@ -112,6 +116,7 @@ impl Sieve {
 /// Tests the value that `json` begins with. Returns `None` if that would need a real parser.
 fn test_leading_value(json: &[u8], test: &Test) -> Option<Outcome> {
     if let Some(inside) = json.strip_prefix(b"\"") {
+        // A string with an escape needs a real parser, so the closing quote must come before any backslash.
         let end = memchr::memchr2(b'"', b'\\', inside).filter(|end| inside[*end] == b'"')?;
         return Some(test.on_text(&inside[..end]));
     }

@@ -24,9 +24,11 @@ impl Filter {
         }
 
         let path = if self.has_code() { &self.text } else { &condition.name };
+        // A union's branch is a key that only the standard spelling has.
         let names_branch = field_names(path).any(|name| has_key(standard_json, name) && !has_key(logical_json, name));
 
         let has_known_result = |record: &Received<'_>| !matches!(condition.evaluate(record), Truth::Unknown(_));
+        // This ignores a negation, so that `!=` chooses the same spelling as `=`.
         let is_found = |record: &Received<'_>| condition.evaluate(record) == Truth::known(!condition.is_negated);
         if names_branch || !has_known_result(logical) {
             return has_known_result(standard);
