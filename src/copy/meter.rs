@@ -69,6 +69,7 @@ struct Goal {
 
 impl Lag {
     fn check_goal(&mut self) {
+        // `None` is less than any `Some`, so no goal is reached while `next` is unknown.
         if let Some(goal) = self.goal.take_if(|goal| self.next >= Some(goal.end)) {
             self.reached_ms = Some(goal.seen_ms);
         }
@@ -86,6 +87,7 @@ impl Lag {
 
         // A timestamp in the future says nothing about the lag.
         let last_timestamp = self.timestamp.filter(|ms| *ms <= now);
+        // The later of the two times counts. If one of them is `None`, `max` returns the other.
         let copied_until = last_timestamp.max(self.reached_ms)?;
         Some((now - copied_until).max(0))
     }
@@ -146,7 +148,8 @@ impl Gauge {
         self.0.lock().errors += count;
     }
 
-    /// Returns the time up to which all records of the source have been handed to the target.
+    /// Returns the time up to which all records of the source have been handed to the target. That is the minimum over
+    /// the partitions, and `None` as long as any of them has not reached a goal.
     pub(crate) fn reached_ms(&self) -> Option<i64> {
         self.0
             .lock()
@@ -157,7 +160,8 @@ impl Gauge {
             .flatten()
     }
 
-    /// Records that every record that the source had at this time is stored durably.
+    /// Records that every record that the source had at this time is stored durably. An earlier time, or `None`,
+    /// changes nothing.
     pub(crate) fn complete(&self, ms: Option<i64>) {
         let metrics = &mut *self.0.lock();
         metrics.complete_ms = metrics.complete_ms.max(ms);
@@ -190,6 +194,8 @@ impl Gauge {
         for (partition, end) in ends {
             if let Some(lag) = self.0.lock().partitions.get_mut(&partition) {
                 lag.end = end.ok().map(|end| end.offset);
+                // A goal stays until it is reached. If every poll replaced it, a copy that always lags a little would
+                // never reach one.
                 if lag.goal.is_none() {
                     lag.goal = lag.end.map(|end| Goal { end, seen_ms });
                 }

@@ -3,6 +3,9 @@
 //!
 //! A group never moves backwards in the target, and never past a record that it has read on neither side. Groups that
 //! are active in the target are not changed.
+//!
+//! The translation uses the offset mappings that copies have recorded. A mapping (`Run`) says, for example, that the
+//! source's offsets 100..150 became the target's 20..70. A group that has committed 110 then resumes at 30.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -80,7 +83,8 @@ struct TargetPartition<'a> {
     /// The offsets that copies account for. All other records were written by the target's own producers, so no group
     /// has read them in the source.
     copied: Ranges,
-    /// Each commit, with the target offset of the first copied record that its group has not read.
+    /// Each commit, with the target offset of the first copied record that its group has not read. That offset is
+    /// `None` if the group has read all copied records.
     commits: Vec<(Commit<'a>, Option<i64>)>,
 }
 
@@ -132,6 +136,8 @@ impl<'a> Translation<'a> {
             return;
         };
 
+        // An outdated mapping, such as one from before the source was truncated, translates no offset. It still shows
+        // that these records are not the target's own.
         target.copied.insert(run.in_target());
         if run.is_outdated {
             return;
@@ -297,6 +303,7 @@ fn safe_moves(
         let next_to_read = current.unwrap_or(0).max(target.first);
         let reachable = offset.min(target.copied.first_absent(next_to_read));
 
+        // A group that has read all copied records in the source may have read on in the target. That needs no warning.
         if current.is_some_and(|current| current > offset) && offset < target.end {
             ahead.push(partition);
         }
@@ -410,7 +417,9 @@ pub(crate) async fn advance(admin: &Admin, mut desired: Offsets) -> Result<Vec<S
 
     for (group, offsets) in &mut desired {
         match committed.get(group) {
+            // `None` is less than any `Some`, so a partition without a committed offset is kept.
             Some(current) => offsets.retain(|(partition, offset)| current.get(partition) < Some(offset)),
+            // The group's offsets could not be fetched, which `problems` already says.
             None => offsets.clear(),
         }
     }

@@ -29,15 +29,15 @@ pub async fn restore_groups(
     mut inventory: Inventory,
     named: &[String],
     target: &Cluster,
-    order: &JobOptions,
+    job: &JobOptions,
     state: &Path,
     tell: &dyn Fn(&str),
 ) -> Result<Vec<Shortfall>> {
     let mut facts = source.facts(&inventory.topics).await?;
     select_groups(&mut inventory.topics, &mut facts, named)?;
 
-    let names = &order.options.names;
-    let ledger = history::open_ledger(target, &inventory, order, state).await?;
+    let names = &job.options.names;
+    let ledger = history::open_ledger(target, &inventory, job, state).await?;
     let described: Vec<_> = target
         .admin
         .describe_topics(names, false)
@@ -46,7 +46,7 @@ pub async fn restore_groups(
         .map(|(_, topic)| topic.ok())
         .collect();
     let copies = survey::copies(&target.admin, names, &described).await?;
-    let mut history = History::read(ledger, state, (source, &inventory), (target, copies), order, &|_| {}).await?;
+    let mut history = History::read(ledger, state, (source, &inventory), (target, copies), job, &|_| {}).await?;
 
     let topics = &inventory.topics;
     let has_commits = |partition: &SourcePartition| {
@@ -61,6 +61,8 @@ pub async fn restore_groups(
         let copy = &history.copies[partition.topic];
         let offsets = partition.offsets(&history.copies);
 
+        // The offsets apply to the original topic, and to a copy that a ledger knows: either this copy's ledger has a
+        // `key` for the partition, or another ledger has offset mappings for it.
         if history.may_be_original(&topics[partition.topic], copy) {
             // In the original topic, every offset maps to itself.
             translation.add(partition, &Run::new(offsets.clone(), offsets.start));
@@ -73,7 +75,7 @@ pub async fn restore_groups(
         }
     }
 
-    let remarks = translation.apply(&target.admin, order.options.is_dry_run).await?;
+    let remarks = translation.apply(&target.admin, job.options.is_dry_run).await?;
     report_moves(&remarks, tell);
     Ok(remarks.gaps.into_iter().map(Shortfall::Groups).collect())
 }

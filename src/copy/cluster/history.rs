@@ -6,6 +6,9 @@
 //!
 //! Throughout this folder, `topics` are the topics of the source, and `copies` are their counterparts in the target, in
 //! the same order. A [`Run`] is an offset mapping, while "a run" in prose is one execution of the copy.
+//!
+//! A mapping is *outdated* if it no longer holds, because the source was truncated or the copy has started over. A
+//! *pair* is a ledger's numbered entry for one topic of the source and its copy.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
@@ -82,23 +85,23 @@ pub(crate) struct History {
 pub(super) async fn open_ledger(
     target: &Cluster,
     inventory: &Inventory,
-    order: &JobOptions,
+    job: &JobOptions,
     dir: &Path,
 ) -> Result<Ledger> {
     let copy = format!(
         "{} to {} {}",
         inventory.origin,
         cluster_id(target).await?,
-        order.options.settings
+        job.options.settings
     );
 
     let names = |(topic, target): (&Topic, &String)| Names {
         source: topic.name.clone(),
         target: target.clone(),
     };
-    let topics = inventory.topics.iter().zip(&order.options.names).map(names).collect();
+    let topics = inventory.topics.iter().zip(&job.options.names).map(names).collect();
 
-    if order.options.is_dry_run {
+    if job.options.is_dry_run {
         ledgers::preview(dir, &copy, topics)
     } else {
         ledgers::claim(dir, &copy, topics)
@@ -116,7 +119,7 @@ impl History {
         dir: &Path,
         (source, inventory): (&Source, &Inventory),
         (target, copies): (&Cluster, Vec<Topic>),
-        order: &JobOptions,
+        job: &JobOptions,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
         let topics = &inventory.topics;
@@ -126,7 +129,7 @@ impl History {
         let pasts = topics
             .iter()
             .zip(&copies)
-            .map(|(topic, copy)| past(&ledger, topic, copy, order))
+            .map(|(topic, copy)| past(&ledger, topic, copy, job))
             .collect();
         let mut history = Self {
             pasts,
@@ -149,17 +152,19 @@ impl History {
             (Direction::Back, target_id.as_str(), origin_id),
         ];
         for (direction, from, to) in directions {
+            // `copy` is the description in a ledger's header, `SOURCE to TARGET_CLUSTER_ID SETTINGS`. See
+            // `open_ledger`.
             let connects = |copy: &str| Inventory::cluster_of(copy) == from && copy.contains(&format!(" to {to} "));
 
             // Other ledgers with this copy's own description are for other topics, so they are not relatives.
             for other in ledgers::list(dir, |copy| connects(copy) && copy != history.ledger.header.copy)? {
-                let relative = Relative::of(other, direction, &sides, &order.options, tell).await?;
+                let relative = Relative::of(other, direction, &sides, &job.options, tell).await?;
                 history.relatives.extend(relative);
             }
         }
 
-        // A job that takes over from another job does not repeat these notes.
-        let tell = if order.sequel.is_none() { tell } else { &|_: &str| {} };
+        // `sequel` is set if this job takes over from another job, which has already shown these notes.
+        let tell = if job.sequel.is_none() { tell } else { &|_: &str| {} };
         history.check_contents(topics, tell)?;
         Ok(history)
     }
@@ -199,6 +204,9 @@ impl History {
         let resumed: Vec<_> = SourcePartition::all(&self.copies)
             .filter_map(|partition| Some((partition, self.position(partition)?)))
             .collect();
+
+        // A mark is the fingerprint of a record that an earlier run has written. If the target has another record at
+        // that offset now, its lineage is `Other`.
         let marks: Vec<_> = resumed
             .iter()
             .map(|(partition, position)| (*partition, Account::of_mark(position.target_mark)))
@@ -328,7 +336,8 @@ impl History {
             }
         }
 
-        // An equal topic id is proof. Without ids, only a record that differs from the backup's clears a suspect.
+        // A suspect with a topic id is the original, because `may_be_original` has compared the ids. A suspect without
+        // an id counts as the original too, unless it has another record than the backup at the marked offset.
         let lineages = lineage::trace(&self.target, &self.copies, &suspects).await?;
         let original = suspects
             .iter()
@@ -537,7 +546,7 @@ impl History {
 }
 
 /// Decides how this run relates to the earlier runs from `topic` to `copy`.
-fn past(ledger: &Ledger, topic: &Topic, copy: &Topic, order: &JobOptions) -> Past {
+fn past(ledger: &Ledger, topic: &Topic, copy: &Topic, job: &JobOptions) -> Past {
     let namesakes: Vec<_> = ledger
         .state
         .pairs
@@ -548,11 +557,13 @@ fn past(ledger: &Ledger, topic: &Topic, copy: &Topic, order: &JobOptions) -> Pas
         .iter()
         .find(|(number, pair)| has_same_target(ledger, **number, pair, copy));
 
-    let restarts = match &order.sequel {
-        Some(sequel) => {
-            sequel.is_recreated(&topic.name) || current.is_some_and(|(_, pair)| topic.differs_from(pair.source_id))
+    // A job that takes over from another job ignores `--restart`. It starts over only if the source's topic was
+    // recreated.
+    let restarts = match &job.sequel {
+        Some(handover) => {
+            handover.is_recreated(&topic.name) || current.is_some_and(|(_, pair)| topic.differs_from(pair.source_id))
         }
-        None => order.options.restarts,
+        None => job.options.restarts,
     };
 
     let pair_number = current.map(|(number, _)| **number);

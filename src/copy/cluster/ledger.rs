@@ -6,6 +6,9 @@
 //! The file is an append-only log with one line of JSON for each [`Entry`]. Replaying the entries gives the [`State`].
 //! The offset mappings ([`Run`]) are not part of that state: they stay on disk, and are streamed to whoever needs them.
 //! When the file has grown enough, it is compacted and replaced atomically.
+//!
+//! The word "run" has two meanings here. "The next run" and "the last run" are executions of the copy. A `Run`, and a
+//! run that is split, joined or outdated, is a range of consecutive offsets.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -98,6 +101,7 @@ pub(super) struct Position {
     /// The batches that were sent with `sequence` or a later number, and are not acknowledged. The broker stores at
     /// most one batch for each sequence number.
     pub unconfirmed: Vec<Sent>,
+    /// The offsets of the source that were lost, and the evidence by which a later run recognizes the source's log.
     #[serde(default)]
     pub account: Account,
     /// One of the last records that were written. A later run recognizes the log of the target by it.
@@ -111,7 +115,8 @@ pub(super) struct Sent {
     pub runs: Vec<Range<i64>>,
     /// The next offset of the source to copy once this batch is acknowledged.
     pub next: i64,
-    /// How many records lie between the position's sequence number and that of this batch.
+    /// How many records lie between the position's sequence number and that of this batch. If two batches of 10
+    /// records are in flight, it is 0 for the first and 10 for the second.
     #[serde(default)]
     pub ahead: i64,
 }
@@ -527,6 +532,7 @@ impl Ledger {
 
     /// Compacts the file by joining adjacent runs, and keeps it open for appending.
     pub fn rewrite(&mut self) -> Result {
+        // All pairs are kept, under the same numbers.
         let numbers = self.state.pairs.keys().map(|number| (*number, *number)).collect();
 
         let mut replacement = Replacement::begin(&self.path, &self.header)?;

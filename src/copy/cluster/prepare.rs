@@ -34,6 +34,7 @@ use crate::transfer::source::{Cluster, Source};
 
 pub(crate) const MAX_BYTES: &str = "max.message.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
+/// Kafka's default for `max.message.bytes`.
 pub(crate) const DEFAULT_MAX_BYTES: usize = 1_048_588;
 
 /// Whether a topic config is not copied, because it depends on the source's brokers, or would change or reject the
@@ -154,10 +155,10 @@ async fn find_targets(
     admin: &Admin,
     topics: &[Topic],
     ledger: &Ledger,
-    order: &JobOptions,
+    job: &JobOptions,
     tell: &dyn Fn(&str),
 ) -> Result<Vec<Option<TopicDescription>>> {
-    let described = admin.describe_topics(&order.options.names, true).await;
+    let described = admin.describe_topics(&job.options.names, true).await;
 
     let mut found = Vec::new();
     for (topic, (_, target)) in topics.iter().zip(described) {
@@ -166,8 +167,9 @@ async fn find_targets(
                 let mut pairs = ledger.state.pairs.values();
                 let was_copied_before = pairs.any(|pair| pair.source == topic.name && pair.target == target.name);
 
-                // Only a copy that follows its source adds partitions, to keep up with a topic that has grown.
-                let may_grow = order.sequel.is_some() || (order.options.follows && was_copied_before);
+                // Only a copy that follows its source adds partitions, to keep up with a topic that has grown. `sequel`
+                // is set if this job takes over from one that has seen the source change.
+                let may_grow = job.sequel.is_some() || (job.options.follows && was_copied_before);
                 check_existing_topic(topic, &target, may_grow, tell)?;
                 found.push(Some(target));
             }
@@ -309,13 +311,13 @@ impl Prepared {
         cluster: Cluster,
         source: &Source,
         inventory: &Inventory,
-        order: &JobOptions,
+        job: &JobOptions,
         state: &Path,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
-        let names = &order.options.names;
-        let ledger = history::open_ledger(&cluster, inventory, order, state).await?;
-        let found = find_targets(&cluster.admin, &inventory.topics, &ledger, order, tell).await?;
+        let names = &job.options.names;
+        let ledger = history::open_ledger(&cluster, inventory, job, state).await?;
+        let found = find_targets(&cluster.admin, &inventory.topics, &ledger, job, tell).await?;
 
         let existing: Vec<_> = found.iter().flatten().map(|topic| topic.name.clone()).collect();
         let (copies, configs) = tokio::join!(
@@ -324,11 +326,11 @@ impl Prepared {
         );
 
         let mut prepared = Self {
-            history: History::read(ledger, state, (source, inventory), (&cluster, copies?), order, tell).await?,
+            history: History::read(ledger, state, (source, inventory), (&cluster, copies?), job, tell).await?,
             cluster,
             names: names.clone(),
             plans: Plans::default(),
-            follows: order.options.follows,
+            follows: job.options.follows,
             limits: Vec::new(),
             retentions: Vec::new(),
             size_limits: Vec::new(),
@@ -428,8 +430,8 @@ impl Prepared {
         self.plans.edits()
     }
 
-    /// Returns the target's records that the new configs would destroy. The caller shows these as hazards, so the edits
-    /// are accepted at the gate here.
+    /// Returns the target's records that the new configs would destroy. The caller shows these as hazards, so this also
+    /// tells the client's `Gate` not to review the same edits again when they are applied.
     pub async fn losses(&self) -> Vec<Loss> {
         Gate::accept(&self.cluster.admin, self.edits());
         losses::of(&self.cluster.admin, &self.edits()).await
@@ -471,6 +473,9 @@ impl Prepared {
         let had_all_partitions = topics.iter().zip(&self.history.copies).all(is_complete);
 
         fail_on_rejection(&self.plans.apply(&self.cluster.admin).await)?;
+
+        // Not all brokers know a new topic at once, so from here on, requests for an unknown topic are retried until
+        // the client's timeout.
         let admin = &mut self.cluster.admin;
         *admin = admin.clone().with_unknown_topic_limit(admin.timeout());
 

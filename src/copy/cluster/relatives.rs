@@ -192,6 +192,8 @@ impl Relative {
             };
             let is_same_target = to.unchanged_before(partition, target_lineages[&partition]).is_some();
 
+            // A cluster whose log ends before the relative's last write has lost records, so the mappings are not used.
+            // A backup may end earlier without any loss, because it may have been taken before that write.
             let is_backup = to.source.admin().is_none();
             let reaches_last_write = positions[key].target_next <= partition.offsets(to.topics).end;
             if is_same_target && (is_backup || reaches_last_write) {
@@ -221,6 +223,7 @@ impl Relative {
             for part in run.outdated_from(link.valid_end) {
                 match self.direction {
                     Direction::Same => on_run(link.partition, Direction::Same, part),
+                    // The offsets of an outdated part no longer name the same records in the current target.
                     Direction::Back if part.is_outdated => {}
                     Direction::Back => {
                         let reversed = Run::new(part.in_target(), part.source.start);

@@ -1,4 +1,6 @@
 //! Reads the state of a cluster that a copy needs: topics, offsets, configs, ACLs and the committed offsets of groups.
+//!
+//! `facts` has one entry for each of `topics`, in the same order, with the details that a `Topic` has no fields for.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -88,6 +90,7 @@ pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], facts: &
                 }
             }
             Err(e) if e.is_retriable() && e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return false,
+            // The topic was deleted, or its configs cannot be described. It keeps its last configs.
             Err(_) => {}
         }
     }
@@ -384,7 +387,8 @@ pub(crate) async fn read_groups(admin: &Admin, topics: &mut [Topic]) -> Result {
         return Ok(());
     }
 
-    // The offsets of a streams group are stored like those of a consumer group.
+    // The empty protocol is that of a group whose consumers commit offsets without joining it. The offsets of a streams
+    // group are stored like those of a consumer group.
     let groups = list_groups(admin, &["", "consumer", "streams"]).await?;
     let requests: Vec<_> = groups.into_iter().map(|group| (group, None)).collect();
 

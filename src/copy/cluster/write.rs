@@ -2,6 +2,9 @@
 //!
 //! No batch is sent before its ledger entry is flushed, and each acknowledgement is recorded in order. That lets the
 //! next run resume without duplicates, wherever this one is killed.
+//!
+//! A *piece* is a batch for the target, with the offsets that its records have in the source. The producer may split a
+//! batch that is too large, and send it in *parts*.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -194,7 +197,8 @@ impl Writer {
             return Ok(());
         };
 
-        // `ahead` counts the unacknowledged records before this part.
+        // `ahead` counts the unacknowledged records before this part. Parts are acknowledged in order, so only the
+        // oldest piece can have records that have already arrived.
         let queued = &queue.pieces[index];
         let records_in_earlier_pieces: i64 = queue
             .pieces
@@ -270,8 +274,9 @@ impl Writer {
             self.queued_bytes -= queued.piece.size();
             queue.pieces.pop_front();
 
-            // Only the last queued batch gives a mark, because taking one means decompressing the batch. A mark
-            // includes the timestamp, so it would not match a record whose timestamp the broker has replaced.
+            // A mark is the fingerprint of a record, by which the next run recognizes the target's log. Only the last
+            // queued batch gives one, because taking it means decompressing the batch. A mark includes the timestamp,
+            // so it would not match a record whose timestamp the broker has replaced.
             let is_last_batch = queue.pieces.iter().all(|queued| queued.batch.is_none());
             if is_last_batch
                 && arrival.log_append_time_ms.is_none()

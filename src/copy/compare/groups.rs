@@ -2,6 +2,9 @@
 //!
 //! A record usually has different offsets on the two sides, so committed offsets cannot be compared directly. Instead,
 //! a group is at the same position if it has read the same number of the records that both sides have.
+//!
+//! An `Alignment` has matched the records of the two sides. Its `equal_before` counts the common records before an
+//! offset, and its *leading* records are those that the target has before the first common record.
 
 use std::ops::Range;
 
@@ -93,6 +96,8 @@ fn records_read(alignment: &Alignment, source_start: i64, source_commit: i64, ta
         0
     };
 
+    // An older record that the group would repeat counts as read only in the source. One that it would skip counts as
+    // read only in the target.
     [
         alignment.equal_before(SOURCE, source_commit) + older_repeated,
         alignment.equal_before(TARGET, target_commit) + older_skipped,

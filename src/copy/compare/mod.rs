@@ -243,7 +243,7 @@ impl<'a> Comparison<'a> {
             }
         }
 
-        // The schemas come last, because the carrier only discovers some of them while the records are read.
+        // The schemas come last, because the schema translator discovers some of them only while the records are read.
         for id in self.missing_schema_ids(index, copy) {
             verdict.differences.push(format!(
                 "topic {}: the target lacks the schema that has id {id} in the source",
@@ -259,14 +259,14 @@ impl<'a> Comparison<'a> {
 
     /// Returns the source's ids of the topic's schemas that the target lacks.
     fn missing_schema_ids(&self, index: usize, copy: &Topic) -> Vec<u32> {
-        let Some(carrier) = self.carrier else {
+        let Some(translator) = self.carrier else {
             return Vec::new();
         };
-        let mut missing = carrier.lacking(index);
+        let mut missing = translator.lacking(index);
 
         // A backup has no registry. It stores the schemas with the topic, under the source's ids.
         let is_backup = self.target.admin().is_none();
-        if is_backup && let Some(catalog) = carrier.catalog(index) {
+        if is_backup && let Some(catalog) = translator.catalog(index) {
             let is_stored = |id: &u32| copy.schemas.iter().flatten().any(|schema| schema.id == *id);
             let ids = catalog.schemas.iter().map(|schema| schema.id);
             missing.extend(ids.filter(|id| !is_stored(id)));
@@ -321,6 +321,7 @@ impl<'a> Comparison<'a> {
             .advance(u64::try_from(offsets.end - offsets.start).unwrap_or(0));
         verdict.equal += alignment.equal;
 
+        // Only a compacted topic has a retention time for tombstones.
         let is_compacted = source_facts.tombstone_ms().is_some();
         let mut differences = self.record_differences(&name, &logs, &alignment, is_compacted).await?;
         let compared = logs.each_ref().map(|log| &log.range.offsets);
@@ -344,7 +345,9 @@ impl<'a> Comparison<'a> {
     ) -> Result<Vec<String>> {
         let [missing, mut extra] = alignment.unmatched;
 
-        // The target may retain older records than the source, but not more than the source has had before its start.
+        // The leading records are those that the target has before the first common record. They may be copies that the
+        // source has deleted since. But if the source starts at offset 100, it has had at most 100 older records, so
+        // with more than that, the leading records count as a difference.
         let leading_count = alignment.leading.count;
         let max_older_records = logs[SOURCE].range.offsets.start.unsigned_abs();
         if (1..=max_older_records).contains(&leading_count) {

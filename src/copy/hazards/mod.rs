@@ -5,6 +5,8 @@
 //!
 //! - [`repeats`] notices that the target already has the source's records, although no ledger says so.
 //! - [`newer_keys`] finds records that would replace newer values in a compacted target.
+//!
+//! A copy is *known* if this machine has its ledger. Records that no known copy has written are *foreign*.
 
 mod newer_keys;
 mod repeats;
@@ -152,6 +154,7 @@ fn find_overlaps<'a>(
 
         let partition = range.partition;
         let foreign = foreign.remove(&partition).unwrap_or_default();
+        // The span reaches from the first foreign record to the last, so it may include copied records.
         let Some(offsets) = foreign.iter().reduce(|first, last| first.start..last.end) else {
             continue;
         };
@@ -241,6 +244,8 @@ async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<
 
     let mut samples = read_plan.samples();
     samples.retain(|sample| target.retentions[sample.partition.topic].is_some());
+
+    // A negative timestamp means that the record has none.
     let is_expired = |topic: usize, timestamp: i64| {
         target.retentions[topic].is_some_and(|retention_ms| (0..read_plan.began_ms - retention_ms).contains(&timestamp))
     };
@@ -270,6 +275,7 @@ async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<
             });
         }
 
+        // `cleanup` is `None` if the source's policy is unknown, and only a compacted topic has a `tombstone_ms`.
         let is_source_uncompacted = facts.cleanup.is_some() && facts.tombstone_ms().is_none();
         if target.are_compacted[topic] && is_source_uncompacted {
             hazards.push(Hazard::Compacted(name(topic)));

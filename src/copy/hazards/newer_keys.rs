@@ -2,6 +2,9 @@
 //!
 //! Compaction keeps the last record of a key by offset, not by timestamp. So an old record that is appended by a copy
 //! wins over a newer record that the target's own producers have written.
+//!
+//! The check reads each `Overlap`: a partition with records to copy, whose target has *foreign* records. Those are the
+//! records that no copy from this machine has written.
 
 use std::collections::HashMap;
 
@@ -20,7 +23,7 @@ const MAX_KEYS: usize = 450_000;
 /// The target's last record of a key.
 struct Current {
     timestamp: i64,
-    /// A hash of the record.
+    /// A hash of the key and the value.
     content: u64,
     /// Whether the source's last record of the key is older, and differs.
     is_threatened: bool,
@@ -37,16 +40,16 @@ struct Conflicts {
 /// Checks the overlaps of compacted topics, and acts on the conflicts as `--newer-keys` says. Returns the offsets of
 /// the source that the copy has to skip.
 pub(super) async fn check(
-    order: &JobOptions,
+    job: &JobOptions,
     overlaps: &[Overlap<'_>],
     hazards: &mut Vec<Hazard>,
     tell: &dyn Fn(&str),
 ) -> Result<Vec<(SourcePartition, Ranges)>> {
-    let keeps_newer = order.newer_keys == NewerKeys::Keep;
+    let keeps_newer = job.newer_keys == NewerKeys::Keep;
     let mut skipped = Vec::new();
 
     for of_topic in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
-        let topic = order.options.names[of_topic[0].partition.topic].clone();
+        let topic = job.options.names[of_topic[0].partition.topic].clone();
         let mut keys = 0;
 
         for overlap in of_topic {
@@ -67,7 +70,7 @@ pub(super) async fn check(
         if keys == 0 {
             continue;
         }
-        match order.newer_keys {
+        match job.newer_keys {
             NewerKeys::Keep => tell(&format!(
                 "skipping the records of {} with newer values in topic {topic} of the target",
                 count(keys, "key")
@@ -100,6 +103,7 @@ async fn find_conflicts(overlap: &Overlap<'_>, collects_offsets: bool) -> Result
             };
             let is_older = digest.timestamp < current.timestamp;
 
+            // Each record of the key overwrites this flag, so the source's last record decides.
             current.is_threatened = is_older && digest.content != current.content;
             if is_older && collects_offsets {
                 conflicts.outdated.push(digest.offset);

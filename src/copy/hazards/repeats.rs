@@ -2,7 +2,7 @@
 //! when a copy is repeated on another machine, for example.
 //!
 //! The check compares samples: it looks for a record of the source among those records of the target that no known copy
-//! has written.
+//! has written. An `Overlap` is a partition that has such *foreign* records, and also records to copy.
 
 use std::collections::HashSet;
 
@@ -16,22 +16,22 @@ use crate::planning::look_ahead::SAMPLE;
 const PARTITIONS: usize = 3;
 
 /// Returns a hazard for each topic that would get duplicates. For a copy from the beginning, that is an error instead.
-pub(super) async fn check(order: &JobOptions, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
+pub(super) async fn check(job: &JobOptions, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
     let mut hazards = Vec::new();
-    if order.options.restarts || order.sequel.is_some() {
+    // `--restart` copies records again on purpose. `sequel` is set if this job takes over from another job, and resumes
+    // exactly where that one stopped.
+    if job.options.restarts || job.sequel.is_some() {
         return Ok(hazards);
     }
 
     for of_topic in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
         if has_common_record(of_topic).await? {
-            hazards.push(Hazard::Repeats(
-                order.options.names[of_topic[0].partition.topic].clone(),
-            ));
+            hazards.push(Hazard::Repeats(job.options.names[of_topic[0].partition.topic].clone()));
         }
     }
 
     // Ranges such as `--last 1h` may overlap on purpose.
-    match (hazards.first(), order.options.start) {
+    match (hazards.first(), job.options.start) {
         (Some(hazard), Start::First) => Err(refused(format!(
             "{hazard}; run it with the journal directory of the earlier run (KT_JOURNAL), start later with \
              --from-time, or copy everything again with --restart"

@@ -3,7 +3,10 @@
 //!
 //! The translation uses only the offset-syncs topic, so it does not matter which process has copied the records. The
 //! syncs are not kept in memory. Instead, each committed offset has a [`Search`], which remembers where to resume
-//! reading that topic.
+//! reading that topic. A search is *open* as long as a later sync could improve its result, and *settled* after that.
+//!
+//! An offset sync pairs the offset of one record in the source with that of its copy. kt adds a *trail* to its syncs,
+//! which maps every record since the previous sync.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;

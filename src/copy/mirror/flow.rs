@@ -3,6 +3,10 @@
 //! Two loops run concurrently. One surveys the topics and publishes those that are ready to be copied. The other is a
 //! member of the flow's consumer group, and copies the partitions of its assigned slots. It starts a new [`Shift`]
 //! whenever the topics or the assignment change.
+//!
+//! A *survey* finds the source's topics, and creates their copies in the target. A *slot* is a partition of the offsets
+//! topic, and stands for the source partitions whose positions are stored there. A *shift* copies a fixed set of
+//! partitions.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -135,10 +139,13 @@ impl RunningFlow<'_> {
         loop {
             let mut survey = TopicSurvey::new(flow, &self.context.source, &self.context.target);
             let previous_topics = self.topics.borrow().clone();
+
+            // This only restarts the timer if it is due. Every round refreshes the topics, whatever has started it.
             refresh_due.take();
             let syncs_configs = configs_due.take();
 
             let round = async {
+                // If refreshing is disabled, the topics are listed only once.
                 if names.is_none() || flow.refresh_topics.is_some() {
                     names = Some(survey.names().await?);
                 }

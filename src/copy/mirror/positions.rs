@@ -2,6 +2,10 @@
 //!
 //! That is normally the position in the offsets topic. A partition starts earlier if the source topic was recreated,
 //! if the source log was truncated, or if the target has lost records that were already copied.
+//!
+//! A *shift* copies a fixed set of partitions. A *position* is the last source offset that was copied, and its *slot*
+//! is the partition of the offsets topic that stores it. kt adds a *trail* to a position, which has the ids of both
+//! topics and maps the latest source offsets to target offsets.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
@@ -114,6 +118,7 @@ impl Shift<'_> {
         let value_trail = position.trail.as_deref().and_then(Trail::parse);
         let trail = value_trail.or_else(|| header_trail.clone());
 
+        // `is_other` is true if two topic ids differ, and neither is nil.
         if let Some(trail) = &trail {
             if is_other(trail.ids.source, ids.source) {
                 tracing::warn!(
@@ -154,6 +159,8 @@ impl Shift<'_> {
             );
         }
 
+        // Without a next offset, a `Progress` starts at the latest offset if it has no trail, and at the earliest if it
+        // has one.
         if flow.starts_at_end && !self.is_new(assigned) {
             Progress::new(assigned, None, None)
         } else {

@@ -1,4 +1,6 @@
 //! Applies a Connect worker's converters and transforms, which may change a record, drop it, or choose its topic.
+//!
+//! A *load* is a `FetchedBatches`: the batches that one fetch has returned for one partition.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -89,6 +91,7 @@ impl Rewritten {
         if changes_topic {
             let (last_topic, last_load) = &mut self.parts[last];
             if last_load.batches.is_empty() {
+                // The last part has no records yet, so it can change its topic.
                 *last_topic = topic.clone();
             } else {
                 // The last part ends at this record, and a new part takes over the rest of its offsets.

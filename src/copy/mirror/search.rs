@@ -1,4 +1,7 @@
 //! Translates one committed offset of a group, by scanning the offset syncs of its partition in order.
+//!
+//! Each sync comes with a *trail*, which maps a range of source offsets to target offsets. A trail translates an offset
+//! within that range exactly, and gives a lower bound for a later offset.
 
 use super::trail::{TargetOffset, Trail};
 
@@ -27,6 +30,7 @@ impl Search {
             // The sync for a lower offset may lie before the cursor, so the search starts over.
             *self = Self::default();
         } else if source_offset > self.source_offset {
+            // The translation of the previous offset is still a lower bound for the new one.
             self.result = self.result.map(|previous| TargetOffset::AtLeast(previous.offset()));
             self.is_settled = false;
         }

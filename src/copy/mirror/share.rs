@@ -170,7 +170,9 @@ async fn list_partitions(survey: &mut TopicSurvey<'_>, cached_names: &mut Option
         None => cached_names.insert(survey.names().await?),
     };
 
-    // Kafka's connector has the topics in the iteration order of Java's hash maps.
+    // Kafka's connector has the topics in the iteration order of Java's hash maps. The two sorts imitate a map of the
+    // default size, and then one that is sized for its contents. The first sort decides the order of the topics that
+    // share a bucket in the second.
     let pairs = survey.pairs(names).await?;
     let pairs = hash_map_order(pairs, |pair| pair.source.name.as_str());
     let pairs = hash_map_order_with_capacity(pairs.len(), pairs, |pair| pair.source.name.as_str());

@@ -2,6 +2,9 @@
 //!
 //! One consumer reads all the partitions, and passes the records through channels to one [`Writer`] per producer. The
 //! offset syncs and the checkpoints are written concurrently.
+//!
+//! A partition's *position* says how far it has been copied. Its *slot* is the partition of the offsets topic that
+//! stores that position. The processes of a flow divide the slots among themselves.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -165,6 +168,7 @@ impl<'a> Shift<'a> {
             }
             writers.push(Writer::new(flow, producer, writer_partitions, sync_sender.clone()).run(receiver));
         }
+        // `write_syncs` ends when all senders are gone, so only the writers may hold one.
         drop(sync_sender);
 
         let writing = async {
@@ -174,6 +178,8 @@ impl<'a> Shift<'a> {
         tokio::pin!(writing);
         let checkpoints = Checkpoints::new(flow, &self.context.source, &self.context.target, &self.assigned);
 
+        // Without partitions, the writers end at once. `writing` is not polled here then, because it is awaited below,
+        // and a future that has completed must not be polled again.
         let read_result = tokio::select! {
             biased;
             () = end => Ok(()),

@@ -90,7 +90,8 @@ pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
     let names = survey.names().await?;
     let pairs = survey.pairs(&names).await?;
 
-    if !flow.offsets.topic().dry_run(&target).await? {
+    let is_offsets_topic_missing = flow.offsets.topic().dry_run(&target).await?;
+    if !is_offsets_topic_missing {
         flow.offsets.check_compaction(&target).await?;
     }
     survey.dry_run(&pairs).await?;
@@ -126,6 +127,7 @@ impl<'a> TopicSurvey<'a> {
     /// Returns the successful results by topic, and records each permanent error as a problem with `action`.
     /// A retriable error fails the whole survey.
     fn keep_successes<T>(&mut self, action: &str, results: Items<String, T>) -> Result<HashMap<String, T>> {
+        // These errors are no problems: a copy may not exist yet, and others may create or delete a topic at any time.
         const EXPECTED: [ErrorCode; 2] = [ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, ErrorCode::TOPIC_ALREADY_EXISTS];
 
         let mut successes = HashMap::new();

@@ -3,6 +3,10 @@
 //! The order is always the same: first the records, then their positions, then their offset syncs. With exactly-once,
 //! the records and the positions are in one transaction. Without it, a process that is killed between the two steps
 //! copies those records again when it restarts.
+//!
+//! A *piece* is a batch for the target, with the source offsets of its records. A *position* says how far a partition
+//! has been copied. A *trail* maps source offsets to target offsets, as a list of *runs* of consecutive offsets. Offset
+//! syncs publish the trail, so that the offsets of groups can be translated.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::time::Duration;
@@ -217,6 +221,8 @@ impl<'a> Writer<'a> {
                 Some(due) => tokio::time::timeout_at(due, receive).await.ok(),
                 None => Some(receive.await),
             };
+
+            // The count is `None` if the commit has become due first. `write` then has no records, and only commits.
             let is_closed = received_count == Some(0);
 
             if let Err(e) = self.write(std::mem::take(&mut fetches)).await {

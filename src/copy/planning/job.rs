@@ -160,8 +160,8 @@ impl Job {
         let mut scratch = None;
 
         let target = match target {
-            Destination::Backup(storing) => {
-                let target = backup::Prepared::new(storing, &inventory, options, tell).await?;
+            Destination::Backup(backup_options) => {
+                let target = backup::Prepared::new(backup_options, &inventory, options, tell).await?;
                 for damage in &target.damage {
                     to_read.gaps.push(Shortfall::DamagedTarget(damage.clone()));
                 }
@@ -267,6 +267,7 @@ impl Job {
         stop: LocalBoxFuture<'a, ()>,
     ) -> LocalBoxFuture<'a, Result<Summary>> {
         async move {
+            // `_scratch` is bound so that the temporary directory of the ledger lasts until the copy has ended.
             let Self {
                 read_plan,
                 target,

@@ -2,6 +2,9 @@
 //!
 //! These checks run before every copy. They catch what would make it fail halfway, such as a record that is too large,
 //! and what would go wrong silently, such as a mistyped mask. [`Job::dry_run`] goes further, and may read all records.
+//!
+//! A `Shaper` applies the copy's filters, masks and size limit to the fetched batches of one topic, exactly as the real
+//! copy will. So these checks shape records, and discard the result.
 
 use std::collections::BTreeSet;
 
@@ -43,7 +46,7 @@ impl Job {
     #[doc(hidden)]
     pub fn dry_run<'a>(
         self,
-        carrier: Option<&'a dyn SchemaTranslator>,
+        translator: Option<&'a dyn SchemaTranslator>,
         tell: &'a dyn Fn(&str),
     ) -> LocalBoxFuture<'a, Result<Vec<Shortfall>>> {
         async move {
@@ -53,14 +56,14 @@ impl Job {
 
             let has_rules = !options.masks.is_empty() || !options.selection.filters.is_empty();
             let is_from_backup = read_plan.source.admin().is_none();
-            let reads_all = has_rules || carrier.is_some() || is_from_backup;
+            let reads_all = has_rules || translator.is_some() || is_from_backup;
             let ranges = if reads_all {
                 read_plan.to_read.ranges.clone()
             } else {
                 read_plan.samples()
             };
 
-            let shapers = read_plan.shapers(carrier);
+            let shapers = read_plan.shapers(translator);
             let mut scan = read_plan.source.scan(&ranges, &read_plan.topics)?;
             loop {
                 match scan.next().await? {
@@ -169,10 +172,9 @@ impl ReadPlan {
     /// Reports a backup that has older records than the backup that was restored before. All backups of a cluster share
     /// a ledger, so restoring this one only resumes, and would silently skip those records.
     async fn check_older_backup(&mut self, target: &mut cluster::Prepared) -> Result {
-        if self.source.admin().is_some()
-            || !self.to_read.is_resumed
-            || !matches!(self.order.options.start, Start::First)
-        {
+        let is_from_backup = self.source.admin().is_none();
+        let starts_at_first = matches!(self.order.options.start, Start::First);
+        if !(is_from_backup && starts_at_first && self.to_read.is_resumed) {
             return Ok(());
         }
 
@@ -210,6 +212,7 @@ impl ReadPlan {
     /// Looks for records that would be appended after newer records, which another copy has already written. That is
     /// refused for a compacted topic, and a warning otherwise.
     async fn check_order(&self, target: &cluster::Prepared, tell: &dyn Fn(&str)) -> Result {
+        // `copied_end` is the source offset after the last record that other copies have written to the target.
         let mut older = self.to_read.ranges.clone();
         for OffsetRange { partition, offsets } in &mut older {
             let copied_end = self

@@ -2,6 +2,9 @@
 //!
 //! A partition that an earlier run has copied resumes where that run stopped, after a check that the source still has
 //! the same log. Any other partition starts where the options say.
+//!
+//! That check gives a `Lineage`: the log is the same before some offset, is another log, or cannot be recognized. A
+//! partition's `Account` has the evidence for it, and lists the offsets that are lost.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
@@ -60,11 +63,14 @@ impl Job {
             let offsets = partition.offsets(&self.read_plan.topics);
             let lineage = lineages[&partition];
 
-            // A leader forgets the epochs before its log start offset, so it cannot report a truncation before that
-            // offset.
+            // A leader forgets the epochs before its log start offset, and reports that offset as their end. So a log
+            // that seems to be the same exactly up to its start may hide an earlier truncation.
             if lineage == Lineage::SameBefore(offsets.start) && offsets.start > 0 && !offsets.is_empty() {
                 may_be_truncated.push(name.clone());
             }
+
+            // Without a topic id or a known record, a recreated topic goes unnoticed once it has grown past the resume
+            // point.
             if lineage == Lineage::Unknown && earlier.topic_id.is_nil() && (1..offsets.end).contains(&earlier.next) {
                 may_be_recreated.push(name);
             }
@@ -223,7 +229,8 @@ impl ReadPlan {
             .collect();
 
         // The start option applies only to topics that are copied for the first time. A partition that is added to a
-        // topic later is read from its beginning, and so is everything new in a job that takes over from another job.
+        // topic later is read from its beginning. So is everything new in a job that takes over from another job, which
+        // `sequel` indicates.
         let start_option = if self.order.sequel.is_some() {
             Start::First
         } else {
@@ -338,8 +345,8 @@ impl ReadPlan {
             account.may_lack_tombstones |= stored.may_lack_tombstones;
         }
 
-        // Leading records that the target already has are not read, except for the last one. That record gives the
-        // account a mark, by which the next run recognizes the log.
+        // Leading records that the target already has are not read, except for the last one. The account keeps that
+        // record's fingerprint, by which the next run recognizes the log.
         let mut start = desired_start.max(offsets.start);
         if let Some(present) = self.to_read.present.get(&partition) {
             let first_needed = present.offsets.first_absent(start).min(offsets.end);

@@ -29,7 +29,8 @@ impl Catalog {
 
         // Errors are ignored, because some registries do not support this request, and some users lack the permission.
         let subjects = registry.subjects_of(id).unwrap_or_default();
-        // The subjects of other topics are skipped, because they belong to the copies of those topics.
+        // Besides the topic's own subject, only those named after a record type are tried, such as `com.example.Order`.
+        // The key and value subjects of other topics belong to the copies of those topics.
         let record_name_subjects = subjects
             .iter()
             .map(String::as_str)
@@ -42,7 +43,8 @@ impl Catalog {
             }
         }
 
-        // None of these subjects has the schema as a live version. It is added as retired, with the version number 0.
+        // None of these subjects has the schema as a live version. It is added as *retired*, with the version number 0:
+        // records need it, but it must not become a version of the subject in the target.
         self.usage.retired.insert((topic_subject.to_owned(), id));
         let retired = Version {
             subject: topic_subject.to_owned(),

@@ -59,7 +59,9 @@ struct TopicSchemas {
     name: String,
     /// The name of the topic in the target.
     copy_name: String,
+    /// The source's schemas that the topic is known to need.
     catalog: Catalog,
+    /// The version that each schema of the catalog has in the target, in the same order.
     placed: Placed,
     /// The state for keys and for values, indexed by [`Side`].
     sides: [SideState; 2],
@@ -189,6 +191,7 @@ impl<'a> SchemaCopier<'a> {
         let Some(bytes) = side.of(record) else { return Ok(None) };
         let Some(id) = id_of(bytes) else { return Ok(None) };
 
+        // `discover` is only called for a new id. If it returns true, it has added the id to `ids`.
         if topic.sides[side as usize].ids.contains_key(&id) || self.discover(topic, side, id, bytes)? {
             let target_id = topic.sides[side as usize].ids[&id];
             if target_id == id {
@@ -205,6 +208,7 @@ impl<'a> SchemaCopier<'a> {
                  records as they are"
             )));
         }
+        // Without a subject, bytes that look like a serialized number need no warning.
         let may_be_plain_number = id == 0 || bytes.len() == LONG_BYTES;
         if has_subject || !may_be_plain_number {
             let problem = format!("seems to have schema id {id}, but the source has no schema that fits");

@@ -4,7 +4,8 @@
 //! version in the target. Such a schema is registered under a *fallback subject* of its own, `SUBJECT.id-SOURCE_ID`.
 //! Consumers look schemas up by id, so they still find it.
 //!
-//! To *place* a schema means to find it in the target, or else to register it there.
+//! To *place* a schema means to find it in the target, or else to register it there. A schema is *retired* if records
+//! need it, but it is no longer a version of its subject in the source.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -214,12 +215,14 @@ impl<'a> Registrar<'a> {
             Some(text) if self.mode != Mode::DryRun => {
                 let new = Version {
                     subject,
+                    // A retired schema may have the version 0, but a registry's versions start at 1.
                     version: schema.version.max(1),
                     id: schema.id,
                     schema: text,
                 };
                 Ok(Some(self.register(new, edit)?))
             }
+            // This is a dry run, because only a dry run can leave `text` without a value.
             _ => {
                 self.plan(subject, &catalog.schemas, index)?;
                 Ok(None)

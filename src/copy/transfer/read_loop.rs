@@ -2,6 +2,10 @@
 //!
 //! Every few seconds, a checkpoint makes the progress durable. A copy that follows its source also copies the offsets
 //! of groups then. However the loop ends, it waits briefly for the batches in flight, and takes a last checkpoint.
+//!
+//! A *load* is some fetched batches of one partition. A `Shaper` turns it into *pieces*, which are the batches for the
+//! target. The *sink* is the writer of a cluster or a backup. A partition's *account* has what the next run must know
+//! about it, such as the offsets that were lost.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::ops::Range;
@@ -78,7 +82,7 @@ pub(crate) struct ReadLoop<'a> {
     /// The read plan's topics, updated with the latest configs and offsets of groups.
     topics: Vec<Topic>,
     facts: Vec<TopicDetails>,
-    carrier: Option<&'a dyn SchemaTranslator>,
+    translator: Option<&'a dyn SchemaTranslator>,
     shapers: Vec<Shaper<'a>>,
     sink: Sink,
     watcher: &'a dyn Watcher,
@@ -92,7 +96,7 @@ pub(crate) struct ReadLoop<'a> {
     /// The warnings that were shown already, and are not repeated.
     reported_lines: BTreeSet<String>,
     /// What to hand over to the next job, if the source changes.
-    sequel: Handover,
+    handover: Handover,
     configs_read_at: Instant,
 }
 
@@ -114,18 +118,18 @@ impl<'a> ReadLoop<'a> {
     pub fn new(
         read_plan: &'a ReadPlan,
         sink: Sink,
-        carrier: Option<&'a dyn SchemaTranslator>,
+        translator: Option<&'a dyn SchemaTranslator>,
         watcher: &'a dyn Watcher,
     ) -> Self {
         // This job handles the recreated topics that exist again. The topics that are still missing are left for a
         // later job.
-        let mut sequel = read_plan.order.sequel.clone().unwrap_or_default();
+        let mut handover = read_plan.order.sequel.clone().unwrap_or_default();
         for topic in &read_plan.topics {
-            sequel.recreated.remove(&topic.name);
+            handover.recreated.remove(&topic.name);
         }
         let counts = vec![Count::default(); read_plan.topics.len()];
 
-        let mut shapers = read_plan.shapers(carrier);
+        let mut shapers = read_plan.shapers(translator);
         if matches!(&sink, Sink::Cluster(writer) if !writer.is_near()) {
             shapers.iter_mut().for_each(Shaper::suit_distant_target);
         }
@@ -134,7 +138,7 @@ impl<'a> ReadLoop<'a> {
             read_plan,
             topics: read_plan.topics.clone(),
             facts: read_plan.facts.clone(),
-            carrier,
+            translator,
             shapers,
             sink,
             watcher,
@@ -150,7 +154,7 @@ impl<'a> ReadLoop<'a> {
             gaps: Vec::new(),
             reported_lines: BTreeSet::new(),
             configs_read_at: Instant::now(),
-            sequel,
+            handover,
         }
     }
 
@@ -215,6 +219,7 @@ impl<'a> ReadLoop<'a> {
     async fn drain(&mut self) {
         self.sink.drop_queued();
         while self.sink.is_busy() {
+            // Errors are ignored, because the ending is already decided. The next run copies what has not arrived.
             let written = self.sink.step().await.unwrap_or_default();
             self.count_written(written);
             self.sink.drop_queued();
@@ -269,7 +274,7 @@ impl<'a> ReadLoop<'a> {
                 _ = checkpoints.tick() => {
                     self.checkpoint().await?;
                     if ending.is_none() && self.has_new_leader().await {
-                        ending = Some(Ending::Changed(self.sequel.clone()));
+                        ending = Some(Ending::Changed(self.handover.clone()));
                     }
                     checkpoints.reset();
                 }
@@ -310,7 +315,10 @@ impl<'a> ReadLoop<'a> {
         let mut account = self.accounts[&from].clone();
         account.observe(load);
 
-        if self.carrier.is_some_and(|carrier| carrier.has_translated(from.topic)) {
+        let has_translated = self
+            .translator
+            .is_some_and(|translator| translator.has_translated(from.topic));
+        if has_translated {
             if account.ids == Some(Ids::Kept) {
                 self.report(Shortfall::MixedSchemaIds(load.partition.clone()));
             }
@@ -341,7 +349,8 @@ impl<'a> ReadLoop<'a> {
 
         let account = &self.accounts[&from];
         let is_at_risk = match account.complete_ms.or(account.began_ms) {
-            // A tombstone matters only if an earlier record was read, which it could delete.
+            // A tombstone matters only if an earlier record was read, which it could delete. The account then has a
+            // `mark`, which is the fingerprint of a record that was read.
             Some(since) => now_ms() - since > tombstone_ms && account.mark.is_some(),
             // Version 1 of the file formats stores neither times nor marks.
             None => true,
@@ -366,15 +375,15 @@ impl<'a> ReadLoop<'a> {
         match &change {
             Change::Grown(_) => {}
             Change::Recreated(_) => {
-                self.sequel.recreated.insert(details.topic.to_string());
+                self.handover.recreated.insert(details.topic.to_string());
             }
             Change::Deleted(_) => {
-                self.sequel.recreated.insert(details.topic.to_string());
+                self.handover.recreated.insert(details.topic.to_string());
                 self.read_plan.order.gauge.remove_topic(&details.topic);
                 return None;
             }
         }
-        Some(Ending::Changed(self.sequel.clone()))
+        Some(Ending::Changed(self.handover.clone()))
     }
 
     fn handle_gap(&mut self, gap: &Gap, scan: &Scan) -> Result {
@@ -509,6 +518,8 @@ impl<'a> ReadLoop<'a> {
         if is_done && self.has_groups() {
             let problems = self.move_groups().await?;
             self.gaps.extend(problems.into_iter().map(Shortfall::Groups));
+
+            // A backup has only noted the groups, and stores them with this checkpoint.
             self.store(false, true).await?;
         }
         Ok(())
@@ -518,6 +529,8 @@ impl<'a> ReadLoop<'a> {
     /// ledger needs it only for compacted topics, to notice missed tombstones.
     fn mark_complete(&mut self, partition: SourcePartition, ms: Option<i64>) -> Result {
         let is_needed = matches!(self.sink, Sink::Backup(_)) || self.facts[partition.topic].tombstone_ms().is_some();
+
+        // `None` is less than any `Some`, so the time never moves back, and an unknown time changes nothing.
         if is_needed && ms > self.accounts[&partition].complete_ms {
             self.update_account(partition, |account| account.complete_ms = ms)?;
         }
@@ -555,15 +568,16 @@ impl<'a> ReadLoop<'a> {
         is_current
     }
 
-    /// Makes the progress durable. `may_prune` lets a backup delete its expired files.
+    /// Makes the progress durable. The arguments matter only to a backup: `may_prune` lets it delete its expired files,
+    /// and `is_last` makes it write its manifest even if that has not changed.
     async fn store(&mut self, may_prune: bool, is_last: bool) -> Result {
         match &mut self.sink {
             Sink::Cluster(writer) => writer.checkpoint()?,
             Sink::Backup(writer) => {
-                // The carrier sees each schema id before its record is written, so no checkpoint has a record without
-                // its schema.
+                // The translator sees each schema id before its record is written, so no checkpoint has a record
+                // without its schema.
                 for topic in 0..self.topics.len() {
-                    if let Some(catalog) = self.carrier.and_then(|carrier| carrier.catalog(topic)) {
+                    if let Some(catalog) = self.translator.and_then(|translator| translator.catalog(topic)) {
                         writer.note_schemas(topic, catalog)?;
                     }
                 }

@@ -3,6 +3,8 @@
 //! A batch passes through byte for byte whenever possible. It is rebuilt record by record only if it must change
 //! (because of a filter, a mask, a schema id or a size limit, for example), or if joining small batches is worth the
 //! work.
+//!
+//! The input is a *load*: the batches that hold a range of offsets of one partition. The output is a list of `Piece`s.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -151,7 +153,7 @@ impl<'a> Shaper<'a> {
     /// Creates the shaper for one topic, with the settings for a backup: it keeps offsets, and has no size limit.
     pub fn of(options: &'a Options, topic: usize, carrier: Option<&'a dyn SchemaTranslator>) -> Self {
         // Under a rate limit, records are joined only up to what may be sent in a tenth of a second.
-        let tenth = options.rate.and_then(|rate| usize::try_from(rate / 10).ok());
+        let bytes_per_100_ms = options.rate.and_then(|rate| usize::try_from(rate / 10).ok());
 
         Self {
             selection: &options.selection,
@@ -163,7 +165,7 @@ impl<'a> Shaper<'a> {
             carrier: carrier.map(|carrier| (carrier, topic)),
             present: HashMap::new(),
             limit: usize::MAX,
-            goal: tenth.unwrap_or(BATCH_BYTES).min(BATCH_BYTES),
+            goal: bytes_per_100_ms.unwrap_or(BATCH_BYTES).min(BATCH_BYTES),
             keeps_offsets: true,
             codec: None,
             joins_compressed: false,
@@ -342,8 +344,8 @@ impl Rebuild<'_> {
         };
         let mut changed = None;
 
-        if let Some((carrier, topic)) = self.shaper.carrier {
-            let new_id = carrier
+        if let Some((translator, topic)) = self.shaper.carrier {
+            let new_id = translator
                 .new_id(topic, side, record)
                 .map_err(|why| self.error_at(record.offset, why))?;
 
@@ -352,7 +354,8 @@ impl Rebuild<'_> {
         }
 
         for (index, mask) in self.shaper.masks.iter().enumerate() {
-            if mask.is_key != (side == Side::Key) {
+            let is_for_this_side = mask.is_key == (side == Side::Key);
+            if !is_for_this_side {
                 continue;
             }
 
@@ -391,6 +394,8 @@ impl Rebuild<'_> {
             .runs
             .first()
             .is_some_and(|run| record.offset - run.start < i64::from(i32::MAX));
+
+        // A backup begins a new file when the timestamps have advanced by `FILE_MS`, and a batch cannot span two files.
         let is_in_next_backup_file =
             self.shaper.keeps_offsets && record.timestamp.saturating_sub(open.timestamp) > FILE_MS;
 

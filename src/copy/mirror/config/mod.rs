@@ -85,7 +85,7 @@ pub struct Flow {
     pub gauge: Gauge,
     pub(super) source: Side,
     pub(super) target: Side,
-    /// The consumer group in the target, through which the processes of the flow divide the slots.
+    /// The consumer group in the target, through which the processes of the flow divide the source's partitions.
     pub(super) group_id: String,
 
     pub(super) is_exactly_once: bool,
@@ -98,7 +98,7 @@ pub struct Flow {
     /// Selects the topic configs that are copied.
     pub(super) configs: Filter,
 
-    /// The topic that stores the positions.
+    /// The topic that stores the positions, which say how far each partition has been copied.
     pub(super) offsets: InternalTopic,
     pub(super) checkpoints: InternalTopic,
     pub(super) heartbeats: InternalTopic,
@@ -190,6 +190,7 @@ fn topics_hash(flow_keys: &Scope<'_>, names: &Names) -> u32 {
     let lists = [
         flow_keys.text("topics", ".*"),
         flow_keys.text("topics.exclude", ""),
+        // The name of any one copy, such as `a.*`, shows the prefix that the copies get.
         names.remote("*"),
     ];
     let sets: [BTreeSet<_>; 3] = lists.map(|list| config_def::list(&list).into_iter().collect());
@@ -269,6 +270,7 @@ impl Flow {
                 exclude: flow_keys.patterns("groups.exclude", "console-consumer-.*, connect-.*, __.*")?,
             },
             configs: Filter {
+                // No key sets this pattern, so there is no key to name in an error.
                 include: keys::patterns("", ".*")?,
                 exclude: flow_keys.patterns("config.properties.exclude", EXCLUDED_CONFIGS)?,
             },
