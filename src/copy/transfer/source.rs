@@ -1,7 +1,7 @@
 //! One interface for reading from a cluster or from a backup.
 //!
 //! A [`Source`] lists and describes its topics, and opens a [`Scan`] over ranges of offsets. The scan yields [`Step`]s:
-//! mostly a [`FetchedBatches`] of batches, and otherwise news about missing records or changed topics.
+//! mostly [`FetchedBatches`], and otherwise news about missing records or changed topics.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
@@ -64,7 +64,7 @@ impl FetchedBatches {
         })
     }
 
-    /// Returns the batches that overlap the load's offsets. Batches that cannot be parsed are skipped.
+    /// Returns the batches that overlap `self.offsets`. Batches that cannot be parsed are skipped.
     pub fn parsed(&self) -> impl Iterator<Item = Batch<'_>> {
         let batches = self.batches.iter().filter_map(|bytes| Batch::parse(bytes).ok()?);
         batches.filter(|batch| {
@@ -72,7 +72,7 @@ impl FetchedBatches {
         })
     }
 
-    /// Calls `each` with every record within the load's offsets.
+    /// Calls `each` with every record within `self.offsets`.
     pub fn visit(&self, mut each: impl FnMut(&Record<'_>)) -> Result {
         for batch in self.parsed() {
             let mut records = batch.records()?;
@@ -92,7 +92,7 @@ pub(crate) enum Step {
     FetchedBatches(FetchedBatches),
     /// Some records could not be read, for example because retention has deleted them.
     Missing(Gap),
-    /// A file of a backup is damaged. A load without its records follows.
+    /// A file of a backup is damaged. The next `FetchedBatches` lacks that file's records.
     Damaged(Damage),
     /// The topics have changed. This happens only while a source is followed.
     Changed(Change),
@@ -124,7 +124,9 @@ impl Cluster {
         props
     }
 
-    /// Starts a consumer for `spans`. With a `scope`, it follows the cluster. Without one, every span must have an end.
+    /// Starts a consumer for `spans`. With a `scope`, it keeps reading new records, and the scope says whether it also
+    /// picks up new partitions and topics. Without one, every span must have an end.
+    ///
     /// `topics` give the topic ids that the offsets belong to, so that the consumer notices a recreated topic.
     pub(crate) fn read(
         &self,
@@ -213,6 +215,7 @@ impl Source {
         }
     }
 
+    /// Reads further details of each topic, such as its cleanup policy and the offsets of its share groups.
     pub(crate) async fn facts(&self, topics: &[Topic]) -> Result<Vec<TopicDetails>> {
         match &self.0 {
             Kind::Cluster(cluster) => cluster::survey::facts(&cluster.admin, topics).await,
@@ -373,11 +376,11 @@ impl Scan {
         }
     }
 
-    /// Returns the next load, and skips whatever cannot be read.
+    /// Returns the next batches, and skips whatever cannot be read.
     pub async fn next_load(&mut self) -> Result<Option<FetchedBatches>> {
         loop {
             match self.next().await? {
-                Step::FetchedBatches(load) => return Ok(Some(load)),
+                Step::FetchedBatches(batches) => return Ok(Some(batches)),
                 Step::Missing(_) | Step::Damaged(_) | Step::Changed(_) => {}
                 Step::End => return Ok(None),
             }
