@@ -108,6 +108,9 @@ impl Watch {
                 }
             }
         };
+        // Producers and consumers retry silently. So `keep_checking` sends admin requests to the leaders and
+        // coordinators that they need, and `report_waits` reports those requests if they are slow. `keep_checking`
+        // returns only if it cannot create its client, and that must not end the watch.
         let checks = async {
             dependencies::keep_checking(&observer, &servers).await;
             std::future::pending().await
@@ -191,7 +194,8 @@ impl Watch {
             () = outage.suspicion.notified() => {}
         }
 
-        // If connections fail this early, only the bootstrap servers have responded so far.
+        // A failure this soon after the start suggests that only the bootstrap servers have ever responded, and not
+        // the brokers at their advertised addresses.
         let never_worked = started.elapsed() < QUIET_PERIOD;
         let deadline = started + self.limit.max(QUIET_PERIOD);
         sleep(QUIET_PERIOD).await;
@@ -381,6 +385,7 @@ pub fn way_to_brokers(server: &Address, view: &View) -> String {
     } else if let Some(namespace) = route::kubernetes_namespace(&first.host) {
         format!("use --via kubectl://{namespace} --bootstrap-server {first}")
     } else if ports.len() == brokers.len() && ports.contains(&server.port) && !server.host.contains(':') {
+        // Each broker has its own port, and the bootstrap server uses one of them, so only the host seems wrong.
         format!("add --map '*={}'", server.host)
     } else {
         format!("add --map '{first}=HOST:PORT' and the like for each broker, or --via ssh://HOST")

@@ -158,6 +158,7 @@ impl Export {
         for (entity, values) in quotas {
             match entity.name("user").flatten() {
                 Some(user) if !scope.has_user(user) => {}
+                // Strimzi can express only the quota of a user alone, without a client id.
                 Some(user) if entity.0.len() == 1 => {
                     let fields = quota_fields(&entity, &values, &QUOTAS, &mut self.notes);
                     let spec = users.entry(user.to_owned()).or_default();
@@ -247,6 +248,8 @@ fn is_in_strimzi(acl: &AclBinding) -> bool {
         acl.pattern.resource_type,
         R::Topic | R::Group | R::Cluster | R::TransactionalId
     );
+
+    // Operations are ordered by Kafka's codes. Strimzi lacks those after `IdempotentWrite`, such as `CreateTokens`.
     has_type && acl.entry.operation <= AclOperation::IdempotentWrite
 }
 
@@ -342,6 +345,7 @@ fn quota_fields(
 }
 
 fn jikkou_quota(entity: &QuotaEntity, values: &[(String, f64)], notes: &mut Vec<String>) -> Option<Value> {
+    // `None` means that the entity has no such part, and `Some(None)` stands for the default user or client.
     let (kind, names) = match (entity.name("user"), entity.name("client-id")) {
         (Some(None), None) => ("USERS_DEFAULT", json!({})),
         (Some(Some(user)), Some(Some(client))) => ("USER_CLIENT", json!({"user": user, "clientId": client})),
@@ -354,6 +358,8 @@ fn jikkou_quota(entity: &QuotaEntity, values: &[(String, f64)], notes: &mut Vec<
             return None;
         }
     };
+
+    // Jikkou lacks the last of `QUOTAS`, which is `controller_mutation_rate`.
     let spec = json!({"type": kind, "entity": names, "configs": quota_fields(entity, values, &QUOTAS[..3], notes)});
     Some(json!({"apiVersion": JIKKOU, "kind": "KafkaClientQuota", "metadata": {}, "spec": spec}))
 }

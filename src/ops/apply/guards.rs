@@ -106,6 +106,9 @@ impl Guards {
         let lets_alter = acl.pattern.resource_type == AclResourceType::Cluster
             && entry.permission == AclPermission::Allow
             && matches!(entry.operation, AclOperation::Alter | AclOperation::All);
+
+        // `spares_user` covers the user that `kt` is known to be. An ACL may also apply to `kt` if it is for all users,
+        // if `kt` does not know its own user, or if it names something other than a user, such as a group.
         let may_apply_to_kt = user == "*" || self.login.is_none() || !entry.principal.starts_with("User:");
         lets_alter && may_apply_to_kt && !self.names(Kind::Users, user)
     }
@@ -115,6 +118,7 @@ impl Guards {
         let mut removed: BTreeMap<Kind, Vec<&Resource>> = BTreeMap::new();
         let is_removal = |edit: &&Edit| edit.after == State::Absent && edit.is_change();
         for Edit { thing, .. } in edits.iter().filter(is_removal) {
+            // The deletion of a topic has a second edit for its records, which would list the topic twice.
             if !matches!(thing, Resource::Records { .. }) {
                 removed.entry(Kind::of(thing)).or_default().push(thing);
             }
@@ -126,6 +130,7 @@ impl Guards {
             let files: BTreeSet<_> = doubts.map(|doubt| doubt.place.file.display().to_string()).collect();
             let files: Vec<_> = files.into_iter().collect();
 
+            // These are the resources that a scope selects only by a pattern, and not by their exact names.
             let mut unnamed = resources.clone();
             unnamed.retain(|resource| pruned_name(resource).is_some_and(|name| !self.names(kind, name)));
 

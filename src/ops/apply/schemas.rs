@@ -190,8 +190,9 @@ pub fn find(
         let is_last_version = *remaining == 0;
 
         if started_subjects.insert(name) {
-            // The versions of a new subject are registered without compatibility checks. An export omits some
-            // versions, and those may be what made the others compatible.
+            // If the files have several versions of a new subject, they are registered without compatibility checks,
+            // and the level is set after the last one. An export omits some versions, so it may have 1 and 3, which
+            // were each compatible only with 2.
             let restores_history = !is_last_version && level.is_some() && latest(registry, name)?.is_none();
             finder.set_level(name, if restores_history { Some(UNCHECKED) } else { level })?;
         }
@@ -424,6 +425,7 @@ impl Finder<'_> {
         }
         let schema = text_of(&subject);
 
+        // Without an edit, the subject has this schema already, and only its version number is needed.
         let Some(mut edit) = registration(registry, name, &schema, subject.normalize)? else {
             if let Some(number) = number {
                 let existing = registry.look_up(name, &schema, subject.normalize)?;
@@ -442,6 +444,7 @@ impl Finder<'_> {
             let planned = self.steps.iter().filter(|step| step.edit.thing == edit.thing).count() as i64;
             self.numbers.insert((name.to_owned(), number), highest + planned + 1);
 
+            // The edit describes the registry as it is now, but earlier steps will have added versions.
             if planned > 0 {
                 edit.before = version_state(Some(highest + planned));
                 edit.after = State::Is("a new version".into());
@@ -517,6 +520,8 @@ pub fn export(registry: &Client, is_in_scope: &Names) -> Result<Vec<Value>, Clie
         let mut metadata = json!({"name": subject});
 
         let level = registry.setting(Setting::Compatibility, Some(&subject))?;
+        // The level is omitted only if it is the default everywhere. A subject with numbered versions always gets it,
+        // because `find` turns the checks off for its history only if it has a level to set afterwards.
         if level != global || level != DEFAULT_LEVEL || numbered.contains(&subject) {
             spec["compatibilityLevel"] = level.into();
         }

@@ -100,12 +100,15 @@ fn idle(readings: &Readings, thread: &str) -> Option<f64> {
     let selects = readings.number(thread, "select-total")?;
     let mean_wait_ns = readings.number(thread, "io-wait-time-ns-avg").unwrap_or_default();
 
-    // Kafka does not report a thread's age. But a new thread cannot have waited for a whole window, and the divisor of
-    // its rates is below two windows. An old thread exceeds the first limit if it is idle, and the second if it is
-    // busy.
+    // Kafka does not report a thread's age, so there are two indirect tests. The first recognizes an old thread that is
+    // idle: a new thread cannot have waited for longer than a window in total.
     let waited_seconds = selects * mean_wait_ns / 1e9;
+    let has_waited_a_window = waited_seconds > WINDOW_SECONDS;
+
+    // The second recognizes an old thread that is busy. For a new thread, a total divided by its rate gives Kafka's
+    // divisor, which is the thread's age plus a window, and so less than two windows.
     let divisor_seconds = selects / readings.number(thread, "select-rate")?;
-    let is_old = waited_seconds > WINDOW_SECONDS || divisor_seconds > 2.0 * WINDOW_SECONDS;
+    let is_old = has_waited_a_window || divisor_seconds > 2.0 * WINDOW_SECONDS;
 
     let share = readings.number(thread, "io-wait-ratio")?;
     is_old.then_some(share.min(1.0))

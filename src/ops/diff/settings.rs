@@ -119,6 +119,8 @@ async fn brokers(admin: &Admin) -> Result<Settings, ApiError> {
 fn milliseconds(entries: &[ConfigEntry], stem: &str, units: &[(&str, i64)]) -> Option<i64> {
     units.iter().find_map(|(unit, ms)| {
         let amount: i64 = setting(entries, &format!("{stem}.{unit}"))?.trim().parse().ok()?;
+
+        // A negative retention means "no limit" in every unit, so -1 hours must equal -1 ms.
         Some(amount.saturating_mul(*ms).max(-1))
     })
 }

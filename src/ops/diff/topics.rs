@@ -67,12 +67,14 @@ pub async fn compare(clusters: &[Cluster; 2], topics: &Topics, comparison: &mut 
 
         for (name, results) in chunk.iter().zip(in_a.into_iter().zip(in_b)) {
             match comparison.both(clusters, &format!("topic {name}"), results.into()) {
+                // A cluster could not be read, and `both` has recorded the topic as unknown.
                 None => {}
                 Some([Some(a), Some(b)]) => {
                     comparison.topics_compared += 1;
                     comparison.add([a, b]);
                 }
                 Some([None, None]) => comparison.unknown.push(format!("neither cluster has the topic {name}")),
+                // Only one of the clusters has the topic.
                 Some(sides) => comparison.add(sides.map(|side| presence(name, side.is_some()))),
             }
         }

@@ -11,7 +11,8 @@ use crate::findings::group::{Evidence, Next, OtherCause, Progress};
 use crate::lag::{self, Report};
 use crate::status::transactions::{Blocker, blockers};
 
-/// Sets `Progress::next` for each partition in which the group stands still. A lookup that fails is noted as a gap.
+/// Sets `Progress::next` for each partition in which the group stands still. A lookup that fails is added to the
+/// observation's `gaps`, which list what could not be checked.
 pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Evidence<'_>) {
     let standing: Vec<_> = evidence
         .partitions
@@ -27,6 +28,8 @@ pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Ev
         .map(|(partition, _)| (partition.clone(), OffsetSpec::Latest))
         .collect();
 
+    // A partition's stable end is its last stable offset, where its oldest open transaction begins. Without such a
+    // transaction, it is the end of the log.
     let stable_ends = admin.list_offsets(&latest, IsolationLevel::ReadCommitted).await;
     let ahead = admin.look_ahead(&positions, IsolationLevel::ReadCommitted).await;
     evidence.observation.other_causes.extend(unread_batches(&ahead));
@@ -51,18 +54,24 @@ pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Ev
         }
 
         let committed = progress.position();
+
+        // If the last offset cannot be fetched, a lag of 1 may be only a transaction marker, which no consumer reads.
         let may_be_marker = ahead.is_err() && progress.row.lag == Some(1) && !evidence.group.findings.has_no_markers;
         let (next, is_at_stable_end) = match ahead {
+            // In each of these cases, there is no record between the committed offset and `offset`.
             Ok(Ahead::Record { offset, .. } | Ahead::Nothing { until: offset } | Ahead::Unseen { from: offset }) => {
                 (offset.max(committed), offset >= stable_end)
             }
-            // Without the Read permission, allow for the marker of the previous transaction.
+            // The fetch has failed, for example for lack of the Read permission. One offset before the stable end
+            // counts as being there, because that offset may be the marker of the previous transaction.
             Err(_) => (committed, committed + 1 >= stable_end),
         };
 
+        let log_end = report.partition(&partition).and_then(|log| log.end);
+        let has_transaction = log_end.is_some_and(|end| stable_end < end);
+
         // A group that has committed beyond the last stable offset reads uncommitted records, so no transaction blocks
         // it.
-        let has_transaction = Some(stable_end) < report.partition(&partition).and_then(|log| log.end);
         if has_transaction && is_at_stable_end && committed <= stable_end {
             progress.next = Some(Next::OpenTransaction {
                 offset: stable_end,

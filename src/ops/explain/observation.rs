@@ -1,7 +1,8 @@
 //! Watches one group for a while, and gathers the evidence about it.
 //!
-//! The watcher takes a round of the lag tracker before and after the wait, and compares the two. The more expensive
-//! checks run afterwards, and most of them only if the group stands still.
+//! The watcher takes a round of the lag tracker, which reads the group's members, offsets and lag, before and after the
+//! wait, and compares the two. The more expensive checks run afterwards, and most of them only if the group stands
+//! still.
 
 use std::time::Duration;
 
@@ -84,6 +85,7 @@ impl<'a> Watcher<'a> {
         let Some(group) = before.group(self.name) else {
             return Ok(None);
         };
+        // A group has no state if its coordinator did not describe it.
         if group.state.is_none() {
             self.fail_if_refused().await?;
         }
@@ -98,6 +100,7 @@ impl<'a> Watcher<'a> {
             return self.watch(group, &before, &cluster).await;
         }
 
+        // The group is not watched, so the one round serves as both the start and the end.
         let Some(mut evidence) = self.compare(&cluster, &before, &before) else {
             return Ok(None);
         };
@@ -258,7 +261,8 @@ impl<'a> Watcher<'a> {
                 },
             });
 
-            // A record is blamed only after `next_record` has looked it up.
+            // `Evidence::new` has guessed the next record from the offsets alone. That guess is dropped, so that a
+            // record is blamed only after `next_record` has looked it up.
             progress.next = None;
 
             if let Some(leader) = log.and_then(|log| log.leader) {

@@ -26,7 +26,7 @@ impl Finder<'_> {
             .filter(|name| existing.contains(*name))
             .cloned()
             .collect();
-        let mut present: HashMap<_, _> = names.iter().zip(definitions(self.admin, &names).await).collect();
+        let mut in_cluster: HashMap<_, _> = names.iter().zip(definitions(self.admin, &names).await).collect();
 
         let mut new_topics = Vec::new();
         let mut new_partitions = Vec::new();
@@ -34,7 +34,8 @@ impl Finder<'_> {
         let mut min_isr_checks = BTreeMap::new();
 
         for (name, (place, desired)) in desired_topics {
-            let Some(current) = present.remove(name).transpose()?.flatten() else {
+            // A topic is new if the cluster did not list it, or if it has been deleted since.
+            let Some(current) = in_cluster.remove(name).transpose()?.flatten() else {
                 new_topics.push(desired.new_topic(name));
                 self.check_new_topic(name, place, desired);
                 continue;
@@ -59,6 +60,8 @@ impl Finder<'_> {
         self.check_min_isr(min_isr_checks).await?;
         self.skip_managed_configs(&mut config_changes).await;
 
+        // New partitions get as many replicas as the existing ones. So if a topic's replication factor falls, its
+        // partitions are added only after the moves that remove replicas. `growth` holds those later changes.
         let loses_replicas = |change: &AddPartitions| self.drift.falling.contains_key(&change.topic);
         let (after_moves, before_moves): (Vec<_>, Vec<_>) = new_partitions.into_iter().partition(loses_replicas);
         self.drift.plans.push(new_topics);
@@ -97,6 +100,7 @@ impl Finder<'_> {
         }
     }
 
+    /// Removes the configs that a managed cluster does not let its users set, and reports them.
     async fn skip_managed_configs(&mut self, changes: &mut Vec<AlterConfigs>) {
         let managed = managed_configs::remove_from_changes(self.admin, changes).await;
 

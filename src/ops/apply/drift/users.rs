@@ -71,6 +71,7 @@ impl Finder<'_> {
 
         let mut changes = Vec::new();
         for (entity, (_, quotas)) in &desired.quotas {
+            // A quota that the cluster lacks, or that the files remove, has the value `None`.
             let current = |key: &String| Some(present.get(entity)?.iter().find(|(name, _)| name == key)?.1);
             let ops = quotas.iter().filter(|(key, value)| current(key) != **value);
             changes.push(QuotaAlteration {
@@ -88,7 +89,9 @@ impl Finder<'_> {
             };
 
             // A Strimzi user whose file has no quotas loses those that Strimzi can express, even without `--prune`.
-            if entity.0.len() == 1 && reach.strimzi_users.contains(user) {
+            // Strimzi has no quotas for a user together with a client id.
+            let names_only_user = entity.0.len() == 1;
+            if names_only_user && reach.strimzi_users.contains(user) {
                 quotas.retain(|(key, _)| QUOTAS.iter().any(|(_, known)| known == key));
             } else if !self.prunes_user(user) {
                 continue;
@@ -120,6 +123,7 @@ impl Finder<'_> {
                 .get(user)
                 .is_some_and(|stored| stored.iter().any(|(existing, _)| *existing == mechanism));
             match credential.password.clone() {
+                // Brokers never reveal a password, so an existing one is assumed to be right.
                 _ if has_password && !self.options.resets_passwords => {}
                 Ok(password) if password.is_empty() => {
                     self.drift
@@ -191,6 +195,7 @@ impl Finder<'_> {
 
     pub(super) async fn acls(&mut self, topics: BTreeSet<&String>) -> Result<(), ApiError> {
         let desired = self.desired_acls(&topics);
+        // These are the users whose ACLs the files list completely.
         let whole_users = &self.desired.reach.whole_users;
         let need = Need::of(!desired.is_empty(), !whole_users.is_empty());
         let present = self.present("ACLs", need, all_acls(self.admin)).await?;
@@ -217,6 +222,8 @@ impl Finder<'_> {
                 partly_listed_users.insert(user);
             }
         }
+
+        // Unlike a note, an entry in `remains` means that the cluster does not match the files.
         self.drift.notes.extend(describe_extra_acls(partly_listed_users));
         self.drift.remains.extend(describe_extra_acls(fully_listed_users));
 

@@ -26,6 +26,7 @@ pub fn kind_of(resource: &str) -> Option<Kind> {
     }
 }
 
+/// Captures `KafkaTopic` in `kind: KafkaTopic` or `kind = "KafkaTopic"`, and in JSON, even with escaped quotes.
 static DECLARED: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r#"\bkind\\?["']?\s*[:=]\s*\\?["']?(\w+)"#).ok());
 
@@ -40,7 +41,8 @@ pub fn kinds_in_text(text: &str) -> BTreeSet<Kind> {
     let mut kinds: BTreeSet<_> = declared_kinds(text).into_iter().filter_map(kind_of).collect();
     let is_topicctl = text.contains("meta:") || text.contains("\"meta\"");
 
-    // Each mark has a condition under which it counts. Terraform's providers all end their resource types alike.
+    // Each row has a text to search for, a condition under which it counts, and what the file then defines. The
+    // `kafka_` rows find the resources of any Terraform provider, such as `resource "aiven_kafka_topic"`.
     let marks = [
         ("replicationFactor", is_topicctl, Kind::Topics),
         ("patternType", is_topicctl, Kind::Users),

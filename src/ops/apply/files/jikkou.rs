@@ -21,6 +21,10 @@ const KINDS: [&str; 5] = [
     "SchemaRegistrySubject",
 ];
 
+/// The fewest SCRAM iterations that Kafka accepts.
+const MIN_ITERATIONS: i32 = 4096;
+const DEFAULT_ITERATIONS: i32 = 8192;
+
 pub fn read<'a>(document: Document<'a>, named: &Named<'a>, desired: &mut DesiredState) -> Result<(), Fault> {
     let spec = document.node.only(RESOURCE)?.get("spec");
     let kind = document.kind;
@@ -39,6 +43,7 @@ pub fn read<'a>(document: Document<'a>, named: &Named<'a>, desired: &mut Desired
     match kind {
         "KafkaTopic" => topic(document.name(), spec, named, desired)?,
         "KafkaPrincipalAuthorization" => authorization(common::principal(document.name())?, spec, named, desired)?,
+        // Jikkou lacks the last of `QUOTAS`, which is `controller_mutation_rate`.
         "KafkaClientQuota" => common::add_quotas(spec.get("configs"), &QUOTAS[..3], entity(spec)?, desired)?,
         "KafkaUser" => user(common::name(document.name())?, spec, desired)?,
         "SchemaRegistrySubject" => subject(document, spec, desired)?,
@@ -91,7 +96,7 @@ fn topic<'a>(name: Node<'a>, spec: Node<'a>, named: &Named<'a>, desired: &mut De
         configs.extend(common::configs(referred("ConfigMap", map, named)?.get("data"))?);
     }
 
-    // -1 leaves the number to the broker.
+    // The argument of `number` is the lowest value allowed. In a file, -1 leaves the number to the broker.
     let definition = Definition {
         partitions: spec.get("partitions").number(-1)?.filter(|count| *count != -1),
         replication_factor: spec.get("replicas").number(-1)?.filter(|count| *count != -1),
@@ -198,9 +203,10 @@ fn user(name: &str, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fa
             Some(text) => common::password(text, authentication.get("password").place(), Text::Password),
             None => Err("kt does not generate passwords, so give it as 'password'".to_owned()),
         };
+        let iterations = authentication.get("iterations").number(MIN_ITERATIONS)?;
         let credential = Credential {
             mechanism,
-            iterations: authentication.get("iterations").number(4096)?.unwrap_or(8192),
+            iterations: iterations.unwrap_or(DEFAULT_ITERATIONS),
             password,
         };
         define(

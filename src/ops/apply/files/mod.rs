@@ -32,6 +32,8 @@ pub use connectors::pasted_connector;
 use load::Loaded;
 use yaml::Node;
 
+/// The kind that stands for topicctl's documents, which declare none.
+const TOPICCTL: &str = "";
 /// The kind of a document that declares none, and has no known format.
 const UNKNOWN: &str = "unknown";
 const KUSTOMIZATION: &str = "Kustomization";
@@ -74,8 +76,10 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// Rejects a document that is still a template. JSON files and free-form metadata are not checked, and schemas only
-    /// at their start, because braces are legitimate there.
+    /// Rejects a document that still has template syntax, such as `{{ .Values.name }}`.
+    ///
+    /// JSON files and free-form metadata may contain such braces legitimately, so they are not checked. The same holds
+    /// for a schema, which counts as a template only if it begins with `{{`.
     fn check_rendered(self) -> Result<(), Fault> {
         if load::is_json(&self.node.place().file) {
             return Ok(());
@@ -83,7 +87,7 @@ impl<'a> Document<'a> {
 
         let metadata = self.node.get("metadata");
         let parts = match self.kind {
-            "" | connectors::REST => vec![
+            TOPICCTL | connectors::REST => vec![
                 self.node.get("meta").get("name"),
                 self.node.get("config"),
                 self.node.get("spec"),
@@ -131,8 +135,8 @@ impl<'a> Document<'a> {
     /// The name of the Kafka cluster that the document is for, if it names one.
     fn cluster(self) -> Option<&'a str> {
         match self.kind {
-            "" if topicctl::is_cluster(self.node) => self.node.get("meta").get("name").text().ok(),
-            "" => self.node.get("meta").get("cluster").text().ok(),
+            TOPICCTL if topicctl::is_cluster(self.node) => self.node.get("meta").get("name").text().ok(),
+            TOPICCTL => self.node.get("meta").get("cluster").text().ok(),
             "KafkaTopic" | "KafkaUser" => self.strimzi_cluster(),
             _ => None,
         }
@@ -258,7 +262,7 @@ enum Format {
 impl Format {
     fn of(document: Document<'_>) -> Option<Self> {
         match (document.group, document.kind) {
-            (_, "") => Some(Self::Topicctl),
+            (_, TOPICCTL) => Some(Self::Topicctl),
             (_, kind) if REFERRED.contains(&kind) => None,
             ("kafka.strimzi.io", connectors::STRIMZI) | ("", connectors::REST) => Some(Self::Connector),
             ("kafka.strimzi.io", kind) if !strimzi::OTHER_KINDS.contains(&kind) => Some(Self::Strimzi),
@@ -272,7 +276,7 @@ impl Format {
 const NEEDS_KIND: &str = "it needs apiVersion and kind, as for Strimzi and Jikkou, or meta, as for topicctl";
 
 /// Determines the group and kind of a node, and adds it to `documents`. For a list, adds its items instead. `list` is
-/// the list that contains `node`, and supplies the defaults for both.
+/// the list that contains `node`. An item may omit its group and kind: in a `KafkaTopicList`, it is a `KafkaTopic`.
 fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, documents: &mut Vec<Document<'a>>) -> Result<(), Fault> {
     let version = node.get("apiVersion").text().ok();
     let group = version.map(|version| version.split_once('/').map_or("", |(group, _)| group));
@@ -289,9 +293,11 @@ fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, documents: &mut Vec<D
     let is_ours = is_our_group || kind.and_then(foreign::kind_of).is_some();
     let is_topicctl =
         node.get("meta").is_map() && (node.get("spec").is_map() || node.get("meta").get("cluster").given().is_some());
+
+    // The first three formats need no `apiVersion` and `kind`, and are recognized by their file name or their keys.
     let (group, kind) = match (group, kind) {
         _ if kustomize::is_file(&node.place().file) => ("", KUSTOMIZATION),
-        _ if list.is_none() && is_topicctl => ("", ""),
+        _ if list.is_none() && is_topicctl => ("", TOPICCTL),
         _ if list.is_none() && connectors::is_connector(node) => ("", connectors::REST),
         (Some(group), Some(kind)) => (group, kind),
         _ if is_ours || node.get("spec").get("partitions").given().is_some() => return Err(node.fault(NEEDS_KIND)),

@@ -150,8 +150,10 @@ impl SavedPlan {
         let mut differences = Vec::new();
         for Edit { thing, before, after } in &self.changes {
             match unmatched.get_mut(thing).and_then(Vec::pop) {
+                // This edit only accompanies the deletion of a topic, whose own edit is compared.
                 _ if matches!(thing, Resource::Records { .. }) => {}
                 None => differences.push(format!("{thing} is gone, or no longer {before}")),
+                // `equals` also accepts another spelling of the same config value, but never holds for a secret.
                 Some(now) if now.before != *before && !now.before.equals(before) => {
                     differences.push(format!("{thing} was {before}, but is {} now", now.before));
                 }

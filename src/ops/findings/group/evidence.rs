@@ -21,7 +21,8 @@ pub struct Evidence<'a> {
     /// The schedule of a job that runs at regular times, as long as the job keeps to it.
     pub schedule: Option<Schedule>,
     pub observation: Observation,
-    /// For each member that works on backlogs, the age of the oldest record in them.
+    /// For each member that works on backlogs, the age of the oldest record in them. The key is the member's index in
+    /// the group, or `None` for partitions without a member.
     backlog_ages_ms: OnceLock<BTreeMap<Option<usize>, i64>>,
 }
 
@@ -156,6 +157,7 @@ impl<'a> Evidence<'a> {
 
     /// Consumers that assign their own partitions, as Flink's do, commit without being members.
     pub(super) fn has_standalone_consumers(&self) -> bool {
+        // A group has no protocol type if it only stores offsets, and no member has joined it.
         let is_simple = self.group.protocol_type.is_empty();
 
         !self.has_had_members()
@@ -174,8 +176,9 @@ impl<'a> Evidence<'a> {
             return !self.observation.membership.never_settled && !progress.is_leftover;
         }
 
-        // Standalone consumers have no subscription. Across a whole cluster, a partition without commits is more
-        // often a leftover than a fault.
+        // Standalone consumers have no subscription that shows which partitions they read. If the group was not
+        // observed (no `sample`), a partition counts only while its offset is committed again and again. In a check of
+        // a whole cluster, a partition without recent commits is more often a leftover than a fault.
         match progress.sample {
             Some(_) => self.has_standalone_consumers(),
             None => progress.repeats_its_commit(),
@@ -207,8 +210,9 @@ impl<'a> Evidence<'a> {
         let mut ages_ms = BTreeMap::new();
 
         for busy in self.partitions.iter().filter(|other| other.is_catching_up()) {
-            // A backlog of unknown age may be of any age. But if the download budget has skipped it, the member's
-            // other backlogs stand in for it.
+            // A backlog of unknown age counts as infinitely old. The exception is one whose next record was not fetched
+            // because the lag tracker had used up its download budget. It stays `None`, which is less than any `Some`,
+            // so the member's other backlogs decide.
             let is_skipped = self.group.findings.skipped_ages.contains(&busy.row.partition);
             let age_ms = match busy.row.lag_ms {
                 None if !is_skipped => Some(i64::MAX),
@@ -239,7 +243,7 @@ fn next_by_offsets(snapshot: Snapshot<'_>, row: &PartitionLag) -> Next {
     }
 }
 
-/// For each topic, the time of the last commit that a higher one has followed.
+/// For each topic, when the group last advanced in it. Of the two commits of that step, this is the earlier one's time.
 fn last_advances_ms(group: &Group) -> BTreeMap<&str, i64> {
     let mut times_ms = BTreeMap::new();
 
@@ -261,7 +265,7 @@ fn is_leftover(group: &Group, row: &PartitionLag, advances_ms: &BTreeMap<&str, i
     }
 
     // A group shows no subscription while it is empty or rebalances. It has then left a topic if it has advanced in
-    // another topic since its last commit in this one.
+    // another topic since its last commit in this one. If no such commit is known (`None`), any advance counts.
     let last_commit_ms = row.commits.last().map(|commit| commit.time_ms);
     advances_ms
         .iter()

@@ -21,7 +21,8 @@ pub(super) fn causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
 
     causes.extend(rebalances(evidence).map(|cause| with_blocking_record(evidence, cause)));
 
-    // A rebalance loop explains why the group is empty at times.
+    // A rebalance loop explains why the group is empty at times. So an empty group is reported only if no loop was
+    // found, or if the user ignores it.
     if causes.iter().all(|cause| ignored.has_cause(cause)) {
         causes.extend(eviction::cause(evidence).or_else(|| no_members(evidence)));
     }
@@ -70,14 +71,19 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
 /// Whether a partition's unread records justify reporting that the group has no members. Without an observation (no
 /// `sample`), the records must have been waiting for a while.
 fn needs_a_consumer(group: &lag::Group, progress: &Progress<'_>) -> bool {
+    let has_lag = progress.row.lag.is_some_and(|lag| lag > 0);
+
     match progress.sample {
+        // Without `next`, the lookup of the next record has failed, and the lag may be only a transaction marker.
         Some(_) if progress.stands_still() => progress.next.is_some(),
-        Some(_) => progress.row.lag > Some(0),
+        Some(_) => has_lag,
+        // A group has a protocol type if members have joined it. Such an application gets only the time to restart.
         None if !group.protocol_type.is_empty() && progress.row.commits.len() >= STEADY_COMMITS => {
-            progress.row.lag > Some(0) && progress.waiting_ms() > RESTART_MS
+            has_lag && progress.waiting_ms() > RESTART_MS
         }
         None => {
-            // A single commit may be only the sample of this round.
+            // If `__consumer_offsets` cannot be read, each poll of the offsets stands in for a commit. So a single
+            // commit does not prove that anybody commits.
             let is_committing = progress.row.commits.len() > 1 && progress.may_commit_again();
 
             progress.row.lag_ms > Some(LONGEST_INTERVAL_MS) && !is_committing
@@ -102,6 +108,7 @@ fn with_blocking_record(evidence: &Evidence<'_>, cause: Cause) -> Cause {
     }
 }
 
+/// The partition and offset of the oldest unread record. Partitions that have lost unread records are left out.
 fn oldest_unread(evidence: &Evidence<'_>) -> Option<(TopicPartition, i64)> {
     let oldest = evidence
         .checked()

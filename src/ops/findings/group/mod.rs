@@ -82,7 +82,8 @@ pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis 
     // Skipping a record loses it, so that is not offered beside another explanation, even an ignored one.
     let explanations = found.iter().filter(|cause| cause.holds_back_everything()).count();
     for cause in &mut found {
-        if explanations > usize::from(cause.holds_back_everything()) {
+        let other_explanations = explanations - usize::from(cause.holds_back_everything());
+        if other_explanations > 0 {
             cause.forbid_skip();
         }
     }
@@ -110,6 +111,8 @@ fn all_causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
         .collect();
 
     causes.extend(members::causes(evidence, ignored));
+
+    // Any other problem slows the group down too, so its pace is judged only if there is none to report.
     if causes
         .iter()
         .all(|cause| !cause.is_problem() || ignored.has_cause(cause))
@@ -117,7 +120,8 @@ fn all_causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
         causes.extend(pace::too_slow(evidence));
     }
 
-    // A liveness probe restarts a consumer that is held up, which looks like a crash loop.
+    // A quota or a pending offset commit may be behind a symptom. It may also be behind a crash loop, because a
+    // liveness probe restarts a consumer that is held up.
     if causes
         .iter()
         .any(|cause| cause.is_symptom() || matches!(cause, Cause::CrashLoop { .. }))

@@ -35,6 +35,7 @@ pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
         return None;
     }
 
+    // The first arm that matches wins. The last one blames the record, after every other explanation has failed.
     match progress.next.clone()? {
         Next::CorruptBatch(error) => Some(Cause::CorruptBatch { partition, error }),
         Next::OpenTransaction { offset, blocker } => {
@@ -42,7 +43,9 @@ pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
         }
         Next::Record(_) if is_unassigned(evidence, progress) => Some(unassigned(evidence, progress)),
         Next::Record(_) if !evidence.is_consumed(progress) => None,
+        // The group was not observed (no `sample`), and its commit history is not enough to be sure.
         Next::Record(_) if progress.sample.is_none() && is_undecided(group, progress.row, evidence.now_ms) => None,
+        // The consumer is busy with another partition's backlog, which is a problem only if it lasts.
         Next::Record(_) if evidence.waits_its_turn(progress) => {
             let waiting_ms = progress.attended_ms();
 
@@ -78,7 +81,7 @@ fn has_long_been_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) ->
 }
 
 /// Whether a consumer with manual assignment has been locked out, because members have joined under its group id. The
-/// lag rules take its offset for a leftover, so it never counts as stopped.
+/// members do not subscribe to its topic, so its offset looks like a leftover, and `stands_still` may not detect it.
 fn is_locked_out(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
     progress.row.lag > Some(0)
         && progress.is_leftover
@@ -105,6 +108,7 @@ fn was_stopped_by_join(group: &lag::Group, progress: &Progress<'_>) -> bool {
         return false;
     };
 
+    // Each rebalance ends in a generation. They are split into those before and after the partition's last commit.
     let generations = &group.findings.generations;
     let (earlier, later) =
         generations.split_at(generations.partition_point(|generation| generation.time_ms <= commit.time_ms));
@@ -113,13 +117,16 @@ fn was_stopped_by_join(group: &lag::Group, progress: &Progress<'_>) -> bool {
     };
 
     // Without an earlier generation, members may still have joined before the part of `__consumer_offsets` that was
-    // read. That is likely in a check of all groups, which reads only a short tail.
+    // read. That is likely in a check of all groups (no `sample`), which reads only a short tail. Such a check
+    // therefore needs `is_first`, which says that the group is known to have had no members before.
     let was_empty = match earlier.last() {
         Some(generation) => generation.members == 0,
         None => next.is_first || progress.sample.is_some(),
     };
+
+    // If the client had already been silent for longer than usual at the join, something else has stopped it.
     let pause_ms = next.time_ms - commit.time_ms - INITIAL_REBALANCE_DELAY_MS;
-    was_empty && next.members > 0 && Some(pause_ms) <= progress.allowed_pause_ms()
+    was_empty && next.members > 0 && progress.allowed_pause_ms().is_some_and(|allowed| pause_ms <= allowed)
 }
 
 fn stuck_record(evidence: &Evidence<'_>, progress: &Progress<'_>, offset: i64) -> Cause {
@@ -143,6 +150,8 @@ fn open_transaction(
 ) -> Cause {
     let partition = progress.row.partition.clone();
 
+    // `exceeds_commit_interval` means that the user has chosen how long to watch, and expects a commit in that time. A
+    // transaction is then not excused for being young.
     match progress.transaction_age_ms() {
         Some(age_ms) if age_ms <= LONGEST_INTERVAL_MS && !evidence.observation.exceeds_commit_interval => {
             Cause::YoungTransaction {

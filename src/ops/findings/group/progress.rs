@@ -2,6 +2,9 @@
 //!
 //! Every measure works from the recent commits. If the group was observed, a [`Sample`] also has the state at the start
 //! of the observation.
+//!
+//! Many values are `None` if they are unknown, and are compared as options, where `None` is less than any `Some`. So
+//! `lag > Some(0)` means that the lag is known and positive, and `lag <= Some(0)` that it is zero or unknown.
 
 use std::time::Duration;
 
@@ -17,7 +20,7 @@ pub const MAX_POLL_INTERVAL_MS: i64 = 5 * 60 * 1000;
 /// The longest commit interval that counts as normal. Flink's checkpoints are usually closer together.
 pub const LONGEST_INTERVAL_MS: i64 = 10 * 60 * 1000;
 
-/// A consumer commits at the first poll after its interval.
+/// How late a commit may be. A consumer commits only at the first poll after its interval.
 const COMMIT_JITTER_MS: i64 = 3000;
 
 /// A retry loop has ended once the offset has not gone back for this long.
@@ -29,6 +32,7 @@ const RECENT_PAUSES: usize = 9;
 /// A group's progress in one partition.
 #[derive(Debug)]
 pub struct Progress<'a> {
+    /// The partition's committed offset, lag and recent commits. Its `lag_ms` is the age of the oldest unread record.
     pub row: &'a PartitionLag,
     pub now_ms: i64,
     pub last_commit_of_group_ms: Option<i64>,
@@ -81,7 +85,7 @@ impl Progress<'_> {
     /// The offset that the group does not get past.
     pub fn position(&self) -> i64 {
         self.uncommitted_from()
-            .or(self.retry_limit())
+            .or(self.furthest_retry_offset())
             .or(self.retried_offset())
             .unwrap_or(self.row.offset)
     }
@@ -102,6 +106,7 @@ impl Progress<'_> {
     /// Whether records are waiting and the offset does not advance. A retry loop counts as standing still.
     pub fn stands_still(&self) -> bool {
         let Some(sample) = self.sample else {
+            // `Stall` means that the consumer keeps committing the same offset, and `Stop` that it no longer commits.
             return matches!(self.row.verdict, Verdict::Stall | Verdict::Stop)
                 || self.has_long_been_silent()
                 || self.retried_offset().is_some();
@@ -110,7 +115,7 @@ impl Progress<'_> {
         let has_not_moved = sample.first_offset == self.row.committed()
             && sample.first_lag > Some(0)
             && self.row.lag >= sample.first_lag;
-        let is_retrying = self.retry_limit().or(self.retried_offset()).is_some();
+        let is_retrying = self.furthest_retry_offset().or(self.retried_offset()).is_some();
         has_not_moved || self.has_stopped_early() || sample.uncommitted_from.is_some() || is_retrying
     }
 
@@ -161,24 +166,25 @@ impl Progress<'_> {
         Some([rewinds.next()?, rewinds.next()?])
     }
 
-    /// The offset to which a member keeps seeking back. An automatic commit between its poll and its seek can be
-    /// anywhere.
+    /// The offset to which a member keeps seeking back: 5 for the commits 8, 5, 9, 5. The offsets in between may
+    /// differ, because an automatic commit can fall anywhere between the member's poll and its seek.
     pub(super) fn retried_offset(&self) -> Option<i64> {
         let [last, previous] = self.last_rewinds()?.map(|rewind| rewind[1]);
 
         // An offset reset needs an empty group, so two rewinds since the members started must come from the members.
+        // An unknown start counts as earlier than both.
         let is_by_members = self.row.member.is_some() && self.started_ms < Some(previous.time_ms);
         let is_recent = self.row.offset == last.offset || self.now_ms - last.time_ms < RETRY_PAUSE_MS;
         (is_by_members && is_recent && last.offset == previous.offset).then_some(last.offset)
     }
 
-    /// The offset from which a consumer keeps seeking back.
-    fn retry_limit(&self) -> Option<i64> {
+    /// The offset from which a consumer keeps seeking back: 9 for the commits 5, 9, 5, 9, 5. Needs an observation.
+    fn furthest_retry_offset(&self) -> Option<i64> {
         let [last, previous] = self.last_rewinds()?.map(|rewind| rewind[0]);
 
         let is_recent = self.now_ms - last.time_ms <= self.sample?.duration_ms;
-        let has_more = last.offset < self.row.offset + self.row.lag?;
-        (is_recent && has_more && last.offset == previous.offset && self.row.offset <= last.offset)
+        let is_before_end = last.offset < self.row.offset + self.row.lag?;
+        (is_recent && is_before_end && last.offset == previous.offset && self.row.offset <= last.offset)
             .then_some(last.offset)
     }
 
@@ -222,6 +228,7 @@ impl Progress<'_> {
         self.started_ms.map_or(i64::MAX, |time_ms| self.now_ms - time_ms)
     }
 
+    /// Whether the last commit is so recent that a consumer with a long commit interval may still be running.
     pub(super) fn may_commit_again(&self) -> bool {
         self.silence_ms()
             .is_some_and(|silence_ms| silence_ms < LONGEST_INTERVAL_MS)
@@ -261,7 +268,8 @@ impl Progress<'_> {
 
     /// Whether the present pause is normal for the group, or the consumers started too recently to have committed.
     pub(super) fn is_usual_pause(&self) -> bool {
-        // After STOP, the silence is longer than all known pauses together.
+        // The verdict `Stop` means that the silence is longer than all known pauses together, so the pause is not
+        // usual. Only a recent start of the consumers can then excuse it.
         let pause_ms = match self.row.verdict {
             Verdict::Stop => self.running_ms(),
             _ => self.attended_ms(),

@@ -8,7 +8,8 @@ use super::{Cause, Evidence, OtherCause, Progress, Quota};
 pub const CONSUMER_RATE: &str = "consumer_byte_rate";
 pub const PRODUCER_RATE: &str = "producer_byte_rate";
 
-/// Brokers measure a quota over this time by default. They never deliver a batch that exceeds the quota for it.
+/// Brokers measure a quota over this time by default. They never deliver a batch that is larger than what the quota
+/// allows in this time.
 const QUOTA_WINDOW_MS: i64 = 10_000;
 
 /// The default of `max.partition.fetch.bytes`. After a fetch, a broker delays the next until the rate is met.
@@ -19,7 +20,8 @@ pub(super) fn throttled(evidence: &Evidence<'_>) -> Option<Cause> {
     let consumed_bytes = most_bytes_from_one_broker(evidence);
     let quotas = evidence.observation.quotas.iter();
 
-    // Kafka applies the most specific quota, and quotas with names are sorted last.
+    // Kafka applies the most specific quota. That is the greatest, because `Quota` is ordered by its user and then its
+    // client id, and in each a name comes after the default, and the default after none.
     let quota = quotas
         .filter(|quota| explains_pace(evidence, quota, consumed_bytes))
         .max()?;
@@ -28,13 +30,15 @@ pub(super) fn throttled(evidence: &Evidence<'_>) -> Option<Cause> {
 
 /// Whether a quota may apply to the group, and fits the bytes that it has consumed from its busiest broker.
 fn explains_pace(evidence: &Evidence<'_>, quota: &Quota, consumed_bytes: f64) -> bool {
-    // Only members show their client ids.
+    // Only members show their client ids, so without members a quota for a named client cannot be matched.
+    // `Some(None)` would be the default client.
     let names_a_client = matches!(quota.client_id, Some(Some(_)));
     if names_a_client && evidence.group.members.is_empty() {
         return false;
     }
 
-    // Commits come in steps, so the measured rate is rough.
+    // A group that consumes far less than the quota allows is slow for another reason, unless the quota stops its
+    // fetches altogether. The margin is wide, because commits come in steps, so the measured rate is rough.
     let allowed_bytes = bytes_in(quota, evidence.observation.duration_ms);
     if consumed_bytes < allowed_bytes / 2.0 && !can_stall(evidence, quota) {
         return false;

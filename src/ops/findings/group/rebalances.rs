@@ -1,4 +1,5 @@
-//! Finds a rebalance loop in the generations of a group, as `__consumer_offsets` records them.
+//! Finds a rebalance loop in the generations of a group, as `__consumer_offsets` records them. A generation is the
+//! outcome of one rebalance, with its time and its number of members.
 //!
 //! With the default `max.poll.interval.ms`, the rebalances of such a loop are five minutes apart, so watching the group
 //! for a few seconds sees none.
@@ -7,7 +8,7 @@ use super::progress::median;
 use super::{Cause, Evidence, Next, Progress};
 use crate::lag::{self, Generation, Group};
 
-/// Replacing one consumer takes two rebalances.
+/// A loop has at least this many rebalances. Two are normal, because replacing one consumer takes two.
 pub(super) const MIN_REBALANCES: usize = 3;
 
 /// A loop counts as ongoing if its last rebalance is younger than this, or than two poll intervals.
@@ -53,7 +54,8 @@ pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
         return None;
     }
 
-    // A consumer that does not poll in time leaves exactly when the interval is over.
+    // A consumer that does not poll in time leaves when its poll interval is over. So the interval is blamed if the
+    // typical generation has lasted from just under one interval up to three.
     let lifetime_ms = median(lifetimes_ms(generations));
     let exceeded_ms = max_poll_interval_ms
         .filter(|limit_ms| lifetime_ms >= Some(limit_ms * 9 / 10) && lifetime_ms < Some(limit_ms * 3));
@@ -98,7 +100,8 @@ pub(super) fn do_members_leave_early(group: &Group) -> bool {
 fn waiting_since_ms(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<i64> {
     let row = progress.row;
 
-    // With auto.offset.reset=latest, a healthy group has no commit in a quiet partition.
+    // With auto.offset.reset=latest, a healthy group has no commit in a quiet partition. So such a partition counts as
+    // waiting only since the group's last commit in any partition, or since forever if there is none.
     if evidence.group.findings.causes.get(&row.partition) == Some(&lag::Cause::NeverCommitted) {
         return Some(progress.last_commit_of_group_ms.unwrap_or(i64::MIN));
     }
@@ -108,7 +111,8 @@ fn waiting_since_ms(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
         return None;
     }
 
-    // A deployment also takes several rebalances, and can fall into a wait that has another reason.
+    // A deployment also takes several rebalances, and can coincide with a wait that has another reason: a usual pause
+    // between commits, a standstill like one that the group has recovered from, or another partition's backlog.
     let waiting_ms = progress.waiting_ms();
     let is_ordinary = Some(waiting_ms) < progress.allowed_pause_ms()
         || evidence
@@ -121,6 +125,7 @@ fn waiting_since_ms(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
         return None;
     }
 
+    // The wait began when the group reached its offset, or when the next record was written, whichever is later.
     let written_ms = row.lag_ms.map_or(i64::MIN, |age_ms| progress.now_ms - age_ms);
     Some(progress.arrival_ms()?.max(written_ms))
 }

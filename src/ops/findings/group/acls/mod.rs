@@ -65,6 +65,7 @@ pub(super) fn is_user_of_group(evidence: &Evidence<'_>, name: &str) -> Option<bo
     // A user without any ACL may be a super user.
     let user = users.all().find(|user| user.principal == principal)?;
 
+    // A named reader has Read on the group by its name or a prefix, and not just through the wildcard `*`.
     match users.named_readers(group)[..] {
         [only] if only.principal == principal => Some(true),
         _ if user.is_granted(AclOperation::Read, group) || !authorizer.protects(group) => None,
@@ -126,6 +127,7 @@ impl<'a> Access<'a> {
         let users = self.authorizer.users(self.host);
         let named = users.named_readers(self.group);
 
+        // The result is `None` as soon as one user has no certain cause. Otherwise the first user's cause is reported.
         let causes: Option<Vec<Cause>> = named.into_iter().map(|user| self.certain_cause(user)).collect();
         causes?.into_iter().next()
     }
@@ -157,18 +159,21 @@ impl<'a> Access<'a> {
             faults.extend(outputs.map(AclFault::write_missing));
         }
 
-        // Tools and other teams are often allowed to use every group. For such users, only a deny rule is suspicious.
+        // Any other user who may use the group could be the consumer, too. But tools and other teams are often allowed
+        // to use every group, so for these users only a deny rule is suspicious, and a missing grant is not.
         let is_unprotected = !self.authorizer.protects(self.group);
         for user in users.all().filter(|user| is_unprotected || user.may_read(self.group)) {
             faults.extend(user.read_denial(self.topic).cloned().map(AclFault::ReadDenied));
 
-            // A user that is meant only to read has no results to write.
+            // A processor may read the topic and has a Write grant. A user that is meant only to read has no results
+            // to write, so its denied Write counts only if the group is unprotected.
             let is_processor = self.read_fault(user).is_none() && user.is_producer();
             if is_unprotected || is_processor {
                 faults.extend(user.write_denials().cloned().map(AclFault::WriteDenied));
             }
         }
 
+        // `everyone` stands for a user that no ACL names, to whom only the rules for `User:*` apply.
         faults.extend(self.read_denial(users.everyone()));
         faults.extend(self.fault_of_unnamed_user(&users));
         faults
@@ -241,6 +246,8 @@ impl<'a> Access<'a> {
             return None;
         }
 
+        // The group has no ACL, so its consumers may rely on `allow.everyone.if.no.acl.found`. That stops working for a
+        // topic as soon as the topic gets any ACL.
         let is_topic_closed =
             self.authorizer.protects(self.topic) && !everyone.is_granted(AclOperation::Read, self.topic);
         is_topic_closed.then_some(AclFault::NoLongerOpen { topic })
