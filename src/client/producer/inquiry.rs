@@ -1,4 +1,5 @@
-//! Finds out from the cluster whether batches were written after their responses were lost. `doubt` acts on the result.
+//! Finds out from the cluster whether batches were written after their responses were lost. Such batches are *in
+//! doubt*, and the check is an *inquiry*. The module `doubt` acts on the result.
 //!
 //! An inquiry has two steps:
 //!
@@ -162,6 +163,7 @@ fn decide_by_producer_state(
         Err(_) => return Err(LeaderState::NotAvailable),
     };
 
+    // A last sequence of -1 means that the leader knows the producer, but none of its sequence numbers.
     let our_state = producers
         .iter()
         .find(|state| query.is_same_producer(state.producer_id, state.producer_epoch) && state.last_sequence >= 0);
@@ -192,7 +194,9 @@ impl<'a> Search<'a> {
         // The offset is -1 if no record has so late a timestamp.
         let by_time = if by_time < 0 { log.end } else { by_time };
 
-        // Without an acknowledged offset, only an earlier record shows that the log still reaches back far enough.
+        // The batches come after the last acknowledged record. Without one, the search starts at their timestamp, if
+        // the log has an earlier record. If it has none, the batches could have been anywhere from offset 0 on, so they
+        // may be among the records that were deleted.
         let start = match query.acknowledged_end {
             Some(offset) => offset,
             None if by_time > log.start => by_time,

@@ -64,9 +64,10 @@ pub(super) struct Queue {
     pub confirmed_at: Option<Instant>,
     /// How many of the next sequence numbers an earlier producer may have used for other batches.
     pub inherited_records: usize,
-    /// Set while the batches in doubt must not be sent before an inquiry has been made about them.
+    /// Set if batches whose responses were lost (they are *in doubt*) must not be sent again yet. The producer first
+    /// makes an *inquiry*: it asks the cluster whether they were written.
     pub inquiry: Option<InquiryReason>,
-    /// The value of `Producer::cluster_changes` when the sequence was chosen.
+    /// How many times the cluster id behind the bootstrap servers had changed when the sequence was chosen.
     pub cluster_changes: u32,
     /// The id of the topic. It is nil until it is known, and before Kafka 2.8.
     pub topic_id: Uuid,
@@ -157,6 +158,8 @@ impl Queue {
         if is_confirmed {
             max_in_flight
         } else {
+            // Only one batch is sent. Skipped batches stay at the front without being sent: the leader has rejected
+            // their retries as out of order, and the response to the next batch may show that they were written.
             self.skipped_count() + 1
         }
     }
@@ -215,6 +218,7 @@ impl Queue {
         self.split(index, count, batch.records.len())
     }
 
+    /// Replaces a batch with one batch of `first_count` records, followed by batches of up to `later_count` records.
     fn split(&mut self, index: usize, first_count: usize, later_count: usize) -> Result<bool, RecordError> {
         let Some(parts) = self.batches[index].split(first_count, later_count)? else {
             return Ok(false);

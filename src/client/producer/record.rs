@@ -108,6 +108,8 @@ pub(crate) fn expired() -> ApiError {
     ApiError::timeout("Expiring record(s): not acknowledged within delivery.timeout.ms")
 }
 
+/// The error for a record whose partition does not exist. librdkafka detects this without a broker, and kt gives such
+/// local errors of librdkafka the code `NETWORK_EXCEPTION`. kt's own producer reports the same error.
 pub(crate) fn unknown_partition() -> ApiError {
     ApiError::with_text(ErrorCode::NETWORK_EXCEPTION, "the topic has no such partition")
 }

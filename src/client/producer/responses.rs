@@ -3,6 +3,9 @@
 //!
 //! Outcomes are reported in the order of a partition's batches. The producer acts on a rejection only when none of the
 //! partition's batches is in flight. `on_rejection` has the decision for each kind of error.
+//!
+//! A batch is *in doubt* if it has sequence numbers and a request with it got no definite response, so that the
+//! partition may or may not have it.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -135,7 +138,8 @@ impl Producer {
             }
             Err(rejection) => {
                 // The partitions that were waiting for room on this link share the failure. Otherwise each of them
-                // would have to time out in turn against the same leader.
+                // would have to time out in turn against the same leader. `next_to_send(1)` leaves out a partition that
+                // already waits for something else, or whose first batch is in flight.
                 for partition in &blocked {
                     if rejection.cause.is_retriable() && self.queue(partition).next_to_send(1).is_some() {
                         decisions.push((partition.clone(), Next::Retry(rejection.cause.clone())));
@@ -246,7 +250,8 @@ impl Producer {
 
         // If the broker has lost the producer's state and accepted a later batch, a retry would change the order.
         let keeps_order = !queue.has_later_write();
-        // The batch of an earlier producer may have taken this one's sequence number.
+        // If this producer has resumed the sequence of an earlier one, a batch of that producer may have taken this
+        // batch's sequence number.
         let may_be_taken = queue.inherited_records > 0;
         let has_retries_left = queue.attempt().failed_requests < max_retries;
 
@@ -270,7 +275,8 @@ impl Producer {
             }
             Meaning::BadRecord if keeps_order => self.isolate_invalid(partition, rejection),
             // No batch is in doubt, so the partition has none of the queued batches. They can start again under a new
-            // producer id (KIP-360).
+            // producer id (KIP-360). The exception is a batch that is out of order while its number may be taken: the
+            // earlier producer's batch may then be in the partition, so the caller gets the error.
             meaning @ (Meaning::UnknownProducerId | Meaning::OutOfOrderSequence)
                 if renews_ids && keeps_order && (meaning == Meaning::UnknownProducerId || !may_be_taken) =>
             {
@@ -333,6 +339,8 @@ impl Producer {
 
         let (timeout, error) = match metadata.map(|metadata| metadata.topics.get(&name)) {
             Ok(Some(metadata::Answer::Exists(topic))) => {
+                // A topic with another id was created again. The queue continues even if the new topic lacks the
+                // partition, so that `dispatch` fails its batches with `TopicRecreated`.
                 if partition.partition < topic.partitions() || is_other_topic(queue.topic_id, topic.id) {
                     queue.attempt().missing_since = None;
                     return Next::Continue;

@@ -34,7 +34,8 @@ impl Producer {
             let queue = self.queue(&partition);
 
             // The leader may restart or move during the backoff, so what is known about its producer state no longer
-            // holds.
+            // holds. The retry therefore starts with the first batch again. If batches are in doubt, because their
+            // responses were lost, an inquiry first asks the cluster whether they were written.
             queue.requeue_skipped();
             if queue.has_doubt() {
                 queue.inquiry.get_or_insert(InquiryReason::Retry);

@@ -87,6 +87,7 @@ fn output_of(command: &mut Command) -> io::Result<Output> {
     let running = std::thread::spawn(move || child.wait_with_output());
 
     // Wait for the program to exit, not for the end of its stderr, which a browser that it has started may keep open.
+    // Each call of `wait` collects and shows more of stderr, and returns false once the program or the pipe has ended.
     while stderr.wait(|| running.is_finished()) {}
 
     let mut output = running.join().expect("waiting does not panic")?;
@@ -170,6 +171,7 @@ pub(crate) struct Executables;
 
 impl CommandExecute for Executables {
     async fn command_execute(&self, _shell: &str, arguments: &[&str]) -> Result<CommandOutput> {
+        // reqsign passes `sh -c LINE` or `cmd /C LINE`, so the last argument is the whole command line.
         let mut command = crate::tie::shell(arguments.last().unwrap_or(&""));
         let running = tokio::task::spawn_blocking(move || run_for_reqsign(&mut command));
         running.await.map_err(|e| Error::unexpected(e.to_string()))?

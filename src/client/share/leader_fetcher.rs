@@ -25,7 +25,7 @@ use crate::net::conn::Conn;
 use crate::net::router::Reuse;
 use kt_formats::wire::ErrorCode;
 
-/// Commands from the driver to a fetcher.
+/// Commands to a fetcher from the driver, the consumer's task that sends the heartbeats and looks up the leaders.
 pub(super) enum Command {
     /// Sets the complete list of partitions to read.
     SetPartitions(Vec<TopicIdPartition>),
@@ -183,7 +183,8 @@ impl Worker {
             }
 
             if self.session.is_new() && !self.session.is_busy() {
-                // This broker no longer leads any partition, so no request will carry the pending acknowledgements.
+                // No session is open, and this broker leads none of the member's partitions that would start one. So no
+                // request will carry the pending acknowledgements.
                 let unsent = self.results.take();
                 self.results.fail(unsent, &ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
             }
@@ -209,11 +210,17 @@ impl Worker {
         }
     }
 
-    /// If this is false, only a command can give the task more to do.
+    /// Whether the task may send a ShareFetch now. If not, only a command can give it more to do.
     fn may_fetch(&self) -> bool {
         let awaits_acks = !self.context.settings.fetch_ahead && self.unacknowledged > 0;
+        // A fetch carries all pending acknowledgements, but the protocol allows no lock renewal in a request that
+        // fetches records. So renewals have to leave first, in the ShareAcknowledge of the next `Command::Commit`.
+        let awaits_commit = self.session.has_renewals();
+        // The session has partitions to fetch or to forget, or acknowledgements to send.
+        let has_work = self.session.is_busy();
+        let is_consumer_open = !self.context.batches.is_closed();
 
-        !awaits_acks && !self.session.has_renewals() && self.session.is_busy() && !self.context.batches.is_closed()
+        has_work && is_consumer_open && !awaits_acks && !awaits_commit
     }
 
     /// After an error that retrying can fix, starts a new session on a new connection.
@@ -231,6 +238,7 @@ impl Worker {
         }
     }
 
+    /// Tells the driver to look up the leaders of the partitions again.
     fn request_lookup(&self) {
         self.context.leader_changes.send_modify(|count| *count += 1);
     }

@@ -208,6 +208,8 @@ impl ShareConsumer {
         self.send_acks(batch, offsets, Ack::Renew);
     }
 
+    /// Passes the acknowledgement of these offsets to the driver, split around the offsets that have no record. For
+    /// example, rejecting 0..=9 with a transaction marker at 5 rejects 0..=4 and 6..=9, and sends 5 as a gap.
     fn send_acks(&self, batch: &ShareBatch, offsets: &RangeInclusive<i64>, kind: Ack) {
         let send = |offsets, kind| self.send(DriverCommand::Acknowledge(batch.acquired_within(&offsets), kind));
         let mut next = *offsets.start();
@@ -325,6 +327,7 @@ impl Driver {
                 }
                 // The fetcher of a dead leader signals again and again, so this branch must rank below the heartbeat.
                 _ = leader_changes.changed() => {
+                    // Signals in quick succession make the pause grow. After a quiet time, it starts small again.
                     if last_leader_change.elapsed() > self.admin.request_timeout() {
                         backoff.reset();
                     }
@@ -333,6 +336,7 @@ impl Driver {
                     backoff.wait().await;
                     needs_lookup = true;
                 }
+                // A partition still has no leader, so the loop repeats the lookup after a pause.
                 () = backoff.wait(), if needs_lookup => {}
             }
         }

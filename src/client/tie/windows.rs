@@ -1,4 +1,4 @@
-//! Ties child processes to this process on Windows. `unix.rs` documents what the functions are for.
+//! Ties child processes to this process on Windows. A tied child survives Ctrl-C, and ends when this process does.
 
 use std::io;
 use std::os::windows::io::{AsHandle, AsRawHandle, HandleOrNull, OwnedHandle};
@@ -12,7 +12,10 @@ use windows_sys::Win32::System::JobObjects::{
 };
 use windows_sys::Win32::System::Threading::CREATE_NEW_PROCESS_GROUP;
 
-/// A job object. Closing it ends the child, and all that the child has started.
+/// Kills a child if this process ends first, or if the tie is dropped.
+///
+/// The tie is a job object. Windows closes its handle when this process ends. Closing it ends the child, and all that
+/// the child has started.
 #[derive(Debug)]
 pub struct Tie {
     _job: OwnedHandle,
@@ -49,10 +52,14 @@ impl Tie {
     }
 }
 
+/// Makes a child ignore Ctrl-C, which Windows turns off in a new process group. The child keeps the console, so that it
+/// can prompt for a password.
 pub fn ignore_interrupts(command: &mut Command) {
     command.creation_flags(CREATE_NEW_PROCESS_GROUP);
 }
 
+/// Keeps the terminal's Ctrl-C from a child that would install its own handler. Unix needs another mechanism for such a
+/// child, but on Windows the new process group is enough.
 pub fn leave_terminal(command: &mut Command) {
     ignore_interrupts(command);
 }

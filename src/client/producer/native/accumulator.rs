@@ -17,6 +17,9 @@ use crate::producer::partition_of;
 /// memory that records which compress very well can take.
 const MAX_UNCOMPRESSED_BYTES: usize = 2 << 20;
 
+/// The safety margin on the estimated size of a compressed batch (Kafka: `COMPRESSION_RATE_ESTIMATION_FACTOR`).
+const ESTIMATE_MARGIN: f32 = 1.05;
+
 /// A placeholder broker id, so that the partitions without a leader are drained together.
 pub(super) const NO_LEADER: i32 = -1;
 
@@ -32,6 +35,7 @@ pub(super) struct Batch {
     pub created: Instant,
     /// The batch's share of `buffer.memory`. As in Java, that is at least `batch.size`, however few records it has.
     pub reserved_bytes: usize,
+    /// The batch's records, for reporting their outcomes. A run counts consecutive records with the same tag and sizes.
     pub runs: Vec<Run>,
 }
 
@@ -126,6 +130,7 @@ impl Accumulator {
         if let Some(key) = self.hashed_key(record) {
             return partition_of(key, self.topic.leaders.len());
         }
+        // A sticky partition that has received nothing yet takes this record, even with `RoundRobin`.
         if self.sticky_bytes == 0 {
             return self.sticky_partition;
         }
@@ -182,7 +187,7 @@ impl Accumulator {
     fn estimate(&self, uncompressed_bytes: usize) -> usize {
         match self.settings.batch_options.compression {
             Compression::None => uncompressed_bytes,
-            _ => (uncompressed_bytes as f32 * self.compression_ratio * 1.05) as usize,
+            _ => (uncompressed_bytes as f32 * self.compression_ratio * ESTIMATE_MARGIN) as usize,
         }
     }
 

@@ -1,4 +1,6 @@
 //! Moves batches from the accumulator to kt's producer, at the moments at which Java would send them (Kafka: `Sender`).
+//!
+//! Outcomes are reported for *runs*: a `Run` counts consecutive records of a batch with the same tag and sizes.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -47,7 +49,7 @@ pub(super) struct Sender {
     shared: Arc<Shared>,
     topic: Arc<str>,
     pushed: HashMap<BatchId, Pushed>,
-    /// The number of such batches for each partition.
+    /// How many of the `pushed` batches each partition has, by partition number.
     pushed_counts: Vec<usize>,
     /// The first failure of a record in the open transaction.
     transaction_error: Option<ApiError>,
@@ -154,6 +156,8 @@ impl Sender {
             // The producer puts all the batches that it has for a leader into one request. Dispatching before the next
             // drain keeps each drain a request of its own, as in Java.
             self.producer.dispatch();
+
+            // The producer offers the new sequence numbers to callers that save them. A load test does not need them.
             self.producer.numbered.clear();
         }
     }

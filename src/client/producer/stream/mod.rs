@@ -4,6 +4,9 @@
 //! A stream has the same settings and errors as the producer on librdkafka. It only makes progress while one of its
 //! futures is polled, and all of those futures are cancel safe.
 //!
+//! The caller passes a *line* with each record: a number, usually the record's line in the input, by which failures and
+//! receipts refer to the record.
+//!
 //! - `batches` collects the records of each partition, and compresses the closed batches.
 //! - `outcomes` passes those batches to the [`Producer`], and turns its outcomes into a result for each record.
 //! - `holds` knows which records must not be sent after a failure.
@@ -404,7 +407,7 @@ impl Stream {
         true
     }
 
-    /// Keeps the stream running until [`Stream::take_failures`] has something to return.
+    /// Keeps the stream running until [`Stream::take_failures`] has something to return, or there is a receipt to take.
     pub async fn wait_for_failure(&mut self) {
         while !self.has_results() {
             self.step().await;

@@ -2,6 +2,9 @@
 //!
 //! The stream keeps no copy of a record, only its line number in its partition's queue of lines. When a batch fails,
 //! the stream decodes the batch to report the failed records, and builds a new batch from the others.
+//!
+//! If the caller has asked for it, `holds` has the keys and partitions that a failure has stopped. Their later records
+//! are *held back*: they fail without being sent, so that they do not overtake the failed record.
 
 use std::collections::HashMap;
 use std::sync::atomic::Ordering::Relaxed;
@@ -54,6 +57,9 @@ impl Stream {
             }
             // The topic was created again, and these records still belong in this partition, so they are sent again.
             // All batches of the partition fail together, so they keep their order.
+            //
+            // `misplaced_until` is the last line that was partitioned for an outdated number of partitions. If there is
+            // none, the comparison holds for every line, because `None` is less than any `Some`.
             (Err(Error::TopicRecreated(_)), Some(connected))
                 if first_line > connected.misplaced_until
                     && connected.producer.may_resend_to_new_topic(&outcome)
@@ -83,6 +89,7 @@ impl Stream {
         let error = cause.as_in_java();
         let invalid_records: HashMap<_, _> = outcome.record_errors.iter().map(|e| (e.index, &e.message)).collect();
 
+        // The closure cannot borrow `self.holds` while `filter_batch` borrows `self`, so they are taken out meanwhile.
         let mut holds = self.holds.take();
         let mut has_new_hold = false;
         let filtered = self.filter_batch(partition, &part.bytes, 0, outcome.may_be_written, |index, key, line| {

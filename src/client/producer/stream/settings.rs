@@ -12,7 +12,8 @@ use crate::producer::request::Acks;
 use crate::producer::topic_wait::max_block;
 use crate::props::Properties;
 
-/// If the user sets any of these keys, librdkafka writes the records, unless the caller needs a stream.
+/// If the user sets any of these keys, librdkafka writes the records. The exception is a caller that needs something
+/// which only a stream can do, such as stopping a partition after a failure for `--failed-lines`.
 const LIBRDKAFKA_KEYS: [&str; 10] = [
     "compression.gzip.level",
     "compression.lz4.level",
@@ -27,8 +28,9 @@ const LIBRDKAFKA_KEYS: [&str; 10] = [
 ];
 /// The keys among [`LIBRDKAFKA_KEYS`] that a stream honours too.
 const ALSO_SUPPORTED_KEYS: [&str; 2] = ["max.in.flight.requests.per.connection", "retries"];
-/// How much a stream buffers with a usual `buffer.memory`. Of a large `buffer.memory` it fills only a third, because a
-/// batch takes up to three times its size: it grows by doubling, and leaves gaps in the heap.
+/// How much a stream buffers if `buffer.memory` is between 12 and 36 MiB, like the default of 32 MiB. The stream fills
+/// a smaller `buffer.memory` completely. Of a larger one it fills only a third, because a batch takes up to three times
+/// its size: it grows by doubling, and leaves gaps in the heap.
 const USUAL_BUFFER_BYTES: usize = 12 << 20;
 
 #[derive(Debug)]
@@ -58,12 +60,14 @@ fn acks(props: &Properties) -> Acks {
 }
 
 impl Settings {
-    /// Whether a stream obeys these properties. `given` are those that the user has set.
+    /// Whether a stream is the usual choice for these properties: they have `acks=all`, and leave nothing to
+    /// librdkafka. `props` are all properties including kt's defaults, and `given` are those that the user has set.
     pub fn are_supported(props: &Properties, given: &Properties) -> bool {
         acks(props) == Acks::InSyncReplicas && !LIBRDKAFKA_KEYS.iter().any(|key| given.contains_key(key))
     }
 
-    /// Whether a stream writes the same records to the same partitions, even if it ignores some tuning.
+    /// Whether a stream writes the same records to the same partitions, even if it ignores some tuning. This is a
+    /// weaker test than `are_supported`, for a caller that has a reason to prefer a stream.
     #[doc(hidden)]
     pub fn can_replace_librdkafka(props: &Properties, given: &Properties) -> bool {
         let needs_librdkafka = given.contains_key("partitioner.class") || given.contains_key("transactional.id");

@@ -266,6 +266,7 @@ impl Chain {
         failures.note(&format!("profile {name}"), found)
     }
 
+    /// Gets the credentials of a profile. `profiles_left` is how many more `source_profile` links may be followed.
     fn load_profile(&self, name: &str, profiles_left: usize) -> Found {
         let profile = block_on(SharedConfig::new().with_profile(name).load(&self.context))?;
         if let Some(arn) = profile.get("role_arn") {
@@ -275,6 +276,7 @@ impl Chain {
             return self.provide(SSOCredentialProvider::new().with_profile(name));
         }
         if let Some(command) = profile.get("credential_process") {
+            // `Shell` runs the profile's command whatever reqsign passes to it, so "shell" below is only a placeholder.
             let context = self.context.clone().with_command_execute(Shell(command.to_owned()));
             return block_on(
                 ProcessCredentialProvider::new()
@@ -296,6 +298,7 @@ impl Chain {
         }
 
         let keys = match (profile.get("source_profile"), profile.get("credential_source")) {
+            // A profile that names itself as the source assumes the role with its own static keys.
             (Some(source), _) if source == profile.name() => {
                 self.provide(ProfileCredentialProvider::new().with_profile(source))
             }

@@ -25,13 +25,19 @@ const LIBRARIES: &[&str] = if cfg!(target_os = "macos") {
 
 const IS_STATIC: bool = cfg!(all(target_os = "linux", target_feature = "crt-static"));
 
+/// `GSS_C_INITIATE`: the credential is for a client.
 const INITIATE: c_int = 1;
+/// `GSS_C_GSS_CODE`. Every call has two results: a major status from the GSS-API, and a minor status from Kerberos.
 const MAJOR_STATUS: c_int = 1;
+/// `GSS_C_MECH_CODE`
 const MINOR_STATUS: c_int = 2;
+/// `GSS_S_CONTINUE_NEEDED`: the bit of a major status that asks for another token from the server.
 const CONTINUE_NEEDED: u32 = 1;
+/// The bits of a major status that mean an error. The lower bits only add information.
 const ERROR_BITS: u32 = 0xffff_0000;
 /// Mutual authentication, messages in sequence, and integrity.
 const FLAGS: u32 = 2 | 8 | 32;
+/// The minor status `KRB5_KDC_UNREACH`.
 const KDC_UNREACHABLE: u32 = (-1_765_328_228_i32).cast_unsigned();
 
 /// An opaque pointer to a name, a credential, a context or an OID.
@@ -269,6 +275,7 @@ impl Api {
         };
         let mut seconds_left = 0;
 
+        // The 0 asks for the default lifetime.
         // SAFETY: the name and the strings outlive the call.
         self.check(|minor| unsafe {
             let out = &raw mut credential.handle;
@@ -324,6 +331,7 @@ impl Context {
         let input = Buffer::of(token);
         let mut output = Buffer::empty();
 
+        // The 0 after `FLAGS` asks for the default lifetime, and the null after it means no channel bindings.
         // SAFETY: the handles are ours, and the optional results are null.
         let status = api.check(|minor| unsafe {
             let context = &raw mut self.handle;
@@ -368,6 +376,7 @@ impl Context {
         let input = Buffer::of(message);
         let mut output = Buffer::empty();
 
+        // The two zeros ask for no encryption, and for the default quality of protection.
         // SAFETY: the handle is ours, and the optional result is null.
         let status =
             api.check(|minor| unsafe { (api.gss_wrap)(minor, self.handle, 0, 0, &input, null_mut(), &raw mut output) });
