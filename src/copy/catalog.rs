@@ -1,8 +1,11 @@
 //! The schemas that the records of a topic need.
 //!
-//! A [`Catalog`] lists those schemas, and a backup stores it with the records. A [`SchemaTranslator`] is the interface through
-//! which a running copy reaches the schema registries. It sees each record's schema id before the record is written, so
-//! no checkpoint has a record without its schema.
+//! A [`Catalog`] lists those schemas, and a backup stores it with the records. A [`SchemaTranslator`] is the interface
+//! through which a running copy reaches the schema registries. It sees each record's schema id before the record is
+//! written, so no checkpoint has a record without its schema.
+//!
+//! A schema is *retired* if records may need it, although it is not a live version of its subject, for example because
+//! that version was deleted from the registry.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
@@ -109,9 +112,11 @@ impl Catalog {
         for schema in &latest.schemas {
             self.check_same_registry(schema)?;
 
+            // The version number of a retired schema may be a placeholder, so only its subject and id are compared. A
+            // live schema is compared in full, including its version number.
             let is_retired = latest.is_retired(schema);
             let is_known = if is_retired {
-                self.has(schema)
+                self.has_subject_and_id(schema)
             } else {
                 self.schemas.contains(schema)
             };
@@ -169,7 +174,7 @@ impl Catalog {
         }
     }
 
-    fn has(&self, schema: &Schema) -> bool {
+    fn has_subject_and_id(&self, schema: &Schema) -> bool {
         self.schemas
             .iter()
             .any(|known| known.id == schema.id && known.subject == schema.subject)

@@ -2,7 +2,9 @@
 //!
 //! Every offset before the copy's position was copied once, was skipped by the user's rules, or is in
 //! [`Account::lost`]. An account also has the evidence by which the next run recognizes the log: its leader epochs, and
-//! one record.
+//! the fingerprint of one record, called the *mark*.
+//!
+//! A *load* is a `FetchedBatches`: the batches that were read together for one range of a partition's offsets.
 
 use kt_formats::record::{Batch, Record};
 use serde::{Deserialize, Serialize};
@@ -120,6 +122,7 @@ impl Account {
     /// Updates the epochs and the mark with a load that has been read.
     pub fn observe(&mut self, load: &FetchedBatches) {
         for epoch in Epoch::of(load) {
+            // The new entry replaces that of the same epoch, which has grown, and those of any higher epochs.
             self.epochs.retain(|earlier| earlier.number < epoch.number);
             self.epochs.push(epoch);
         }
@@ -140,6 +143,7 @@ impl Account {
 
     /// Forgets everything from `offset` on, because the source was truncated there.
     pub fn rewind(&mut self, offset: i64) {
+        // The epochs that end before `offset` stay. So does the next one, which is cut off at `offset`.
         let earlier_epochs = self.epochs.partition_point(|epoch| epoch.end < offset);
         self.epochs.truncate(earlier_epochs + 1);
         if let Some(last) = self.epochs.last_mut() {

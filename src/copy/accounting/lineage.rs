@@ -1,7 +1,8 @@
 //! Checks whether a log is still the log that an earlier run has read or written.
 //!
 //! The end offset cannot show that: a log that was truncated, or recreated before Kafka 2.8 introduced topic ids, may
-//! have grown again since. So two other pieces of evidence from the [`Account`] are used:
+//! have grown again since. So the check uses two other pieces of evidence from the [`Account`], which is what the
+//! earlier run has stored about the partition:
 //!
 //! - The mark is a record that must still be at its offset, unless it has been deleted.
 //! - The leader epochs locate a truncation, in the same way as a follower replica does.
@@ -161,6 +162,8 @@ async fn find_divergences(
             let Some(mut search) = searches.remove(&partition) else {
                 continue;
             };
+            // `read` is the requested epoch as the earlier run has read it. `leader` is the leader's newest epoch up to
+            // that one, with its end offset.
             let Some(read) = search.epochs.pop() else { continue };
             let leader = match response {
                 Ok(Some(leader)) => leader,
@@ -172,6 +175,7 @@ async fn find_divergences(
             let only_lacks_epoch = leader.offset >= read.end && !search.has_diverged;
             if leader.epoch == read.number || only_lacks_epoch {
                 // The newest epoch may have grown since it was read. An older epoch agrees only as far as it was read.
+                // A partition has an entry in `divergences` only if a newer epoch has disagreed in an earlier round.
                 let is_newest_epoch = !divergences.contains_key(&partition);
                 let end = if is_newest_epoch {
                     leader.offset

@@ -76,7 +76,7 @@ pub struct Pruning {
     revision: Revision,
 }
 
-fn holding(view: PartitionView<'_>, stored: &StoredTopic) -> PartitionSummary {
+fn summarize_partition(view: PartitionView<'_>, stored: &StoredTopic) -> PartitionSummary {
     let segments = &view.partition.segments;
     // This is `None` if any file lacks a summary.
     let contents: Option<Vec<Contents>> = segments.iter().map(|segment| segment.contents).collect();
@@ -127,7 +127,7 @@ impl Backup {
         let mut holdings = Vec::new();
         for topic in topics {
             let stored = self.stored(topic)?;
-            holdings.extend(self.manifest.views(topic).map(|view| holding(view, stored)));
+            holdings.extend(self.manifest.views(topic).map(|view| summarize_partition(view, stored)));
         }
         Ok(holdings)
     }
@@ -189,7 +189,7 @@ impl Backup {
     }
 
     /// Verifies a file's checksum, and summarizes its records unless it is encrypted and no key was given.
-    /// The two levels of errors are those of [`Segment::open`].
+    /// The inner error means that the file is damaged. The outer error means that it could not be read or decoded.
     async fn check_file(
         &self,
         partition: &TopicPartition,
@@ -324,6 +324,7 @@ impl StoredTopic {
         let mut pruned = Vec::new();
 
         for ((number, stored), offsets) in (0..).zip(&mut self.partitions).zip(&mut self.source.partitions) {
+            // A file without timestamps has a `newest_ms` of -1, which the range below excludes.
             let old_contents: Vec<_> = stored
                 .segments
                 .iter()
@@ -335,6 +336,7 @@ impl StoredTopic {
                 continue;
             };
 
+            // The partition now starts after the removed files, so the losses before that offset no longer matter.
             offsets.start = total.end;
             stored.account.lost = stored.account.lost.within(&(total.end..i64::MAX));
 

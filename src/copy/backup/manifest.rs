@@ -31,6 +31,7 @@ pub(super) struct Manifest {
     /// A random number that identifies the run which wrote this manifest.
     #[serde(default)]
     pub run: u32,
+    /// How new files are compressed and encrypted.
     #[serde(default)]
     pub packing: Packing,
     /// The topics, by their names in the backup.
@@ -41,6 +42,7 @@ pub(super) struct Manifest {
 pub(super) struct StoredTopic {
     /// The topic under its name in the source cluster. Its partitions have the offsets that have been backed up.
     pub source: Topic,
+    /// More about the topic: its cleanup policy, share groups, schemas in use, and the metadata of committed offsets.
     #[serde(default)]
     pub facts: TopicDetails,
     pub partitions: Vec<Partition>,
@@ -52,6 +54,7 @@ pub(super) struct Partition {
     pub goal: i64,
     /// The files, in the order of their offsets.
     pub segments: Vec<Segment>,
+    /// The offsets that were lost, and the evidence by which the next run recognizes the source's log.
     #[serde(flatten)]
     pub account: Account,
 }
@@ -135,6 +138,8 @@ impl Manifest {
             .topics
             .values()
             .any(|stored| !stored.facts.offset_metadata.is_empty());
+
+        // Version 3 has added `offset_metadata`. Version 2 has all other fields.
         if has_offset_metadata { VERSION } else { 2 }
     }
 
@@ -145,6 +150,7 @@ impl Manifest {
 
         for mut stored in self.topics.values().cloned() {
             for partition in &mut stored.partitions {
+                // This replaces any time with 0, so the hash only shows whether there is one.
                 partition.account.complete_ms = partition.account.complete_ms.and(Some(0));
             }
             hasher.write(&serde_json::to_vec(&stored)?);

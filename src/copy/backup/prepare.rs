@@ -1,7 +1,7 @@
 //! Checks a backup before a run adds to it, and then starts the run.
 //!
 //! [`Prepared::new`] changes nothing. [`Prepared::start`] claims the backup, stores the run's goals in the manifest,
-//! and returns the [`Writer`].
+//! and returns the [`Writer`]. A partition's *goal* is the end offset that the run intends to reach.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
@@ -40,7 +40,7 @@ pub struct BackupOptions {
 /// A backup that has been checked, but not changed.
 #[derive(Debug)]
 pub(crate) struct Prepared {
-    storing: BackupOptions,
+    backup_options: BackupOptions,
     store: Arc<dyn Store>,
     manifest: Manifest,
     /// The revision of the stored manifest, or `None` for a new backup.
@@ -53,8 +53,9 @@ pub(crate) struct Prepared {
 }
 
 impl Prepared {
+    /// Opens the backup, and checks that the topics in `inventory` fit it. `tell` shows a line to the user.
     pub async fn new(
-        storing: BackupOptions,
+        backup_options: BackupOptions,
         inventory: &Inventory,
         options: &Options,
         tell: &dyn Fn(&str),
@@ -69,7 +70,7 @@ impl Prepared {
             ..Manifest::default()
         };
         let names = options.names.clone();
-        let mut prepared = run_blocking(move || Self::open(storing, empty_manifest, names)).await?;
+        let mut prepared = run_blocking(move || Self::open(backup_options, empty_manifest, names)).await?;
 
         for (topic, name) in inventory.topics.iter().zip(&options.names) {
             prepared.check_topic(topic, name, tell)?;
@@ -79,8 +80,8 @@ impl Prepared {
     }
 
     /// Reads the manifest, which must have the origin and the settings of `empty_manifest`, and checks the files.
-    fn open(storing: BackupOptions, empty_manifest: Manifest, names: Vec<String>) -> Result<Self> {
-        let place = &storing.place;
+    fn open(backup_options: BackupOptions, empty_manifest: Manifest, names: Vec<String>) -> Result<Self> {
+        let place = &backup_options.place;
         let store = place.open()?;
         store.check_writable()?;
 
@@ -102,7 +103,7 @@ impl Prepared {
         };
 
         let mut prepared = Self {
-            storing,
+            backup_options,
             store,
             manifest,
             revision,
@@ -122,7 +123,7 @@ impl Prepared {
         };
         if stored.source.name != topic.name {
             let why = format!("has topic {} under the name {name}", stored.source.name);
-            return Err(wrong_place(&self.storing.place, &why));
+            return Err(wrong_place(&self.backup_options.place, &why));
         }
 
         let mut stored_catalog = Catalog::of(&stored.source, &stored.facts);
@@ -138,7 +139,7 @@ impl Prepared {
 
     /// The usual file systems of macOS and Windows ignore case, so two topics could overwrite each other's files.
     fn check_names(&self) -> Result {
-        let is_directory = matches!(self.storing.place, Place::Directory(_));
+        let is_directory = matches!(self.backup_options.place, Place::Directory(_));
         let ignores_case = cfg!(any(windows, target_os = "macos")) && is_directory;
         if !ignores_case {
             return Ok(());
@@ -222,13 +223,13 @@ impl Prepared {
 
         // A new backup in a bucket is compressed by default, because uploading is slower than compressing, and storage
         // costs money.
-        let is_new_in_bucket = is_new_backup && matches!(self.storing.place, Place::Bucket(_));
+        let is_new_in_bucket = is_new_backup && matches!(self.backup_options.place, Place::Bucket(_));
         packing.is_compressed = self
-            .storing
+            .backup_options
             .compresses
             .unwrap_or(packing.is_compressed || is_new_in_bucket);
 
-        let recipients = &self.storing.recipients;
+        let recipients = &self.backup_options.recipients;
         if !recipients.is_empty() && *recipients != packing.recipients {
             if !is_new_backup {
                 if packing.recipients.is_empty() {
@@ -266,7 +267,7 @@ impl Prepared {
 
     /// Returns the existing files that `--keep` will delete. It changes nothing.
     pub fn expiring(&self, facts: &[TopicDetails]) -> Vec<Pruned> {
-        let Some(keep) = self.storing.keep else {
+        let Some(keep) = self.backup_options.keep else {
             return Vec::new();
         };
         let mut pruned = Vec::new();
@@ -283,7 +284,7 @@ impl Prepared {
     /// Claims the backup, stores the plan in its manifest, and clears the files that interrupted runs have left.
     pub async fn start(self, read_plan: &ReadPlan, watcher: &dyn Watcher) -> Result<Writer> {
         let Self {
-            storing,
+            backup_options,
             store,
             mut manifest,
             revision,
@@ -312,7 +313,7 @@ impl Prepared {
         let (writer, warning) = run_blocking(move || {
             let claim = Claim::take(store, &mut manifest, revision.as_ref())?;
             let warning = unlisted::clear(&claim, &manifest, &known_partitions, unlisted_files)?;
-            Ok::<_, Error>((Writer::new(claim, manifest, names, storing.keep), warning))
+            Ok::<_, Error>((Writer::new(claim, manifest, names, backup_options.keep), warning))
         })
         .await?;
 
@@ -336,6 +337,8 @@ fn record_plan(manifest: &mut Manifest, names: &[String], read_plan: &ReadPlan) 
         let stored_offsets = &mut stored.source.partitions[index];
         let partition = &mut stored.partitions[index];
 
+        // The stored offsets are those that are backed up already, so they end where this run begins to read. The
+        // writer moves that end towards the goal.
         if partition.segments.is_empty() {
             stored_offsets.start = range.offsets.start;
         }

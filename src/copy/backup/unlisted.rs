@@ -50,11 +50,13 @@ impl Unlisted {
         };
         let cleanup = manifest.topics[&*self.partition.topic].facts.cleanup;
 
-        // Compaction or a loss may have removed records from the source since the file was written.
+        // Compaction or a loss may have removed records from the source since the file was written. Only a compacted
+        // topic has a `tombstone_ms`, which is its `delete.retention.ms`.
         let is_never_compacted = cleanup.is_some_and(|cleanup| cleanup.tombstone_ms.is_none());
         let lost = &view.partition.account.lost;
         let is_after_all_losses = lost.iter().all(|range| range.end <= self.base_offset);
 
+        // These offsets are in listed files, or lie before `goal`, the end offset that this run intends to reach.
         let covered_offsets = view.offsets.start..view.partition.goal.max(view.offsets.end);
         is_never_compacted && is_after_all_losses && covered_offsets.contains(&self.base_offset)
     }

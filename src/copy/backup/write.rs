@@ -130,7 +130,8 @@ impl Writer {
         !self.uploads.is_empty()
     }
 
-    /// Puts a partition's account into the next manifest.
+    /// Puts a partition's account into the next manifest. The account has the offsets that were lost, and a `mark`: the
+    /// fingerprint of one record, by which the next run recognizes the source's log.
     pub fn note(&mut self, partition: SourcePartition, mut account: Account) {
         // The manifest is never encrypted, and a short record could be guessed from its checksum.
         if self.manifest.packing.encoding().is_encrypted()
@@ -175,6 +176,9 @@ impl Writer {
     }
 
     /// Buffers a piece. It only becomes part of the backup with the next checkpoint.
+    ///
+    /// A piece has at most one batch. Its `runs` are the ranges of offsets that the batch's records have in the source,
+    /// and `next` is the offset at which the copy continues. A piece without a batch only advances the end offset.
     pub fn append(&mut self, partition: SourcePartition, piece: &Piece) -> Result<Written> {
         if let Some(bytes) = &piece.batch
             && let Some(first_run) = piece.runs.first()
