@@ -15,12 +15,12 @@ pub fn cannot_run(class: &str, advice: &str) -> String {
     format!("{class} is a Java class, which kt cannot run, because it has no JVM. {advice}")
 }
 
-/// The `ConfigException` for a setting that names such a class.
+/// The `ConfigException` for a setting that names a class which kt cannot run.
 pub fn in_setting(key: &str, class: &str, advice: &str) -> ApiError {
     config_def::invalid(key, class, &cannot_run(class, advice))
 }
 
-/// Returns a warning for each interceptor and metrics reporter. Clients work without them.
+/// Returns a warning for each interceptor and metrics reporter in the properties. kt's clients run without them.
 pub fn left_out(props: &Properties) -> Vec<String> {
     /// This reporter needs no warning, because it only offers metrics to those who connect to the JVM.
     const JMX_REPORTER: &str = "org.apache.kafka.common.metrics.JmxReporter";
@@ -69,7 +69,7 @@ pub(crate) fn check(key: &str, value: &str) -> Result<(), ApiError> {
 pub enum Assignor {
     Range,
     RoundRobin,
-    /// Always with cooperative rebalances: librdkafka has no eager one.
+    /// Both of Kafka's sticky assignors. It rebalances cooperatively, because librdkafka has no eager sticky assignor.
     Sticky,
 }
 

@@ -60,12 +60,16 @@ impl BatchSize {
     /// Makes batches at most this large. To be called while the producer has no records.
     pub fn lower_to<C: ClientContext>(&self, client: &Client<C>, bytes: usize) {
         let bytes = bytes.max(1);
-        if self.0.fetch_min(bytes, Ordering::AcqRel) <= bytes {
+        let previous_bytes = self.0.fetch_min(bytes, Ordering::AcqRel);
+        if previous_bytes <= bytes {
             return;
         }
+
+        // librdkafka has no call that changes a setting of a running client, so this writes to its configuration.
         let value = CString::new(bytes.to_string()).unwrap_or_default();
         // SAFETY: the client is alive. `rd_kafka_conf` returns its own configuration, in which this sets one integer.
-        // librdkafka's threads read it when they batch records, and there are none. The value is within its range.
+        // librdkafka's threads read that integer when they batch records, and no records are queued now. The value is
+        // within the range of `batch.size`.
         unsafe {
             let conf = rdkafka_sys::rd_kafka_conf(client.native_ptr()).cast_mut();
             rdkafka_sys::rd_kafka_conf_set(conf, c"batch.size".as_ptr(), value.as_ptr(), std::ptr::null_mut(), 0);

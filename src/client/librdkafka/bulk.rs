@@ -1,8 +1,9 @@
 //! A producer on librdkafka for load tests. It takes many records in one call, and reports the outcome of each. Feature
 //! `librdkafka`.
 //!
-//! It is a `BurstProducer`, like kt's native producer, so one load test engine drives both. Reports cover runs of
-//! records with the same tag and size, which keeps measuring cheap.
+//! It is a `BurstProducer`, like kt's native producer, so one load test engine drives both. The records of one call
+//! are a *burst*, and share a *tag*: a number of the caller's choice, which comes back in their reports. One report
+//! covers a *run* of consecutive records with the same tag and size, which keeps measuring cheap.
 //!
 //! `events` is the thread that receives the delivery reports. `buffer` blocks the sender while too many records are
 //! unreported.
@@ -37,6 +38,7 @@ use crate::props::Properties;
 /// The defaults of `queue.buffering.max.messages` and `queue.buffering.max.kbytes`.
 const DEFAULT_QUEUE_RECORDS: usize = 100_000;
 const DEFAULT_QUEUE_KBYTES: usize = 1 << 20;
+/// The longest interval between librdkafka's statistics reports, however many partitions the topic has.
 const MAX_STATISTICS_INTERVAL_MS: usize = 5000;
 
 /// Receives delivery reports, on the producer's event thread.
@@ -166,22 +168,23 @@ impl BulkProducer {
         own_defaults::restore(&mut config);
         let buffer = take_over_buffer(&mut config)?;
 
-        // A statistics report has a section for each partition. With many partitions it is made less often, so that it
-        // does not distort the measurement.
+        // A statistics report has a section for each partition. The interval is therefore 2 ms for each partition, so
+        // that making the reports does not distort the measurement.
         let interval_ms =
             (destination.partitions() * 2).clamp(statistics::INTERVAL_MS as usize, MAX_STATISTICS_INTERVAL_MS);
         config.rdkafka.set("statistics.interval.ms", interval_ms.to_string());
 
         // Otherwise librdkafka connects to a leader only for the first record, whose latency would include that.
         config.rdkafka.set("enable.sparse.connections", "false");
-        // The topic exists. If it is deleted, it must not come back.
+        // `destination` shows that the topic exists. If it is deleted later, this producer must not create it again.
         config.rdkafka.set("allow.auto.create.topics", "false");
 
         let producer = Self::create(&config, rules, partitioning, topic, Listeners::new(buffer, reports))?;
         producer.fit_batches(destination);
 
-        // The first Metadata response names the brokers, and a second request takes about as long as connecting to
-        // them. An error is ignored here, because the records will fail with the same cause.
+        // Two Metadata requests serve as the wait for the connections. The first response names the brokers, and the
+        // second request takes about as long as connecting to them. An error is ignored here, because the records will
+        // fail with the same cause.
         let client = producer.inner.client();
         for _ in 0..2 {
             if client.fetch_metadata(Some(topic), METADATA_TIMEOUT).is_err() {
@@ -244,6 +247,7 @@ impl BulkProducer {
 
         // librdkafka reveals which partitions have a leader only while it calls the partitioner, and that is too slow
         // for every record. So only the first record goes through the partitioner, and the others follow it.
+        // `announce` tells the partitioner the first record's size, and `place` returns the partition for the others.
         let partitioner = &self.rules().partitioner;
         let client = self.inner.client();
         let topic = &self.topic_name;
@@ -450,7 +454,8 @@ fn take_over_buffer(config: &mut DataConfig) -> Result<Buffer, ApiError> {
     Ok(Buffer::new(records, kbytes.saturating_mul(1024)))
 }
 
-/// Returns a limit of librdkafka's queue, and lifts it in `config` by setting it to `unlimited`.
+/// Returns a limit of librdkafka's queue, and lifts it in `config` by setting it to `unlimited`. A configured limit of
+/// 0 means no limit, and is returned as `usize::MAX`.
 fn take_limit(config: &mut DataConfig, key: &str, default: usize, unlimited: i32) -> Result<usize, ApiError> {
     let limit = match config.rdkafka.get(key) {
         Some(text) => text
@@ -476,6 +481,7 @@ fn value_bytes(messages: &[rd_kafka_message_t]) -> usize {
 
 fn label_of(message: &rd_kafka_message_t) -> Label {
     Label {
+        // `_private` is librdkafka's opaque pointer, in which `topic::message` has stored the tag.
         tag: message._private.addr() as u64,
         key_bytes: message.key_len,
         value_bytes: message.len,

@@ -58,6 +58,8 @@ pub(super) fn reset<C: ConsumerContext>(
         let end = offset_in(&ends, &element);
         let is_valid = match element.offset() {
             Offset::Beginning | Offset::End => true,
+            // The bounds are options, and `None` is less than any `Some`. So an unknown log start rules out no offset,
+            // and an unknown end rules out all offsets.
             Offset::Offset(offset) => (log_start..=end).contains(&Some(offset)),
             _ => false,
         };

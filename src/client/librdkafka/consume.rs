@@ -60,7 +60,8 @@ impl Record<'_> {
         self.0.payload()
     }
 
-    /// Milliseconds since 1970; `Err` if the broker set it (LogAppendTime), `None` before message format 1.
+    /// The timestamp in milliseconds since 1970, or `None` before message format 1. The `Result` only says who has set
+    /// it: `Ok` stands for the producer (CreateTime), and `Err` for the broker (LogAppendTime).
     pub fn timestamp(&self) -> Option<Result<i64, i64>> {
         match self.0.timestamp() {
             rdkafka::Timestamp::NotAvailable => None,
@@ -102,6 +103,8 @@ pub struct Consumer {
     inner: StreamConsumer<DataContext>,
     context: DataContext,
     group: String,
+    /// Stores a position for each assigned partition that has returned no record, so that librdkafka commits one there
+    /// too, as Java's consumer does. `None` if this consumer makes no such commits.
     unread: Option<Unread>,
 }
 
@@ -254,6 +257,7 @@ impl Consumer {
                 biased;
                 received = self.inner.recv() => received,
                 error = self.context.assignment_failed() => return Err(error),
+                // While no records arrive, the consumer stores the positions of its unread partitions.
                 () = tokio::time::sleep(unread::IDLE_TIMEOUT), if self.unread.is_some() => {
                     if let Some(unread) = &self.unread {
                         // If this fails, it is tried again after the next idle period.
@@ -333,6 +337,7 @@ pub(crate) fn to_fatal_error(e: &KafkaError, group: &str, topics: impl FnOnce() 
         | RDKafkaErrorCode::InvalidSessionTimeout
         | RDKafkaErrorCode::GroupMaxSizeReached
         | RDKafkaErrorCode::UnsupportedAssignor) => match i16::try_from(code as i32) {
+            // Positive codes are the broker's. Negative codes are librdkafka's own.
             Ok(broker_code) if broker_code > 0 => Some(ApiError::new(broker_code, None)),
             _ => Some(ApiError::kafka(e.to_string())),
         },

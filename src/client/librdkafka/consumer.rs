@@ -8,13 +8,14 @@ use crate::offset_reset::OffsetReset;
 use crate::props::Properties;
 use kt_formats::wire::ErrorCode;
 
-/// Returns the configuration of a consumer. As in Java but not in librdkafka, it reads uncommitted records and lets the
-/// broker create missing topics. Callers that join no group must still set a group id, which librdkafka requires.
+/// Returns the configuration of a consumer. By default it reads uncommitted records and lets the broker create missing
+/// topics, as Java's consumer does. Callers that join no group must still set a group id, which librdkafka requires.
 ///
 /// # Errors
-/// Kafka's `ConfigException`, also for a Java class.
+/// Kafka's `ConfigException`, also if a setting names a Java class that kt cannot run.
 pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
     let props = &config_def::effective(props)?;
+    // The default client id has the same form as Java's, such as `consumer-null-1` without a group.
     let group = props.get("group.id").unwrap_or("null");
     let instance = props.get("group.instance.id").unwrap_or("1");
     let mut config = common_config(props, Client::CONSUMER, &format!("consumer-{group}-{instance}"))?;
@@ -40,7 +41,8 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
     };
     map.set("auto.offset.reset", reset);
     map.set("enable.auto.commit", map.is_true("enable.auto.commit", true));
-    // With 0, Java commits at every poll, and librdkafka never.
+    // With an interval of 0, Java commits at every poll, but librdkafka never commits. So the minimum is 10 ms.
+    // `clamp` takes Java's key, Java's default, librdkafka's key, and the range to which the value is limited.
     map.clamp(
         "auto.commit.interval.ms",
         5000,
@@ -82,8 +84,9 @@ fn set_group_protocol(map: &mut Mapper<'_>) -> Result<(), ApiError> {
         }
         // librdkafka requires `max.poll.interval.ms` to be at least the session timeout. The poll interval is raised,
         // because a shorter session could fall below the broker's minimum.
-        least_poll_ms = session_ms.clamp(1, 3_600_000);
-        map.set("session.timeout.ms", least_poll_ms);
+        let clamped_session_ms = session_ms.clamp(1, 3_600_000);
+        least_poll_ms = clamped_session_ms;
+        map.set("session.timeout.ms", clamped_session_ms);
         map.clamp("heartbeat.interval.ms", 3000, "heartbeat.interval.ms", 1..=3_600_000);
         map.set("partition.assignment.strategy", assignors(map.props)?);
     } else {
@@ -152,7 +155,8 @@ fn assignors(props: &Properties) -> Result<String, ApiError> {
             eager.push(name);
         }
     }
-    // librdkafka cannot mix eager and cooperative assignors. Java's default begins with range, which is eager.
+    // librdkafka cannot mix eager and cooperative assignors, so the eager ones win. Java's default list is such a mix,
+    // of which only `range` remains.
     if !eager.is_empty() {
         Ok(eager.join(","))
     } else if is_sticky {
@@ -162,8 +166,9 @@ fn assignors(props: &Properties) -> Result<String, ApiError> {
     }
 }
 
-/// librdkafka requires `fetch.max.bytes` to be at least `message.max.bytes`, and `receive.message.max.bytes` to leave
-/// room for the rest of the response.
+/// Maps the fetch sizes. librdkafka requires `fetch.max.bytes` to be at least `message.max.bytes`, which is at least
+/// 1000. `receive.message.max.bytes` must be 512 bytes larger, to leave room for the rest of the response. That is why
+/// `fetch.max.bytes` ends at `i32::MAX - 512`.
 fn set_fetch_sizes(map: &mut Mapper<'_>) {
     let fetch_max = map.number("fetch.max.bytes", 52_428_800).clamp(1, 2_147_483_135);
     map.clamp("fetch.min.bytes", 1, "fetch.min.bytes", 1..=100_000_000);

@@ -128,7 +128,8 @@ impl DataConfig {
         })
     }
 
-    /// Creates a client. `native` returns its librdkafka client.
+    /// Creates a producer or consumer of type `T`. `native` returns the librdkafka client inside it, to which the
+    /// tunnel is attached.
     ///
     /// # Errors
     /// librdkafka rejects a setting.
@@ -225,7 +226,8 @@ impl DataContext {
 const MAX_WARNINGS: usize = 100;
 
 impl CallbackErrors {
-    /// Records a connection error. While a listener waits for the cluster's first response, only the observer is told.
+    /// Reports a connection error to the observer, and records it. It is not recorded while the command still waits for
+    /// the cluster's first response, because the command then explains the failure itself.
     fn add_failed_connection(&mut self, error: ApiError) {
         self.observer.failed();
         if !self.observer.is_awaited() {
@@ -233,6 +235,7 @@ impl CallbackErrors {
         }
     }
 
+    /// Keeps the first error that is not retriable as the fatal error, and retriable errors as warnings.
     fn add(&mut self, error: ApiError) {
         if !error.is_retriable() {
             self.fatal.get_or_insert(error);

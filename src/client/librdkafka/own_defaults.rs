@@ -35,7 +35,7 @@ const REQUEST_BYTES: usize = 1 << 20;
 const LENIENT_KEYS: [&str; 2] = ["delivery.timeout.ms", "linger.ms"];
 
 /// Each librdkafka setting that kt gives a Java default, with the Java properties that it is derived from. The setting
-/// is kept only if the user has set one of those properties.
+/// is kept only if one of those properties is set, so a setting with an empty list is always removed.
 #[rustfmt::skip] // one per line
 const MAPPED: &[(&str, &[&str])] = &[
     ("batch.size", &["batch.size"]),
@@ -70,7 +70,8 @@ pub(super) fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
     let mut props = props.clone();
     props.set_default("enable.idempotence", props.contains_key("transactional.id").to_string());
 
-    // kt lowers the batch size to the topic's limit, so it has to know the initial size.
+    // These two are set as if the user had set them, so `restore` keeps them. kt lowers the batch size to the topic's
+    // limit, so it has to know the initial size.
     props.set_default("batch.size", BATCH_BYTES.to_string());
     props.set_default("max.request.size", REQUEST_BYTES.to_string());
 

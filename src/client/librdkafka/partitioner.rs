@@ -1,7 +1,7 @@
 //! Chooses partitions as Java's producer does (Kafka: `BuiltInPartitioner`, `RoundRobinPartitioner`).
 //!
-//! librdkafka's own partitioners differ for records without a key. They draw a random partition twice, and take the
-//! second even if it has no leader. They also switch partitions by time, not when a batch is full.
+//! librdkafka's own partitioners differ for records without a key. If they draw a partition without a leader, they draw
+//! only once more, and take that partition in any case. They also switch partitions by time, not when a batch is full.
 //!
 //! To know when a batch is full, the partitioner needs record sizes, which librdkafka's callback does not pass. So the
 //! sender first *announces* the number and size of the records, and the callback charges each one the average.
@@ -61,7 +61,8 @@ pub struct Partitioner {
 
 #[derive(Debug, Default)]
 struct Topic {
-    /// The partitions that had a leader before the first record, and until when to rely on that.
+    /// The partitions that had a leader before the first record, and until when to rely on that. They count as
+    /// available during `LEADER_HANDOVER`, while librdkafka may still report them as unavailable.
     first_leaders: Option<(Vec<i32>, Instant)>,
     /// The records that were announced, but for which librdkafka has not called the partitioner yet.
     announced_records: usize,
@@ -116,8 +117,9 @@ impl Partitioner {
         add(state);
     }
 
-    /// Returns the partition of the last announced record, so that more records can join its batch. Returns `None` with
-    /// round robin, or if librdkafka has not called the partitioner for that record yet.
+    /// Returns the partition of the last announced record, so that more records can join its batch, and counts those
+    /// records against that batch. Returns `None` with round robin, or if librdkafka has not called the partitioner for
+    /// the announced record yet.
     pub fn follow(&self, topic: &str, records: usize, bytes: usize) -> Option<i32> {
         let mut topics = self.topics.lock();
         let state = topics.get_mut(topic)?;
@@ -141,12 +143,14 @@ impl Partitioner {
         self.partition_counts.lock().get(topic).copied()
     }
 
-    /// Chooses the partition of a record that is not partitioned by its key.
+    /// Chooses one of `count` partitions for a record that is not partitioned by its key.
     fn choose(&self, state: &mut Topic, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
+        // This record is one of the announced records, and is assumed to have their average size.
         let average_bytes = state.announced_bytes / state.announced_records.max(1);
         state.announced_bytes -= average_bytes;
         state.announced_records = state.announced_records.saturating_sub(1);
 
+        // After the handover time, only librdkafka's `is_available` says which partitions have a leader.
         state.first_leaders.take_if(|(_, until)| *until < Instant::now());
         let first_leaders = state
             .first_leaders
@@ -184,9 +188,9 @@ impl Partitioner {
 /// Returns the partitions that have a leader, and until when to rely on that. Without a response, the partitioner
 /// relies only on what librdkafka reports later.
 fn fetch_first_leaders<C: ClientContext>(client: &Client<C>, topic: &str) -> Option<(Vec<i32>, Instant)> {
-    // The metadata is requested twice, to get the producer id sooner. librdkafka requests that id after a Metadata
-    // response if a broker is connected, and otherwise half a second later. But the first response closes the
-    // connection to the bootstrap server.
+    // The metadata is requested twice, to get the producer id sooner. librdkafka requests that id right after a
+    // Metadata response if a broker is connected, and otherwise half a second later. No broker is connected after the
+    // first response, because librdkafka then closes the connection to the bootstrap server.
     client.fetch_metadata(Some(topic), METADATA_TIMEOUT).ok()?;
     let metadata = client.fetch_metadata(Some(topic), METADATA_TIMEOUT).ok()?;
 
@@ -197,7 +201,7 @@ fn fetch_first_leaders<C: ClientContext>(client: &Client<C>, topic: &str) -> Opt
     Some((with_leader.collect(), Instant::now() + LEADER_HANDOVER))
 }
 
-/// Java's choice among `count` partitions.
+/// Returns the partition that Java's producer chooses for a key, in a topic with `count` partitions.
 pub(crate) fn partition_of(key: &[u8], count: i32) -> i32 {
     let no_topic = std::ptr::null();
     let no_opaque = std::ptr::null_mut();

@@ -84,7 +84,8 @@ impl SendRules {
         self.is_acknowledged && !self.is_transactional
     }
 
-    /// Whether a record whose batch was too large may succeed in a smaller batch.
+    /// Whether a record whose batch was too large may succeed in a smaller batch. A record that fills a batch of the
+    /// current size by itself cannot.
     fn may_split(&self, message: &BorrowedMessage<'_>, header_bytes: usize) -> bool {
         self.can_resend()
             && record_size::of_value(message.key_len() + message.payload_len() + header_bytes) < self.batch_size.bytes()
@@ -120,7 +121,7 @@ pub(crate) type ProducerCallbacks<T> = Callbacks<(SendRules, T)>;
 type Context = ProducerCallbacks<Arc<Reports>>;
 
 impl ProducerContext<Partitioner> for Context {
-    /// A packed [`Tag`].
+    /// A packed [`Tag`]: the record's line number, and the size of its headers.
     type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
@@ -139,6 +140,7 @@ impl ProducerContext<Partitioner> for Context {
             {
                 reports.queue_for_resend(message, tag);
             }
+            // `deadline` purges the records when `delivery.timeout.ms` has passed, so such a purge is a timeout.
             Err((
                 KafkaError::MessageProduction(RDKafkaErrorCode::PurgeQueue | RDKafkaErrorCode::PurgeInflight),
                 message,
@@ -163,6 +165,7 @@ pub fn to_api_error(e: &KafkaError) -> ApiError {
         Some(RDKafkaErrorCode::MessageTimedOut) => expired(),
         Some(RDKafkaErrorCode::UnknownPartition) => crate::producer::record::unknown_partition(),
         Some(code) => match i16::try_from(code as i32) {
+            // Positive codes are the broker's. Negative codes are librdkafka's own.
             Ok(broker_code) if broker_code > 0 => ApiError::new(broker_code, None),
             _ => ApiError::with_text(ErrorCode::NETWORK_EXCEPTION, code.to_string()),
         },
@@ -197,7 +200,7 @@ impl Producer {
 
     fn create(mut config: DataConfig, reports: Arc<Reports>) -> Result<Self, ApiError> {
         // librdkafka counts only the values against `buffer.memory`, although each record takes more than 200 bytes
-        // besides. Limiting the number of records keeps the real memory near that setting.
+        // besides. Allowing one record for every 256 bytes keeps the real memory near that setting.
         let records = record_size::Limits::new(&config.props).buffer_memory() / 256;
         let buffer_records = records.clamp(1000, 10_000_000);
         config
@@ -296,6 +299,7 @@ impl Producer {
         let data = &self.inner.context().data;
         // Only with `acks=0` can the tunnel still hold records after a flush. Otherwise there is nothing to wait for.
         if self.rules().is_acknowledged || data.tunnel.is_none() {
+            // Dropping the producer would wait for librdkafka's threads.
             std::mem::forget(self);
             return Ok(());
         }
@@ -490,8 +494,8 @@ fn flush_until<C: ProducerContext<Partitioner> + 'static>(
     should_stop: impl Fn() -> bool,
 ) {
     while producer.in_flight_count() > 0 && !should_stop() {
-        // librdkafka ignores `linger.ms` only during this call, which rust-rdkafka's own flush makes with a timeout
-        // of 0.
+        // librdkafka ignores `linger.ms` only while `rd_kafka_flush` runs. rust-rdkafka's own flush calls it with a
+        // timeout of 0, so batches would keep lingering.
         // SAFETY: the client lives as long as `producer`.
         unsafe { rdkafka_sys::rd_kafka_flush(producer.client().native_ptr(), 100) };
     }

@@ -32,6 +32,7 @@ pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
     };
     set_timeouts(&mut map)?;
     map.set("acks", map.value("acks", "all"));
+    // `clamp` takes Java's key, Java's default, librdkafka's key, and the range to which the value is limited.
     map.clamp("batch.size", 16_384, "batch.size", 1..=2_147_483_647);
     map.clamp("max.request.size", 1_048_576, "message.max.bytes", 1000..=1_000_000_000);
     map.clamp("retries", i64::from(i32::MAX), "retries", 0..=2_147_483_647);
@@ -44,7 +45,7 @@ pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
 
     let buffer_kb = map.number("buffer.memory", 33_554_432).unsigned_abs().div_ceil(1024);
     map.set("queue.buffering.max.kbytes", buffer_kb.clamp(1, 2_147_483_647));
-    // Java limits the buffer only in bytes.
+    // Java limits the buffer only in bytes. For librdkafka, 0 means any number of records.
     map.set("queue.buffering.max.messages", 0);
     map.set("enable.idempotence", idempotent);
     // This applies to callers that create a librdkafka producer themselves. kt's producers use `Partitioner` instead.
@@ -68,10 +69,10 @@ fn is_idempotent(props: &Properties) -> Result<bool, ApiError> {
         .map(|v| v.trim().eq_ignore_ascii_case("true"));
     let all_acks = props.get("acks").is_none_or(|a| matches!(a.trim(), "all" | "-1"));
     let number = |key| props.get(key).and_then(|v| v.parse::<i64>().ok());
-    let retries = number("retries") != Some(0);
+    let may_retry = number("retries") != Some(0);
     let is_requested = explicit.unwrap_or(true);
 
-    if explicit == Some(true) && !retries {
+    if explicit == Some(true) && !may_retry {
         return Err(ApiError::config(
             "Must set retries to non-zero when using the idempotent producer.",
         ));
@@ -90,7 +91,7 @@ fn is_idempotent(props: &Properties) -> Result<bool, ApiError> {
              Current value is {max_in_flight}."
         )));
     }
-    let idempotent = is_requested && all_acks && retries;
+    let idempotent = is_requested && all_acks && may_retry;
     if !idempotent && props.contains_key("transactional.id") {
         return Err(ApiError::config(
             "Cannot set a transactional.id without also enabling idempotence.",
@@ -114,6 +115,7 @@ fn set_timeouts(map: &mut Mapper<'_>) -> Result<(), ApiError> {
     let request_ms = map.number("request.timeout.ms", 30_000);
     let least_ms = linger_ms.saturating_add(request_ms).min(MAX_MS);
     let delivery_ms = map.number("delivery.timeout.ms", 120_000);
+    // As in Java, a delivery timeout that is too short is an error if the user has set it. The default is raised.
     if delivery_ms < least_ms && map.props.contains_key("delivery.timeout.ms") {
         return Err(ApiError::config(
             "delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms",
@@ -149,7 +151,7 @@ fn set_compression(map: &mut Mapper<'_>) {
         _ => return,
     };
     let level = match (codec.as_str(), map.number(key, 0)) {
-        // The codec's default.
+        // librdkafka's -1 selects the codec's default. Here 0 stands for an unset level, and -1 is gzip's default.
         (_, 0) | ("gzip", -1) => -1,
         // librdkafka lacks zstd's negative levels, which are the fastest.
         (_, level) => level.clamp(1, max),

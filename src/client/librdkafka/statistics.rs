@@ -19,7 +19,8 @@ impl Statistics {
         self.buffered_bytes = count(report, "msg_size");
         self.buffer_bytes = count(report, "msg_size_max");
         for node in self.nodes.values_mut() {
-            // Recompute the totals, because several bootstrap servers share an id.
+            // The counters are reset and summed again below, because several entries of a report can belong to one
+            // node: all bootstrap servers have the id -1. The windows are kept, because they accumulate.
             *node = NodeStatistics {
                 latency_us: node.latency_us,
                 queue_us: node.queue_us,
@@ -28,6 +29,7 @@ impl Statistics {
             };
         }
         for (_, broker) in entries(report, "brokers") {
+            // librdkafka also lists its own pseudo-broker, and roles such as the group coordinator, as brokers.
             if broker["source"] == "internal" || broker["source"] == "logical" {
                 continue;
             }
@@ -40,8 +42,8 @@ impl Statistics {
     }
 }
 
-/// How many records were sent more than once. librdkafka counts a record again each time that it sends it, so this is
-/// too low while records wait in the queue.
+/// Estimates how many records were sent again, as the transmissions (`txmsgs`) minus the produced records (`msgs`).
+/// This is too low while produced records wait in the queue for their first transmission.
 pub(super) fn retried_records(report: &Value) -> u64 {
     let partitions = entries(report, "topics").flat_map(|(_, topic)| entries(topic, "partitions"));
 

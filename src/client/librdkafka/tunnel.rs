@@ -51,6 +51,7 @@ pub(super) struct Tunnel {
 /// A connection that librdkafka wants to open. `local` is the tunnel's end of the socket pair.
 struct Request {
     local: local::NewStream,
+    /// The IP address to which librdkafka has resolved `address`, the broker's host name and port.
     socket: SocketAddr,
     address: Address,
 }
@@ -87,6 +88,7 @@ impl Tunnel {
 
 impl Drop for Tunnel {
     fn drop(&mut self) {
+        // Closing the channel makes the thread drain its connections and end.
         self.requests = None;
         if let Some(thread) = self.thread.take() {
             // A panic has already been printed.
@@ -104,6 +106,7 @@ async fn serve(
     let mut connections = JoinSet::new();
     while let Some(request) = requests.recv().await {
         connections.spawn(connect(request, settings.clone(), callback_errors.clone()));
+        // Remove the connections that have ended, so that the set does not keep growing.
         while connections.try_join_next().is_some() {}
     }
 
@@ -247,7 +250,8 @@ unsafe extern "C" fn on_connect<C: Tunnelled>(
     }
 }
 
-/// Reads C's `sockaddr_in` or `sockaddr_in6`. They differ between systems only in the first two bytes.
+/// Reads C's `sockaddr_in` (16 bytes) or `sockaddr_in6` (28 bytes). The length tells them apart, because the first two
+/// bytes, which have the address family, differ between systems.
 fn socket_addr(bytes: &[u8]) -> Option<SocketAddr> {
     let port = u16::from_be_bytes(*bytes.get(2..)?.first_chunk()?);
     match bytes.len() {

@@ -2,6 +2,9 @@
 //!
 //! The cache is only used to route requests, where a stale entry is harmless because the broker responds with an error.
 //! Cached leaders route only a first attempt. Retries and the results that a command prints use fresh metadata.
+//!
+//! It has three parts: the *view*, which is the cluster's id and list of nodes; the topics with their leaders; and a
+//! *prefetched* response, which came with the first view and has the topics that the command will ask for first.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -69,6 +72,7 @@ impl MetadataCache {
         let mut state = self.0.lock();
         state.view = Some(Received::now(view.clone()));
 
+        // If the addresses now lead to another cluster, the cached topics are those of the old cluster.
         let previous = state.last_view.replace(view.clone());
         if previous.is_some_and(|previous| previous.cluster_id != view.cluster_id) {
             state.topics.clear();

@@ -86,6 +86,7 @@ impl Pool {
         entries.retain(|entry| entry.borrower.can_use(&entry.conn));
 
         let available = entries.iter_mut().filter(|entry| entry.is_available_to(borrower));
+        // `false` sorts first, so the minimum is this client's own connection, or else one that has been checked.
         let entry = available.min_by_key(|entry| (entry.borrower != borrower, !entry.conn.has_checked_node()))?;
 
         entry.borrower = borrower;

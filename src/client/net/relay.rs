@@ -107,8 +107,10 @@ pub(crate) async fn run(
         };
 
         // Tunnels and proxies buffer megabytes, which are lost when they close. The broker handles requests in order,
-        // so its response to one more request proves that it has read all of the client's requests.
-        if drains && !matches!(end, Ok(End::Renew)) && requests.frames.is_complete() {
+        // so its response to one more request proves that it has read all of the client's requests. That request can
+        // only be sent between two frames.
+        let is_closing = !matches!(end, Ok(End::Renew));
+        if drains && is_closing && requests.frames.is_complete() {
             let mut exchange = RelayRequests {
                 to_broker: &mut to_broker,
                 from_broker: &mut from_broker,
@@ -119,6 +121,7 @@ pub(crate) async fn run(
             exchange.send_request(&ApiVersionsRequest::default(), 0).await?;
         }
 
+        // The relay ends here, unless the requests have only paused for a re-authentication.
         let Ok(End::Renew) = end else { break };
         let Some(Renewal {
             server, credentials, ..
@@ -298,7 +301,8 @@ impl<W: AsyncWrite + Send + Unpin> SendRequest for RelayRequests<'_, W> {
         self.to_broker.write_all(&encoded).await.map_err(lost)?;
         self.to_broker.flush().await.map_err(lost)?;
 
-        // Finish a partly relayed response. With a time that has already come, the pipe stops at the end of the frame.
+        // A response may be partly relayed, and has to be finished before whole frames can be read. With a `renew_at`
+        // that has already come, the pipe stops at the end of the current frame.
         let due = Some(Instant::now());
         self.responses
             .run(self.from_broker, self.to_client, due)

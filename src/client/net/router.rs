@@ -5,7 +5,8 @@
 //!
 //! Start reading at [`Router::call`]. Each attempt picks a node from the cached metadata, gets a connection, checks
 //! that the connection has reached that node, and sends the request. The caller then returns a [`Verdict`] on the
-//! response. The `nodes` module fetches the metadata and opens the connections.
+//! response. The `nodes` module fetches the metadata and opens the connections. The metadata here is a *view*: the
+//! cluster's id, its controller and its nodes, without any topics.
 //!
 //! The router does not know partition leaders or coordinators. Callers look those up, try the call once
 //! ([`Admin::once`](crate::admin::Admin::once)), and repeat the lookup if the call fails.
@@ -147,7 +148,8 @@ impl Router {
             }
         }
 
-        // If no name resolves but a listener waits for the cluster, the client keeps all names and keeps trying.
+        // If no name resolves, that is an error, unless the command is listening to the observer and waits for the
+        // cluster's first response (`is_awaited`). The client then keeps all names and keeps trying.
         if !resolvable.is_empty() {
             config.bootstrap = resolvable;
             config.warnings.extend(warnings);
@@ -188,7 +190,8 @@ impl Router {
             if self.observer().rejected_credentials().is_none() {
                 match self.nodes.refresh(None, prefetch.take().as_ref()).await {
                     Err(e) if !e.is_refusal() => self.observer().failed(),
-                    // A refusal also ends the wait. The next call returns it as its error.
+                    // Both metadata and a definite refusal show that a node responds. The next call will get the same
+                    // refusal, and return it as its error.
                     _ => return self.observer().reached(),
                 }
             }
@@ -342,7 +345,8 @@ impl Router {
         self.fetch_view(spec, outdated.as_ref()).await
     }
 
-    /// Retries the metadata request until the deadline. A cached view other than `outdated` is returned as it is.
+    /// Retries the metadata request until the deadline. `outdated` is the view that the caller wants replaced. If a
+    /// concurrent call has cached another view meanwhile, that view is returned without a request.
     async fn fetch_view(&self, spec: &CallSpec, outdated: Option<&Arc<View>>) -> Result<Arc<View>, ApiError> {
         let mut backoff = self.backoff().for_connecting();
 
@@ -444,11 +448,13 @@ impl Router {
         let connected = self.connection(spec, wait).await?;
         let Connected { node, conn, .. } = &connected;
 
-        // If the node is too old for the request, `explain` records which Kafka release the request needs.
+        // If the node is too old for the request, `explain` records which Kafka release the request needs. It finds the
+        // oldest version that fits by trial encodings, with a dummy correlation id and client id.
         let fits = |version| encode(version, 0, "").is_ok();
         let explain = |e| self.observer().note_missing(too_old::explain(e, conn, api, &fits));
         let version = conn.newest_version(api).map_err(explain).map_err(Failure::Final)?;
 
+        // `set` takes whom the call waits for, and why.
         wait.set(
             || wording::broker(node),
             || "it throttles this client, which has exceeded a quota".to_owned(),
@@ -457,6 +463,7 @@ impl Router {
             return Err(not_sent(spec));
         }
 
+        // A broker forwards a change to the controller, so a missing response may be the controller's fault.
         let is_forwarded = spec.target == Target::Controller || (spec.target == Target::Any && is_change(api.key));
         let hint = if is_forwarded {
             ", which needs an active controller"

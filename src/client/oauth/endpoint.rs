@@ -30,6 +30,7 @@ impl Retries {
     fn pause(&self, failures: u32, elapsed: Duration) -> Option<Duration> {
         match *self {
             Self::Doubling { first, limit } => {
+                // The pause is capped at the time that is left, so it is zero once `limit` has passed.
                 let pause = Backoff::new(first, limit.saturating_sub(elapsed)).before(failures - 1);
                 Some(pause).filter(|pause| !pause.is_zero())
             }
@@ -179,6 +180,8 @@ impl Endpoint {
                     "The response code {status} and error response {error} was encountered reading the \
                      token endpoint response"
                 ),
+                // A retry would not change these statuses. Among the others are 408 (Request Timeout), 429 (Too Many
+                // Requests) and 503 (Service Unavailable).
                 is_retriable: !matches!(status, 400..=407 | 409..=415 | 501 | 505),
             });
         }
@@ -203,7 +206,8 @@ impl From<ureq::Error> for Failure {
     }
 }
 
-/// Formats the error fields of RFC 6749, section 5.2, or Okta's. Anything else in the body is omitted.
+/// Formats the error fields of RFC 6749, section 5.2, or Okta's, as in `{"invalid_client" - "Unknown client"}`.
+/// Anything else in the body is omitted.
 fn error_of(body: &Value) -> String {
     let names = [("error", "error_description"), ("errorCode", "errorSummary")];
     match names.into_iter().find(|(code, _)| !body[code].is_null()) {

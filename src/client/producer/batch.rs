@@ -1,4 +1,4 @@
-//! A batch from the time it is pushed until it has its outcome (Kafka: `ProducerBatch`).
+//! A record batch, from when the caller pushes it to the producer until it has its outcome (Kafka: `ProducerBatch`).
 //!
 //! A batch that may have been written keeps its sequence numbers and its records, because a broker recognizes a retry
 //! only by them. The types enforce this: such a batch is an [`InDoubt`], which has no method that renumbers or splits
@@ -50,7 +50,8 @@ struct Draft {
     /// Whether `sequence` has been written into the header in `bytes`.
     is_stamped: bool,
     sequence: Option<Sequence>,
-    /// Whether an attempt has ended without a definite response. That request may still reach the broker.
+    /// Whether an attempt has ended without a definite response. That request may still reach the broker. With a
+    /// `sequence`, this means that the batch was in doubt and has since been proven absent.
     has_lost_attempt: bool,
 }
 
@@ -113,6 +114,8 @@ impl Batch {
         self.doubtful_sequence().is_some()
     }
 
+    /// Whether the partition may have these records. Without idempotence a batch has no sequence, so after a lost
+    /// attempt it stays a draft, and nothing can prove that it is absent.
     pub fn may_be_written(&self) -> bool {
         match &self.content {
             Content::Draft(draft) => draft.has_lost_attempt && draft.sequence.is_none(),
@@ -155,7 +158,8 @@ impl Batch {
         }
     }
 
-    /// Notes that the batch gets another producer id, under which no earlier request can reach the broker.
+    /// Notes that the batch will be sent under another producer id. No earlier request has used that id, so a numbered
+    /// draft no longer has a lost attempt. Its next `stamp` replaces the numbers.
     pub fn forget_numbers(&mut self) {
         if let Content::Draft(draft) = &mut self.content {
             if draft.sequence.is_some() {
@@ -235,13 +239,15 @@ impl Draft {
             return false;
         }
 
-        // Without idempotence, this removes the numbers that a copied batch had in its source.
+        // Without idempotence, the producer id, the epoch and the sequence number are all -1. That removes the numbers
+        // that a batch had in the cluster from which it was copied.
         let producer = sequence.map_or((-1, -1), |sequence| (sequence.producer.id, sequence.producer.epoch));
         let number = sequence.map_or(-1, |sequence| sequence.number);
 
-        // This copies the bytes only if the caller has kept them, too.
+        // `Vec::from` copies the bytes only if they are shared, for example with the caller that pushed the batch.
         let bytes = Vec::from(std::mem::take(&mut self.bytes));
-        self.bytes = record::batch::stamped(bytes, 0, producer, number, is_transactional).into();
+        let base_offset = 0;
+        self.bytes = record::batch::stamped(bytes, base_offset, producer, number, is_transactional).into();
         self.sequence = sequence;
         self.is_stamped = true;
         true

@@ -3,6 +3,10 @@
 //! A partition either sends its next batch, waits for a response, or first needs something else: metadata, a producer
 //! id, a place in the transaction, a leader, or an `inquiry` about batches whose responses were lost. The batches for
 //! one leader are grouped into Produce requests, and partitions with the same need share one request too.
+//!
+//! Each partition has a *queue* of batches, and is *ready* if it may be able to send. A *link* is the flow control for
+//! one leader, and a *lane* is one of at most two connections to a leader. A batch is *in doubt* if its request got no
+//! definite response, and an *inquiry* finds out whether the leader has stored it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -122,11 +126,14 @@ impl Producer {
         let Some(index) = queue.next_to_send(max_in_flight) else {
             return Ok(Step::Wait);
         };
+        // `cluster_changes` counts how often the bootstrap servers have led to another cluster. A queue with an older
+        // count is reset in `prepare`, which requires that none of its batches is in flight.
         if queue.has_in_flight() && queue.cluster_changes != cluster_changes {
             return Ok(Step::Wait);
         }
 
-        // While batches are in flight, their responses show whether the leader has changed.
+        // While batches are in flight, the next batch follows them to the same leader, without a look at the metadata.
+        // Their responses will show whether the leader has changed.
         let busy_lane = if queue.has_in_flight() { queue.lane } else { None };
         let leader = match busy_lane {
             Some(lane) => lane.leader,
@@ -137,6 +144,7 @@ impl Producer {
         };
 
         let lane = self.choose_lane(partition, leader);
+        // On another connection, this batch could overtake those that are in flight.
         if busy_lane.is_some_and(|busy| busy != lane) {
             return Ok(Step::Wait);
         }
@@ -179,6 +187,8 @@ impl Producer {
             queue.inquiry = Some(InquiryReason::Recreated);
             return Ok(Readiness::Needs(Need::Inquiry));
         }
+
+        // The partition may have been added after the metadata was cached.
         if partition.partition >= topic.partitions() {
             return Ok(Readiness::Needs(Need::Metadata));
         }
@@ -193,7 +203,8 @@ impl Producer {
             return Ok(Readiness::Needs(Need::Inquiry));
         }
 
-        // After an unclean election, the new leader may not know this producer.
+        // After an unclean election, the new leader may not know this producer, and would accept batches in any order.
+        // Without `confirmed_at`, the queue waits for the leader to accept one batch before it pipelines again.
         if queue.lane.is_some_and(|lane| lane.leader != leader.broker) {
             queue.confirmed_at = None;
         }
@@ -334,8 +345,8 @@ impl Producer {
         let may_be_slow = link.is_measured() || !self.admin.is_near();
 
         // Splitting a compressed batch means compressing it again, which is only worth it if the link may be slow. A
-        // batch that an earlier producer may have sent stays whole, because the broker only recognizes it as a
-        // duplicate if it has the same records.
+        // batch that an earlier producer may have sent (`inherited_records`) stays whole, because the broker only
+        // recognizes it as a duplicate if it has the same records.
         let queue = self.queue(partition);
         let batch = &queue.batches[index];
         if batch.bytes().len() > request_bytes
@@ -385,6 +396,7 @@ impl Producer {
         });
         drafts.push(draft);
 
+        // A batch whose header did not have to change has been sent before.
         if is_renumbered {
             self.numbered.push(Numbered { part, sequence });
         } else {
@@ -397,6 +409,7 @@ impl Producer {
 
         let link = self.link(lane.leader);
         link.requests_in_flight += 1;
+        // Each request is a separate future. Its turn makes it wait until the connection's previous request is sent.
         let turn = link.next_turn(lane.connection);
 
         let admin = match &self.second_admin {

@@ -64,7 +64,8 @@ pub(crate) struct Assigned {
     pub start: Start,
     /// The leader epoch of the record before `start`, if it is known.
     pub leader_epoch: Option<i32>,
-    /// The incarnation of the topic that `start` belongs to.
+    /// The incarnation of the topic that `start` belongs to. A topic that is deleted and created again under the same
+    /// name is a new incarnation.
     pub incarnation: Incarnation,
 }
 
@@ -81,6 +82,7 @@ struct AssignmentUpdate {
 pub(crate) struct Rules {
     /// Where to start without a committed offset. `None` makes that an error.
     pub fallback: Option<Start>,
+    /// Whether partitions that appear later are read from their start, or from where `auto.offset.reset` says.
     pub policy: Policy,
     pub group: GroupSettings,
     /// The background thread of the consumer that reads for this member. It knows which topics have been recreated.
@@ -128,7 +130,8 @@ impl ConsumerContext for Context {
     fn pre_rebalance(&self, consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {
         let membership = &self.own;
 
-        // Signal the reader to end its turn, and wait until it has done so.
+        // The higher count makes `Turn::is_over` true, which asks the reader to end its turn. Taking the lock and
+        // dropping it at once waits until the reader has done so.
         membership.turns.rebalances.fetch_add(1, Ordering::SeqCst);
         drop(membership.turns.reading.lock());
 
@@ -395,6 +398,8 @@ impl Member {
         self.advance(partition, position);
     }
 
+    /// Keeps periodic commits from passing the records that the reader has passed on, but that have not reached their
+    /// final reader yet, such as the other end of a pipe.
     pub(crate) fn hold_back(&self, unprocessed: Arc<dyn Unprocessed>) {
         self.positions.unprocessed.get_or_init(|| unprocessed);
     }

@@ -2,7 +2,8 @@
 //!
 //! An offset of a deleted topic must not be committed for a new topic of the same name, but the coordinator stores
 //! offsets by topic name. So the member refreshes the topics' metadata before each commit, and skips the positions in
-//! topics that have been deleted or created again.
+//! topics that have been deleted or created again. To tell them apart, each position records its topic's *incarnation*,
+//! which identifies a topic from its creation to its deletion.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
@@ -56,7 +57,8 @@ impl Position {
 #[derive(Debug)]
 pub(super) struct Positions {
     pub rules: Rules,
-    /// If set, periodic commits do not pass these records.
+    /// The records that the reader has passed on, but that have not reached their final reader yet. If this is set,
+    /// periodic commits do not pass them.
     pub unprocessed: OnceLock<Arc<dyn Unprocessed>>,
     current: Mutex<BTreeMap<TopicPartition, Position>>,
     /// What this member has committed last.
@@ -82,6 +84,7 @@ impl Positions {
     }
 
     /// Drops old positions in newly assigned partitions, because another member may have read further in the meantime.
+    /// A private group has no other member, so its positions are kept.
     pub fn forget_reassigned(&self, partitions: impl Iterator<Item = TopicPartition>) {
         if !self.rules.group.is_private {
             let mut current = self.current.lock();
@@ -110,7 +113,7 @@ impl Positions {
         };
 
         // Before Kafka 2.8, a recreation may be noticed only after this member has committed an offset of the old
-        // topic.
+        // topic. The group's offset is stale if it is that very commit.
         let last_commit = self.committed.lock().get(partition).copied();
         let is_stale =
             last_commit.is_some_and(|last| Some(last.offset) == committed && !self.is_alive(partition, last));
@@ -126,7 +129,7 @@ impl Positions {
         }
     }
 
-    /// Whether the position belongs to the topic's current incarnation. Without a consumer to tell, it is assumed to.
+    /// Whether the position belongs to the topic's current incarnation. Without `rules.consumer`, that is assumed.
     fn is_alive(&self, partition: &TopicPartition, position: Position) -> bool {
         let consumer = self.rules.consumer.as_ref();
         consumer.is_none_or(|consumer| consumer.catalog().is_alive(&partition.topic, position.incarnation))

@@ -86,8 +86,9 @@ impl PollLoop {
             return Ok(Vec::new());
         }
 
-        // The incarnations are read before the committed offsets. If a topic is recreated in between, its offsets are
-        // attributed to the old incarnation, and are dropped.
+        // An incarnation identifies a topic from its creation to its deletion. The incarnations are read before the
+        // committed offsets. If a topic is recreated in between, its offsets are attributed to the old incarnation, and
+        // are dropped.
         let positions = self.positions();
         let partitions: Vec<_> = assigned.elements().iter().map(partition_of).collect();
         positions.refresh_topics(partitions.iter());
@@ -100,7 +101,8 @@ impl PollLoop {
             Ok(committed) => committed,
             // Another rebalance is in progress. Its assignment will replace this one.
             Err(e) if e.rdkafka_error_code() == Some(RDKafkaErrorCode::RebalanceInProgress) => return Ok(Vec::new()),
-            // Like Java's consumer, wait for the coordinator without a deadline. The flag makes the loop try again.
+            // Like Java's consumer, wait for the coordinator without a deadline. The member gets an empty assignment
+            // for now, and setting `changed` makes `run` call this function again.
             Err(e) if is_coordinator_unavailable(&e) => {
                 self.context.own.changed.store(true, Ordering::Release);
                 return Ok(Vec::new());
@@ -108,6 +110,8 @@ impl PollLoop {
             Err(e) => return Err(to_api_error(&e)),
         };
 
+        // A partition that was created after the consumer started may have to be read from its start. That depends on
+        // the group's own offsets, so it is decided before `reset_by_duration` fills in the missing ones.
         let mut from_earliest = HashSet::new();
         for element in committed.elements() {
             let partition = partition_of(&element);
@@ -120,7 +124,8 @@ impl PollLoop {
         let mut assignment = Vec::new();
         for (element, committed_epoch) in committed.elements().into_iter().zip(leader_epochs(&committed)) {
             let partition = partition_of(&element);
-            // Partitions retained in a cooperative rebalance keep their positions.
+            // The first of these applies: the position that the member has kept, as in a cooperative rebalance; the
+            // start of a new partition; the committed offset; `auto.offset.reset`.
             let (start, leader_epoch) = match (positions.retained(&partition), absolute_offset(element.offset())) {
                 (Some(kept), _) => (Start::Offset(kept.offset), kept.leader_epoch),
                 _ if from_earliest.contains(&partition) => (Start::Earliest, None),

@@ -3,7 +3,9 @@
 //! When librdkafka expires a record, it bumps the producer epoch and gives all other records new sequence numbers.
 //! Records that the broker has already stored are then written again. So kt disables librdkafka's timeout, and a thread
 //! tracks the age of the records. Once the oldest is overdue, the healthy partitions get a moment to finish, all
-//! remaining records fail, and the caller continues with a new producer.
+//! remaining records fail, and the caller continues with a new producer, the *successor*.
+//!
+//! Records are identified by their *line number*, an ascending number that the caller gives each of them.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -71,7 +73,7 @@ impl Deadline {
         }
     }
 
-    /// Undoes [`Deadline::add`] for the last of its lines, which were not sent after all.
+    /// Takes back these lines, which are the tail of the latest [`Deadline::add`] and were not sent after all.
     fn remove_unsent(&self, lines: &[u64]) {
         if let (Some(first), Some(cohort)) = (lines.first(), self.cohorts.lock().back_mut()) {
             cohort.last_line = first.saturating_sub(1);
@@ -142,8 +144,8 @@ impl Producer {
         Ok(producer)
     }
 
-    /// Starts the delivery timeout of these line numbers, which must ascend, and calls `send`. That returns how many of
-    /// the records it has queued.
+    /// Starts the delivery timeout of these line numbers, which must ascend, and calls `send`. `send` returns how many
+    /// of the records it has queued, counted from the first, and this method returns the same number.
     #[doc(hidden)]
     pub fn timed(&self, lines: &[u64], send: impl FnOnce() -> usize) -> usize {
         let Some(deadline) = self.reports.deadline.get() else {

@@ -28,6 +28,7 @@ const RECORD_OVERHEAD: usize = 12;
 /// How long a round waits for its responses. A partition without a leader must not delay the others for long.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// An amount of records, by their number and their size.
 #[derive(Clone, Copy, Debug, Default)]
 struct Load {
     records: usize,
@@ -72,6 +73,8 @@ impl Round {
         let batch = self.largest_batch(partition);
         let fits_batch = batch.records + 1 < BATCH_RECORDS && batch.bytes + bytes <= limits.batch_bytes;
         let fits_buffer = self.total.records < limits.total.records && self.total.bytes + bytes <= limits.total.bytes;
+
+        // An empty round takes any record, because a record beyond the limits could otherwise never be sent.
         self.total.records == 0 || (fits_batch && fits_buffer)
     }
 
@@ -122,6 +125,7 @@ impl Producer {
                 ..Round::default()
             });
         } else {
+            // Rounds are not possible, so batches get Kafka's default size, which nearly every topic accepts.
             rules.batch_size.lower_to(client, KAFKAS_BATCH_BYTES);
         }
     }
@@ -173,8 +177,8 @@ impl Producer {
     fn round_limits(&self) -> RoundLimits {
         let rules = self.rules();
         let buffer_bytes = rules.limits.buffer_memory() / 2;
-        // librdkafka also ends a batch at `max.request.size`. The margin below is needed because it reserves the
-        // largest possible overhead for each record.
+        // librdkafka also ends a batch at `max.request.size`. It reserves the largest possible overhead for each
+        // record, so a round keeps a margin of a sixteenth plus 128 bytes to be sure that it stays one batch.
         let batch_bytes = rules.batch_size.bytes().min(rules.limits.max_request_size());
         RoundLimits {
             batch_bytes: (batch_bytes - batch_bytes / 16).saturating_sub(128),
@@ -212,6 +216,7 @@ impl Producer {
         let is_full = round.is_full(&self.round_limits());
         let client = self.inner.client();
 
+        // The round has one batch for each partition, so the bytes that a partition accepts are the size of a batch.
         self.reports.count_accepted();
         self.release(round);
         let started = Instant::now();

@@ -29,8 +29,8 @@ struct TopicQueue<'a> {
 }
 
 impl Producer {
-    /// Like [`Producer::send`] for each record, but keeps the order only within each partition. Stops early once
-    /// `should_stop` returns true. Returns how many records were queued or have failed.
+    /// Like [`Producer::send`] for each record of the topic `name`, but keeps the order only within each partition.
+    /// Stops early once `should_stop` returns true. Returns how many records were queued or have failed.
     pub fn send_all(
         &self,
         name: &str,
@@ -82,7 +82,8 @@ impl Producer {
         let mut done = 0;
 
         while done < records.len() && !should_stop() {
-            // A round has to count each record, so records are sent one by one until the rounds end.
+            // While the topic's size limit is unknown, `in_order` sends records in rounds of one batch for each
+            // partition. A round has to count each record, so records are sent one by one until the rounds end.
             if self.is_in_rounds() {
                 let (key, value) = records[done];
                 let record = OutgoingRecord {
@@ -96,9 +97,12 @@ impl Producer {
                 done += 1;
                 continue;
             }
+
+            // The records of batches that were too large must go out before any newer records.
             self.resend_refused();
 
-            // A run that may go anywhere gets a single partition, so it must be small enough to share a batch.
+            // A run that may go anywhere gets a single partition. It is limited to a quarter of a batch, and to the
+            // bytes after which the partitioner would switch to another partition.
             let run_goes_anywhere = may_go_anywhere(&records[done]);
             let mut room = if run_goes_anywhere {
                 (rules.batch_size.bytes() / 4).min(rules.partitioner.sticky_bytes())
@@ -114,7 +118,8 @@ impl Producer {
                 let message = message_at(done);
                 let size = size_upper_bound(record);
                 match rules.limits.error(size) {
-                    // The run ends here, because only the last records of the input can be handed back unqueued.
+                    // This record is too large, but it fails only once the run before it is queued. Otherwise a stop
+                    // could leave unqueued records before a failed one, and `done` can only count a prefix.
                     Some(_) if !run.is_empty() => break,
                     Some(e) => self.fail(name, &message, e),
                     None => run.push(message),
@@ -138,6 +143,7 @@ impl Producer {
     }
 
     fn fail(&self, topic: &str, message: &rd_kafka_message_t, error: ApiError) {
+        // `_private` is librdkafka's opaque pointer, in which `topic::message` has stored the tag.
         let line = Tag::unpack(message._private.addr()).line;
 
         let mut failure = Failure::not_written(topic, (None, None), line, error);
@@ -166,6 +172,7 @@ impl TopicQueue<'_> {
             return 0;
         };
 
+        // `announce` tells the partitioner the first message's size, and `place` returns the partition for the others.
         partitioner.announce(client, self.name, 1, bytes(first));
         if self.queue(ANY_PARTITION, first, should_stop) > 0 {
             return 1 + rest.len();

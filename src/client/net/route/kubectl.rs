@@ -134,16 +134,21 @@ fn resource(host: &str, namespace: &str, pods: &str) -> Option<String> {
     }
 
     // A host in another namespace never matches, because that namespace may have a Kafka cluster with the same names.
+    // The suffix `.svc.cluster.local` is cut off first.
     let labels_before_svc = labels.split(|label| *label == "svc").next()?;
     match *labels_before_svc {
+        // `10-1-0-8.NAMESPACE.pod.cluster.local`
         [label, host_namespace, "pod", ..] if host_namespace == namespace => find_pod(&|pod| pod.has_ip_label(label)),
+        // `POD.SUBDOMAIN.NAMESPACE`
         [label, subdomain, host_namespace] if host_namespace == namespace => {
             find_pod(&|pod| pod.has_name(label, subdomain))
         }
+        // A single label is a pod's name or host name, or else a service.
         [name] => find_pod(&|pod| pod.name == name)
             .or_else(|| find_pod(&|pod| pod.hostname == name))
             .or(service(name)),
-        // This is either `POD.SUBDOMAIN` or `SERVICE.NAMESPACE`.
+        // This is either `POD.SUBDOMAIN` or `SERVICE.NAMESPACE`. If `.svc` followed, so that the whole host has more
+        // than two labels, it can only be a service.
         [first, second] => {
             let by_subdomain = find_pod(&|pod| labels.len() == 2 && pod.has_name(first, second));
             let by_namespace = if second == namespace { service(first) } else { None };

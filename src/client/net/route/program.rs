@@ -36,6 +36,7 @@ pub(super) struct LastOutput(pub Arc<Mutex<String>>);
 #[derive(Debug)]
 pub(super) struct Program {
     child: Child,
+    /// Ends the child even if kt is killed before it can drop this value.
     _tie: Option<Tie>,
     port: u16,
     /// What the program printed until the port was open.
@@ -66,6 +67,7 @@ impl Program {
             port: 0,
             start_output: String::new(),
         };
+        // A thread reads the pipe for as long as the program runs, and keeps the latest chunk in `last_output`.
         let mut output = Output::follow(pipe, move |chunk| {
             *last_output.0.lock() = String::from_utf8_lossy(chunk).into_owned();
         });
@@ -74,6 +76,7 @@ impl Program {
         while Instant::now() < deadline && output.wait(|| program.has_ended()) {
             program.start_output = output.text();
 
+            // An unfinished line could end in the middle of the port number.
             let mut whole_lines = program
                 .start_output
                 .split_inclusive('\n')
@@ -149,8 +152,8 @@ impl Tunnel {
             }
         }
 
-        // The old program is dropped first, because its process id may be reused while the new program waits for a
-        // password.
+        // The old program is dropped first, because its tie would kill by process id, and that id may be reused while
+        // the new program waits for a password.
         *last = None;
         let result = start();
         let port = result

@@ -60,7 +60,7 @@ pub(super) struct Nodes {
     pub backoff: Backoff,
     pub cluster: Arc<Cluster>,
     pub borrower: Borrower,
-    /// See [`Prefetch::Producer`].
+    /// The producer id that was requested together with the first metadata, until the producer takes it.
     pub prefetched_producer_id: Mutex<Option<InitProducerIdResponse>>,
     /// The node that gets the calls for `Target::Any`. Brokers learn of changes at different times, so a client that
     /// switched between them could see metadata go back in time.
@@ -116,8 +116,9 @@ impl Nodes {
     /// Fetches metadata from the first node that responds, and caches it. Connected nodes are tried first, then the
     /// bootstrap servers, then the other nodes of the previous metadata.
     ///
-    /// If the cache has a view other than `outdated`, a concurrent call has already refreshed it, and no request is
-    /// sent.
+    /// `outdated` is the view (the list of nodes) that the caller wants replaced, or `None` if any cached view will do.
+    /// If the cache has another view, a concurrent call has already refreshed it, and no request is sent. `prefetch`
+    /// names topics to request along with the nodes, which saves a round trip.
     pub async fn refresh(
         &self,
         outdated: Option<&Arc<View>>,
@@ -270,6 +271,7 @@ impl Nodes {
         if has_choice {
             let preferred = *self.preferred.lock();
             let connected = self.cluster.pool.connected(self.borrower);
+            // `false` sorts first, which is why both conditions are negated.
             nodes.sort_by_cached_key(|node| (Some(node.id) != preferred, !connected.contains(&node.address())));
         }
 
@@ -299,8 +301,10 @@ impl Nodes {
     /// Joins the attempt to connect to `address` that is in progress, or registers a new attempt.
     fn attempt_to_connect(&self, address: &Address) -> Arc<Connecting> {
         let mut attempts = self.connecting.lock();
+        // An attempt is removed once it has a result, or once all of its callers have given up.
         attempts.retain(|_, attempt| attempt.upgrade().is_some_and(|attempt| !attempt.initialized()));
 
+        // A new entry is an empty `Weak`, whose upgrade fails. That creates the attempt.
         let entry = attempts.entry(address.clone()).or_default();
         let attempt = entry.upgrade().unwrap_or_default();
         *entry = Arc::downgrade(&attempt);
