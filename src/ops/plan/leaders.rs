@@ -109,10 +109,17 @@ impl Change for ElectLeaders {
                 after,
             )
         };
-        match present {
-            Some(candidates) => candidates.iter().map(edit).collect(),
-            None => vec![Edit::new(Resource::other("leader", "election"), None, State::Unknown)],
+        if let Some(candidates) = present {
+            return candidates.iter().map(edit).collect();
         }
+
+        // An unknown successor marks an unclean election, which is announced as a risk to records.
+        let after = if self.election == ElectionType::Preferred {
+            State::Is("preferred".into())
+        } else {
+            State::Unknown
+        };
+        vec![Edit::new(Resource::other("leader", "election"), None, after)]
     }
 
     fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {

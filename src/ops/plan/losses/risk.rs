@@ -86,3 +86,33 @@ impl<'a> Risk<'a> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use kt_client::admin::ElectionType;
+
+    use super::*;
+    use crate::plan::Change;
+    use crate::plan::leaders::ElectLeaders;
+
+    #[test]
+    fn only_an_unclean_election_is_a_risk_if_the_leaders_were_not_read() {
+        let is_risky = |election| {
+            let change = ElectLeaders {
+                election,
+                partitions: None,
+            };
+            matches!(Risk::of(&change.edits(None)[0]), Risk::Unknown(_))
+        };
+
+        assert!(is_risky(ElectionType::Unclean));
+        assert!(!is_risky(ElectionType::Preferred));
+    }
+
+    #[test]
+    fn removing_a_member_of_a_group_is_no_risk() {
+        let edit = Edit::new(Resource::other("member", "a of group g"), None, State::Absent);
+
+        assert!(matches!(Risk::of(&edit), Risk::Nothing));
+    }
+}

@@ -100,6 +100,9 @@ impl Mover<'_> {
                 .map(|(partition, _)| partition)
                 .collect();
 
+            if pending.is_empty() {
+                break;
+            }
             if Instant::now() >= deadline {
                 self.note(format!(
                     "the preferred leaders of {} are not in sync, so others lead",
@@ -107,9 +110,7 @@ impl Mover<'_> {
                 ));
                 break;
             }
-            if !pending.is_empty() {
-                tokio::time::sleep(Duration::from_millis(200)).await;
-            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
         }
         Ok(())
     }
