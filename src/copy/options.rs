@@ -56,7 +56,7 @@ pub struct JobOptions {
     pub options: Options,
     /// Set if this job takes over from another job. It then resumes exactly where that job stopped, reads new topics
     /// and partitions from their beginning, and adds missing partitions to the target.
-    pub sequel: Option<Handover>,
+    pub handover: Option<Handover>,
     /// Whether the start time is relative to the present, and so differs in each run.
     pub start_moves: bool,
     /// Whether the end time is relative to the present.

@@ -58,9 +58,9 @@ impl Job {
                 keep: None,
             }),
         };
-        let order = JobOptions {
+        let job_options = JobOptions {
             options,
-            sequel: None,
+            handover: None,
             start_moves: false,
             until_moves: false,
             translates: true,
@@ -69,7 +69,7 @@ impl Job {
             offline: Default::default(),
         };
 
-        let job = Self::prepare(source, inventory, target, order, tell).await?;
+        let job = Self::prepare(source, inventory, target, job_options, tell).await?;
         for hazard in job.hazards() {
             tell(&format!("warning: {hazard}"));
         }
@@ -82,8 +82,8 @@ impl Job {
         watcher: &dyn Watcher,
         stop: impl Future<Output = ()>,
     ) -> Result<Report> {
-        let carrier = (!ids.is_empty()).then_some(&ids as &dyn SchemaTranslator);
-        let summary = self.execute(carrier, None, watcher, Box::pin(stop)).await?;
+        let translator = (!ids.is_empty()).then_some(&ids as &dyn SchemaTranslator);
+        let summary = self.execute(translator, None, watcher, Box::pin(stop)).await?;
 
         let failure = match summary.ending {
             Ending::Done | Ending::Stopped => None,

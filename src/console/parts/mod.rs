@@ -11,7 +11,7 @@ pub mod list;
 pub mod replicas;
 
 use kt_ops::lag::{Verdict, Visibility};
-use kt_ops::time::short_duration;
+use kt_ops::time::rough_duration;
 use maud::{Markup, Render, html};
 
 use crate::cache::Loaded;
@@ -89,8 +89,7 @@ pub fn size(bytes: Option<i64>) -> Markup {
 pub fn duration(ms: Option<i64>) -> Markup {
     known(ms.map(|ms| match ms {
         0 => "0".to_owned(),
-        ..1000 => short_duration(ms),
-        _ => short_duration(ms - ms % 1000),
+        _ => rough_duration(ms),
     }))
 }
 

@@ -163,8 +163,8 @@ impl History {
             }
         }
 
-        // `sequel` is set if this job takes over from another job, which has already shown these notes.
-        let tell = if job.sequel.is_none() { tell } else { &|_: &str| {} };
+        // `handover` is set if this job takes over from another job, which has already shown these notes.
+        let tell = if job.handover.is_none() { tell } else { &|_: &str| {} };
         history.check_contents(topics, tell)?;
         Ok(history)
     }
@@ -559,7 +559,7 @@ fn past(ledger: &Ledger, topic: &Topic, copy: &Topic, job: &JobOptions) -> Past 
 
     // A job that takes over from another job ignores `--restart`. It starts over only if the source's topic was
     // recreated.
-    let restarts = match &job.sequel {
+    let restarts = match &job.handover {
         Some(handover) => {
             handover.is_recreated(&topic.name) || current.is_some_and(|(_, pair)| topic.differs_from(pair.source_id))
         }

@@ -167,9 +167,9 @@ async fn find_targets(
                 let mut pairs = ledger.state.pairs.values();
                 let was_copied_before = pairs.any(|pair| pair.source == topic.name && pair.target == target.name);
 
-                // Only a copy that follows its source adds partitions, to keep up with a topic that has grown. `sequel`
+                // Only a copy that follows its source adds partitions, to keep up with a topic that has grown. `handover`
                 // is set if this job takes over from one that has seen the source change.
-                let may_grow = job.sequel.is_some() || (job.options.follows && was_copied_before);
+                let may_grow = job.handover.is_some() || (job.options.follows && was_copied_before);
                 check_existing_topic(topic, &target, may_grow, tell)?;
                 found.push(Some(target));
             }

@@ -64,7 +64,7 @@ pub struct Comparison<'a> {
     pub target: &'a Source,
     pub options: &'a Options,
     /// Translates the schema ids. It must be in dry-run mode, so that it registers nothing.
-    pub carrier: Option<&'a dyn SchemaTranslator>,
+    pub translator: Option<&'a dyn SchemaTranslator>,
     pub watcher: &'a dyn Watcher,
 }
 
@@ -259,7 +259,7 @@ impl<'a> Comparison<'a> {
 
     /// Returns the source's ids of the topic's schemas that the target lacks.
     fn missing_schema_ids(&self, index: usize, copy: &Topic) -> Vec<u32> {
-        let Some(translator) = self.carrier else {
+        let Some(translator) = self.translator else {
             return Vec::new();
         };
         let mut missing = translator.lacking(index);
@@ -288,7 +288,7 @@ impl<'a> Comparison<'a> {
         offsets.start = offsets.start.max(snapshot.starts.get(&name).copied().unwrap_or(0));
 
         // The source's records are filtered and changed as a copy would do it. The target's are read as they are.
-        let shaper = Shaper::of(self.options, partition.topic, self.carrier);
+        let shaper = Shaper::of(self.options, partition.topic, self.translator);
         let source_log = Log {
             source: self.source,
             topics: self.topics,

@@ -112,16 +112,16 @@ pub(crate) async fn of_cluster(
     let shapers = shapers_with_offsets(read_plan);
     let mut overlaps = find_overlaps(read_plan, &shapers, target, foreign);
     hazards.extend(stop_at_open_transactions(target, &mut overlaps).await?);
-    hazards.extend(repeats::check(&read_plan.order, &overlaps).await?);
+    hazards.extend(repeats::check(&read_plan.job, &overlaps).await?);
 
     // A topic whose configs cannot be described may be compacted. `--newer-keys keep` assumes that it is, and the other
     // modes only warn.
-    let keeps_newer_keys = read_plan.order.newer_keys == NewerKeys::Keep;
+    let keeps_newer_keys = read_plan.job.newer_keys == NewerKeys::Keep;
     if !keeps_newer_keys {
         let topics: BTreeSet<usize> = overlaps.iter().map(|overlap| overlap.partition.topic).collect();
         for topic in topics {
             if target.are_configs_hidden[topic] {
-                hazards.push(Hazard::UnknownPolicy(read_plan.order.options.names[topic].clone()));
+                hazards.push(Hazard::UnknownPolicy(read_plan.job.options.names[topic].clone()));
             }
         }
     }
@@ -130,7 +130,7 @@ pub(crate) async fn of_cluster(
         target.are_compacted[topic] || (keeps_newer_keys && target.are_configs_hidden[topic])
     });
 
-    let outdated = newer_keys::check(&read_plan.order, &overlaps, &mut hazards, tell).await?;
+    let outdated = newer_keys::check(&read_plan.job, &overlaps, &mut hazards, tell).await?;
     for (partition, offsets) in outdated {
         skip_records(&mut read_plan.to_read, partition, &offsets);
     }
@@ -240,7 +240,7 @@ fn shapers_with_offsets(read_plan: &ReadPlan) -> Vec<Shaper<'_>> {
 
 /// Finds what the target's retention and compaction would do to the copied records.
 async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<Vec<Hazard>> {
-    let name = |topic: usize| read_plan.order.options.names[topic].clone();
+    let name = |topic: usize| read_plan.job.options.names[topic].clone();
 
     let mut samples = read_plan.samples();
     samples.retain(|sample| target.retentions[sample.partition.topic].is_some());

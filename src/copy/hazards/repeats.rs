@@ -18,9 +18,9 @@ const PARTITIONS: usize = 3;
 /// Returns a hazard for each topic that would get duplicates. For a copy from the beginning, that is an error instead.
 pub(super) async fn check(job: &JobOptions, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
     let mut hazards = Vec::new();
-    // `--restart` copies records again on purpose. `sequel` is set if this job takes over from another job, and resumes
+    // `--restart` copies records again on purpose. `handover` is set if this job takes over from another job, and resumes
     // exactly where that one stopped.
-    if job.options.restarts || job.sequel.is_some() {
+    if job.options.restarts || job.handover.is_some() {
         return Ok(hazards);
     }
 

@@ -363,7 +363,7 @@ impl<'a> Shift<'a> {
             selection: &Selection::default(),
             times: Times::ALL,
             masks: &[],
-            carrier: None,
+            translator: None,
             present: HashMap::new(),
             limit: max_batch_bytes,
             goal: BATCH_BYTES,

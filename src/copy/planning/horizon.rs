@@ -26,7 +26,7 @@ struct Horizon {
 impl ReadPlan {
     /// Shortens each range to its horizon, and reports the due records that have to wait behind it.
     pub async fn stop_at_horizon(&mut self, tell: &dyn Fn(&str)) -> Result {
-        let Some(until) = self.order.moving_until() else {
+        let Some(until) = self.job.moving_until() else {
             return Ok(());
         };
         let horizons = self.find_horizons(until).await?;
@@ -66,7 +66,7 @@ impl ReadPlan {
 
     async fn find_horizons(&self, until: i64) -> Result<HashMap<SourcePartition, Horizon>> {
         // A lookup by timestamp saves reading the records that are certainly older than the end time.
-        let selection = &self.order.options.selection;
+        let selection = &self.job.options.selection;
         let starts = self.source.starts(&self.topics, Start::Time(until), selection).await?;
         let mut tails = self.to_read.ranges.clone();
         for tail in &mut tails {

@@ -130,21 +130,21 @@ impl Job {
         source: Source,
         inventory: Inventory,
         target: Destination,
-        order: JobOptions,
+        job: JobOptions,
         tell: &dyn Fn(&str),
     ) -> LocalBoxFuture<'_, Result<Self>> {
-        Self::plan_and_check(source, inventory, target, order, tell).boxed_local()
+        Self::plan_and_check(source, inventory, target, job, tell).boxed_local()
     }
 
     async fn plan_and_check(
         source: Source,
         inventory: Inventory,
         target: Destination,
-        order: JobOptions,
+        job: JobOptions,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
         let began_ms = kt_java::lang::now_ms();
-        let options = &order.options;
+        let options = &job.options;
 
         check_no_collisions(&source, &target, &inventory, &options.names).await?;
         if options.follows && source.admin().is_none() {
@@ -165,7 +165,7 @@ impl Job {
                 for damage in &target.damage {
                     to_read.gaps.push(Shortfall::DamagedTarget(damage.clone()));
                 }
-                for partition in &order.offline {
+                for partition in &job.offline {
                     to_read.gaps.push(Shortfall::Offline(partition.clone()));
                 }
                 Prepared::Backup(Box::new(target))
@@ -179,7 +179,7 @@ impl Job {
                     }
                 };
 
-                let mut target = cluster::Prepared::new(*cluster, &source, &inventory, &order, &state, tell).await?;
+                let mut target = cluster::Prepared::new(*cluster, &source, &inventory, &job, &state, tell).await?;
                 to_read.present = target.history.present()?;
                 limits = Some(target.limits.clone());
                 Prepared::Cluster(Box::new(target))
@@ -190,7 +190,7 @@ impl Job {
             source,
             topics: inventory.topics,
             facts,
-            order,
+            job,
             to_read,
             limits,
             began_ms,
@@ -261,7 +261,7 @@ impl Job {
     #[doc(hidden)]
     pub fn execute<'a>(
         self,
-        carrier: Option<&'a dyn SchemaTranslator>,
+        translator: Option<&'a dyn SchemaTranslator>,
         pattern: Option<Pattern>,
         watcher: &'a dyn Watcher,
         stop: LocalBoxFuture<'a, ()>,
@@ -276,7 +276,7 @@ impl Job {
             } = self;
             let topics = &read_plan.topics;
             let to_read = &read_plan.to_read;
-            let options = &read_plan.order.options;
+            let options = &read_plan.job.options;
 
             let sink = match target {
                 Prepared::Cluster(target) => Sink::Cluster(Box::new(target.start(topics, to_read).await?)),
@@ -292,7 +292,9 @@ impl Job {
             let scope = if options.follows { Some(scope) } else { None };
             let scan = read_plan.source.read(&to_read.ranges, topics, scope)?;
 
-            let summary = ReadLoop::new(&read_plan, sink, carrier, watcher).run(scan, stop).await;
+            let summary = ReadLoop::new(&read_plan, sink, translator, watcher)
+                .run(scan, stop)
+                .await;
 
             for note in Filter::unseen_fields(&options.selection.filters) {
                 watcher.tell(&note);

@@ -39,7 +39,7 @@ impl Job {
         self.read_plan.add_ranges(partitions, &resume_points).await?;
         self.read_plan.to_read.is_resumed = !resume_points.is_empty();
 
-        if self.read_plan.order.sequel.is_none() {
+        if self.read_plan.job.handover.is_none() {
             self.read_plan.report_earlier_runs(&resume_points, tell);
         }
         Ok(())
@@ -142,16 +142,19 @@ impl Job {
 
     fn check_topic(&self, partition: SourcePartition, earlier: &ResumePoint) -> Result {
         let topic = &self.read_plan.topics[partition.topic];
-        let order = &self.read_plan.order;
+        let job = &self.read_plan.job;
         let name = &topic.name;
 
-        let was_seen_recreated = order.sequel.as_ref().is_some_and(|sequel| sequel.is_recreated(name));
+        let was_seen_recreated = job
+            .handover
+            .as_ref()
+            .is_some_and(|handover| handover.is_recreated(name));
         if was_seen_recreated || topic.differs_from(earlier.topic_id) {
             let why = format!("topic {name} of the source was deleted and created again since the last run");
             return Err(self.cannot_resume(partition, &why));
         }
 
-        if earlier.account.ids == Some(Ids::Translated) && !order.translates {
+        if earlier.account.ids == Some(Ids::Translated) && !job.translates {
             return Err(refused(format!(
                 "the last run has translated the schema ids of topic {name}, and this one would mix in those of the \
                  source; name both registries, and omit --keep-schema-ids"
@@ -210,14 +213,14 @@ impl Job {
 impl ReadPlan {
     /// Returns the partitions that `--partition` selects, without those that are offline.
     fn selected_partitions(&self) -> Result<Vec<SourcePartition>> {
-        let selected = self.order.options.partition;
+        let selected = self.job.options.partition;
         for topic in &self.topics {
             topic.check_partition(selected)?;
         }
 
         Ok(SourcePartition::all(&self.topics)
             .filter(|partition| selected.is_none_or(|number| number == partition.number))
-            .filter(|partition| !self.order.offline.contains(&partition.named(&self.topics)))
+            .filter(|partition| !self.job.offline.contains(&partition.named(&self.topics)))
             .collect())
     }
 
@@ -230,11 +233,11 @@ impl ReadPlan {
 
         // The start option applies only to topics that are copied for the first time. A partition that is added to a
         // topic later is read from its beginning. So is everything new in a job that takes over from another job, which
-        // `sequel` indicates.
-        let start_option = if self.order.sequel.is_some() {
+        // `handover` indicates.
+        let start_option = if self.job.handover.is_some() {
             Start::First
         } else {
-            self.order.options.start
+            self.job.options.start
         };
         let new_topics: Vec<_> = self
             .topics
@@ -245,7 +248,7 @@ impl ReadPlan {
             .collect();
         let requested_starts = self
             .source
-            .starts(&new_topics, start_option, &self.order.options.selection)
+            .starts(&new_topics, start_option, &self.job.options.selection)
             .await?;
 
         for partition in partitions {
@@ -278,8 +281,8 @@ impl ReadPlan {
             // A relative start time stays what it was in the topic's first run, so that no records in between are
             // skipped.
             account.from_ms = match resumed_topic {
-                Some(earlier) if self.order.start_moves => earlier.from_ms,
-                _ => self.order.options.start.time(),
+                Some(earlier) if self.job.start_moves => earlier.from_ms,
+                _ => self.job.options.start.time(),
             };
             self.add_range(partition, start, account);
         }
@@ -291,7 +294,7 @@ impl ReadPlan {
         let log_start = partition.offsets(&self.topics).start;
 
         // A copy of selected records does not continue another copy.
-        let options = &self.order.options;
+        let options = &self.job.options;
         if options.until.is_some() || !options.selection.filters.is_empty() {
             return log_start;
         }
@@ -332,7 +335,7 @@ impl ReadPlan {
 
         // A copy from a backup inherits what that backup has lost.
         if let Kind::Backup(backup) = &self.source.0 {
-            let from = match self.order.options.start {
+            let from = match self.job.options.start {
                 Start::Offset(offset) => offset,
                 _ => 0,
             };
@@ -363,7 +366,7 @@ impl ReadPlan {
     /// Reports that the copy resumes, and repeats what earlier runs have lost.
     fn report_earlier_runs(&self, resume_points: &ResumePoints, tell: &dyn Fn(&str)) {
         if self.to_read.is_resumed {
-            let is_relative = self.order.start_moves || matches!(self.order.options.start, Start::Last(_));
+            let is_relative = self.job.start_moves || matches!(self.job.options.start, Start::Last(_));
             let more = if is_relative {
                 ", so that nothing in between is skipped"
             } else {

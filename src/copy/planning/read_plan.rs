@@ -19,7 +19,7 @@ pub(crate) struct ReadPlan {
     pub topics: Vec<Topic>,
     /// One entry for each topic.
     pub facts: Vec<TopicDetails>,
-    pub order: JobOptions,
+    pub job: JobOptions,
     pub to_read: OffsetsToRead,
     /// For each topic, the size of the largest batch that the target cluster accepts. `None` if the target is a backup.
     pub limits: Option<Vec<usize>>,
@@ -29,9 +29,9 @@ pub(crate) struct ReadPlan {
 
 impl ReadPlan {
     /// Creates a shaper for each topic.
-    pub fn shapers<'a>(&'a self, carrier: Option<&'a dyn SchemaTranslator>) -> Vec<Shaper<'a>> {
+    pub fn shapers<'a>(&'a self, translator: Option<&'a dyn SchemaTranslator>) -> Vec<Shaper<'a>> {
         let mut shapers: Vec<_> = (0..self.topics.len())
-            .map(|topic| Shaper::of(&self.order.options, topic, carrier))
+            .map(|topic| Shaper::of(&self.job.options, topic, translator))
             .collect();
 
         // Only a target cluster has limits, and it also assigns its own offsets.

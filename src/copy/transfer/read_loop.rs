@@ -123,7 +123,7 @@ impl<'a> ReadLoop<'a> {
     ) -> Self {
         // This job handles the recreated topics that exist again. The topics that are still missing are left for a
         // later job.
-        let mut handover = read_plan.order.sequel.clone().unwrap_or_default();
+        let mut handover = read_plan.job.handover.clone().unwrap_or_default();
         for topic in &read_plan.topics {
             handover.recreated.remove(&topic.name);
         }
@@ -167,8 +167,8 @@ impl<'a> ReadLoop<'a> {
         self.init_gauge();
 
         // A copy that follows its source needs the gauge even without metrics, to know up to which time it is complete.
-        let gauge = &read_plan.order.gauge;
-        let polls_end_offsets = read_plan.order.options.follows || gauge.is_shown();
+        let gauge = &read_plan.job.gauge;
+        let polls_end_offsets = read_plan.job.options.follows || gauge.is_shown();
         let mut ending = tokio::select! {
             biased;
             () = stop => Ending::Stopped,
@@ -201,18 +201,18 @@ impl<'a> ReadLoop<'a> {
 
     fn init_gauge(&self) {
         let ReadPlan {
-            topics, to_read, order, ..
+            topics, to_read, job, ..
         } = self.read_plan;
 
         let ranges = to_read
             .ranges
             .iter()
             .map(|range| (range.partition.named(topics), Some(range.offsets.clone())));
-        order.gauge.assign(ranges);
+        job.gauge.assign(ranges);
 
         // The minimum is `None` if any partition has never been complete.
         let complete_ms = self.accounts.values().map(|account| account.complete_ms).min();
-        order.gauge.complete(complete_ms.flatten());
+        job.gauge.complete(complete_ms.flatten());
     }
 
     /// Waits for the batches in flight, and sends no others.
@@ -240,7 +240,7 @@ impl<'a> ReadLoop<'a> {
     }
 
     async fn copy_records(&mut self, mut scan: Scan) -> Result<Ending> {
-        let options = &self.read_plan.order.options;
+        let options = &self.read_plan.job.options;
 
         // Pieces wait in `shaped` until the rate limit allows them, at `allowed_at`.
         let mut shaped = VecDeque::<(SourcePartition, Piece)>::new();
@@ -308,8 +308,8 @@ impl<'a> ReadLoop<'a> {
 
     /// Turns a load into pieces, and updates the account of its partition.
     fn shape(&mut self, from: SourcePartition, load: &FetchedBatches) -> Result<Vec<Piece>> {
-        let order = &self.read_plan.order;
-        let mut mask_hits = vec![false; order.options.masks.len()];
+        let job = &self.read_plan.job;
+        let mut mask_hits = vec![false; job.options.masks.len()];
         let pieces = self.shapers[from.topic].shape(load, &mut mask_hits)?;
 
         let mut account = self.accounts[&from].clone();
@@ -323,7 +323,7 @@ impl<'a> ReadLoop<'a> {
                 self.report(Shortfall::MixedSchemaIds(load.partition.clone()));
             }
             account.ids = Some(Ids::Translated);
-        } else if !order.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
+        } else if !job.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
             account.ids = Some(Ids::Kept);
         }
 
@@ -379,7 +379,7 @@ impl<'a> ReadLoop<'a> {
             }
             Change::Deleted(_) => {
                 self.handover.recreated.insert(details.topic.to_string());
-                self.read_plan.order.gauge.remove_topic(&details.topic);
+                self.read_plan.job.gauge.remove_topic(&details.topic);
                 return None;
             }
         }
@@ -412,8 +412,8 @@ impl<'a> ReadLoop<'a> {
     /// Records a shortfall for the summary. A copy that follows its source also shows it at once, because it may never
     /// end.
     fn report(&mut self, gap: Shortfall) {
-        self.read_plan.order.gauge.count_errors(1);
-        if self.read_plan.order.options.follows {
+        self.read_plan.job.gauge.count_errors(1);
+        if self.read_plan.job.options.follows {
             self.watcher.tell(&gap.to_string());
         }
         self.gaps.push(gap);
@@ -428,7 +428,7 @@ impl<'a> ReadLoop<'a> {
 
     /// Adds written pieces to the counts, the metrics and the progress display.
     fn count_written(&mut self, pieces: impl IntoIterator<Item = Written>) {
-        let gauge = &self.read_plan.order.gauge;
+        let gauge = &self.read_plan.job.gauge;
 
         for written in pieces {
             let added = Count {
@@ -457,33 +457,30 @@ impl<'a> ReadLoop<'a> {
 
     /// Takes a periodic checkpoint. A copy that follows its source also copies the offsets of groups.
     async fn checkpoint(&mut self) -> Result {
-        let order = &self.read_plan.order;
-        let reached_ms = if order.options.follows {
-            order.gauge.reached_ms()
+        let job = &self.read_plan.job;
+        let reached_ms = if job.options.follows {
+            job.gauge.reached_ms()
         } else {
             None
         };
 
         for range in &self.read_plan.to_read.ranges {
             // The gauge drops a deleted topic, which then keeps the last time at which it was complete.
-            if order
-                .gauge
-                .has_partition(&range.partition.named(&self.read_plan.topics))
-            {
+            if job.gauge.has_partition(&range.partition.named(&self.read_plan.topics)) {
                 self.mark_complete(range.partition, reached_ms)?;
             }
         }
 
         let may_prune = self.reread_configs().await;
         self.store(may_prune, false).await?;
-        order.gauge.complete(reached_ms);
+        job.gauge.complete(reached_ms);
 
-        if order.options.follows {
+        if job.options.follows {
             let problems = match self.move_groups().await {
                 Ok(problems) => problems,
                 Err(e) => vec![format!("cannot copy the groups: {e}")],
             };
-            order.gauge.count_errors(problems.len());
+            job.gauge.count_errors(problems.len());
             for problem in problems {
                 self.tell_once(problem);
             }
@@ -497,7 +494,7 @@ impl<'a> ReadLoop<'a> {
 
         // A partition that has reached its end has all that the source had when it was surveyed or backed up. With a
         // relative end time, it is complete only up to that time.
-        let until = read_plan.order.moving_until().unwrap_or(i64::MAX);
+        let until = read_plan.job.moving_until().unwrap_or(i64::MAX);
         for range in &read_plan.to_read.ranges {
             let as_of = match &read_plan.source.0 {
                 Kind::Cluster(_) => Some(read_plan.began_ms),
@@ -511,7 +508,7 @@ impl<'a> ReadLoop<'a> {
         // The progress is stored before the groups are read, so that an unreachable source cannot hold it up. It is
         // stored even if closing fails.
         let closed = self.sink.close();
-        let may_prune = !read_plan.order.options.follows;
+        let may_prune = !read_plan.job.options.follows;
         let stored = self.store(may_prune, true).await;
         closed.and(stored)?;
 
@@ -539,10 +536,10 @@ impl<'a> ReadLoop<'a> {
 
     /// Whether a partition that was skipped as offline can be read now.
     async fn has_new_leader(&self) -> bool {
-        let order = &self.read_plan.order;
+        let job = &self.read_plan.job;
         match self.read_plan.source.admin() {
-            Some(admin) if order.options.follows && !order.offline.is_empty() => {
-                survey::offline(&admin.with_timeout(PROBE_TIMEOUT), &order.offline).await != order.offline
+            Some(admin) if job.options.follows && !job.offline.is_empty() => {
+                survey::offline(&admin.with_timeout(PROBE_TIMEOUT), &job.offline).await != job.offline
             }
             _ => false,
         }
@@ -555,7 +552,7 @@ impl<'a> ReadLoop<'a> {
             return true;
         };
         let admin = match self.read_plan.source.admin() {
-            Some(admin) if self.read_plan.order.options.follows => admin.with_timeout(REFRESH_TIMEOUT),
+            Some(admin) if self.read_plan.job.options.follows => admin.with_timeout(REFRESH_TIMEOUT),
             _ => return true,
         };
         if self.configs_read_at.elapsed() < CONFIGS_INTERVAL_PER_TOPIC * self.topics.len() as u32 {
@@ -608,7 +605,7 @@ impl<'a> ReadLoop<'a> {
         }
 
         if let Some(admin) = self.read_plan.source.admin() {
-            let follows = self.read_plan.order.options.follows;
+            let follows = self.read_plan.job.options.follows;
             let timeout = if follows { REFRESH_TIMEOUT } else { admin.timeout() };
             let admin = &admin.with_timeout(timeout);
 

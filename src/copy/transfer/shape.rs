@@ -46,7 +46,7 @@ pub(crate) struct Shaper<'a> {
     pub times: Times,
     pub masks: &'a [Mask],
     /// Translates schema ids. The number is the topic's index in the inventory.
-    pub carrier: Option<(&'a dyn SchemaTranslator, usize)>,
+    pub translator: Option<(&'a dyn SchemaTranslator, usize)>,
     /// By partition, the offsets whose records the target has already.
     pub present: HashMap<i32, &'a Ranges>,
     /// The size of the largest batch that the target takes.
@@ -151,7 +151,7 @@ struct Rebuild<'a> {
 
 impl<'a> Shaper<'a> {
     /// Creates the shaper for one topic, with the settings for a backup: it keeps offsets, and has no size limit.
-    pub fn of(options: &'a Options, topic: usize, carrier: Option<&'a dyn SchemaTranslator>) -> Self {
+    pub fn of(options: &'a Options, topic: usize, translator: Option<&'a dyn SchemaTranslator>) -> Self {
         // Under a rate limit, records are joined only up to what may be sent in a tenth of a second.
         let bytes_per_100_ms = options.rate.and_then(|rate| usize::try_from(rate / 10).ok());
 
@@ -162,7 +162,7 @@ impl<'a> Shaper<'a> {
                 until: options.until,
             },
             masks: &options.masks,
-            carrier: carrier.map(|carrier| (carrier, topic)),
+            translator: translator.map(|translator| (translator, topic)),
             present: HashMap::new(),
             limit: usize::MAX,
             goal: bytes_per_100_ms.unwrap_or(BATCH_BYTES).min(BATCH_BYTES),
@@ -213,7 +213,7 @@ impl<'a> Shaper<'a> {
 
     /// Whether any rule depends on single records, so that batches have to be decompressed.
     pub fn looks_at_records(&self) -> bool {
-        self.carrier.is_some()
+        self.translator.is_some()
             || !self.present.is_empty()
             || !self.masks.is_empty()
             || !self.selection.filters.is_empty()
@@ -344,7 +344,7 @@ impl Rebuild<'_> {
         };
         let mut changed = None;
 
-        if let Some((translator, topic)) = self.shaper.carrier {
+        if let Some((translator, topic)) = self.shaper.translator {
             let new_id = translator
                 .new_id(topic, side, record)
                 .map_err(|why| self.error_at(record.offset, why))?;

@@ -23,7 +23,8 @@ use kt_formats::check::Truth;
 use self::observation::Watcher;
 use crate::findings::Ignored;
 pub use crate::findings::group::{Cause, Quota, Remedy};
-use crate::findings::group::{Evidence, Progress, diagnose, doubts, rough_duration};
+use crate::findings::group::{Evidence, Progress, diagnose, doubts};
+use crate::time::rough_duration;
 
 /// Twice the default `auto.commit.interval.ms`.
 pub const DEFAULT_OBSERVATION: Duration = Duration::from_secs(10);

@@ -20,6 +20,12 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     kt_formats::duration::parse(text).map_err(|e| e.to_string())
 }
 
+/// Like [`short_duration`], but in whole seconds from one second on. Milliseconds are noise in a measured age.
+#[doc(hidden)]
+pub fn rough_duration(ms: i64) -> String {
+    short_duration(if ms.unsigned_abs() < 1000 { ms } else { ms - ms % 1000 })
+}
+
 /// Formats milliseconds for tables, in the two largest units: `1d 2h`, `3m 4s`, `250ms`.
 pub fn short_duration(ms: i64) -> String {
     let sign = if ms < 0 { "-" } else { "" };

@@ -41,7 +41,7 @@ impl Registries {
         false
     }
 
-    pub fn carrier(
+    pub fn translator(
         &self,
         _: &Args,
         _: &Source,

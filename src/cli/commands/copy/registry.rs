@@ -117,7 +117,7 @@ impl Registries {
     }
 
     /// Registers the schemas that are known so far. Returns what takes care of the others, unless records keep their ids.
-    pub fn carrier(
+    pub fn translator(
         &self,
         args: &Args,
         source: &Source,

@@ -54,7 +54,7 @@ struct Row {
 struct Planned<'a> {
     job: Job,
     names: Vec<String>,
-    carrier: Option<Box<dyn SchemaTranslator + 'a>>,
+    translator: Option<Box<dyn SchemaTranslator + 'a>>,
 }
 
 impl From<kt_copy::Error> for CliError {
@@ -137,7 +137,7 @@ impl<'a> Run<'a> {
             for (row, offsets) in self.rows.values_mut().zip(offsets) {
                 (row.records, row.bytes) = (offsets, None);
             }
-            let dry_run = planned.job.dry_run(planned.carrier.as_deref(), &progress::tell);
+            let dry_run = planned.job.dry_run(planned.translator.as_deref(), &progress::tell);
             let gaps = ui.waiting("reading the records", dry_run).await?;
             self.print(ui)?;
             edits::fail_with(self.problems(&gaps), "dry run: the copy would be incomplete")?;
@@ -157,16 +157,16 @@ impl<'a> Run<'a> {
             gaps.retain(|gap| !matches!(gap, Shortfall::Offline(_)));
             gaps.extend(summary.gaps);
 
-            let sequel = match summary.ending {
+            let handover = match summary.ending {
                 Ending::Done | Ending::Stopped => break None,
                 Ending::Failed(e) => break Some(e.into()),
-                Ending::Changed(sequel) => sequel,
+                Ending::Changed(handover) => handover,
             };
             is_first = false;
             planned = tokio::select! {
                 biased;
                 _ = signal.requested() => break None,
-                next = self.plan(ui, state.clone(), Some(sequel)) => match next {
+                next = self.plan(ui, state.clone(), Some(handover)) => match next {
                     Ok(next) => next,
                     Err(e) => break Some(e),
                 },
@@ -197,10 +197,19 @@ impl<'a> Run<'a> {
 
         let source = self.from.source(&self.args.keys).await?;
         let names = self.choose_topics(&source, true).await?;
-        let order = self.order(&names, None)?;
+        let job_options = self.job_options(&names, None)?;
         let inventory = source.survey(&names, self.args.with(), &progress::tell).await?;
 
-        let gaps = kt_copy::restore_groups(&source, inventory, groups, target, &order, &state, &progress::tell).await?;
+        let gaps = kt_copy::restore_groups(
+            &source,
+            inventory,
+            groups,
+            target,
+            &job_options,
+            &state,
+            &progress::tell,
+        )
+        .await?;
         edits::fail_with(texts(&gaps), "not all offsets were set")?;
 
         if self.args.dry_run {
@@ -224,9 +233,9 @@ impl<'a> Run<'a> {
         Ok(names)
     }
 
-    fn order(&self, names: &[String], sequel: Option<Handover>) -> CliResult<JobOptions> {
+    fn job_options(&self, names: &[String], handover: Option<Handover>) -> CliResult<JobOptions> {
         let args = self.args;
-        let is_first = sequel.is_none();
+        let is_first = handover.is_none();
 
         let mut options = args.options(self.started)?;
         options.restarts &= is_first;
@@ -243,7 +252,7 @@ impl<'a> Run<'a> {
 
         Ok(JobOptions {
             options,
-            sequel,
+            handover,
             start_moves: args.last.is_some() || is_relative(args.from_time.as_deref(), self.started),
             until_moves: is_relative(args.until_time.as_deref(), self.started),
             translates: self.registries.translates(),
@@ -266,32 +275,32 @@ impl<'a> Run<'a> {
     }
 
     /// Chooses the topics, and checks both sides. A backup continues without the topics that it cannot take.
-    async fn prepare(&mut self, ui: &mut Ui, state: Option<PathBuf>, sequel: Option<Handover>) -> CliResult<Job> {
+    async fn prepare(&mut self, ui: &mut Ui, state: Option<PathBuf>, handover: Option<Handover>) -> CliResult<Job> {
         loop {
             let source = ui
                 .waiting("opening the source", self.from.source(&self.args.keys))
                 .await?;
-            let names = self.choose_topics(&source, sequel.is_none()).await?;
+            let names = self.choose_topics(&source, handover.is_none()).await?;
 
-            let mut order = self.order(&names, sequel.clone())?;
+            let mut job_options = self.job_options(&names, handover.clone())?;
             if self.to.is_backup() {
                 let limit = connect_deadline::given(&ui.common)?.unwrap_or(LEADER_LIMIT);
-                order.offline = ui
+                job_options.offline = ui
                     .waiting("asking the source", source.offline_partitions(&names, limit))
                     .await;
-                order
+                job_options
                     .offline
                     .retain(|offline| self.args.partition.is_none_or(|only| only == offline.partition));
             }
 
-            let survey = source.survey_without(&names, &order.offline, self.args.with(), &progress::tell);
+            let survey = source.survey_without(&names, &job_options.offline, self.args.with(), &progress::tell);
             let job = match ui.waiting("asking the source", survey).await {
                 Ok(mut inventory) => {
                     self.registries.read(&mut inventory.topics)?;
                     let target = self.destination(state.clone())?;
                     ui.waiting(
                         "checking",
-                        Job::prepare(source, inventory, target, order, &progress::tell),
+                        Job::prepare(source, inventory, target, job_options, &progress::tell),
                     )
                     .await
                 }
@@ -319,9 +328,14 @@ impl<'a> Run<'a> {
     }
 
     /// Prepares a job, shows what it changes and destroys, and registers the schemas.
-    async fn plan(&mut self, ui: &mut Ui, state: Option<PathBuf>, sequel: Option<Handover>) -> CliResult<Planned<'a>> {
-        let asks = sequel.is_none() && !self.args.dry_run && ui.can_ask() && !ui.has_yes();
-        let job = self.prepare(ui, state, sequel).await?;
+    async fn plan(
+        &mut self,
+        ui: &mut Ui,
+        state: Option<PathBuf>,
+        handover: Option<Handover>,
+    ) -> CliResult<Planned<'a>> {
+        let asks = handover.is_none() && !self.args.dry_run && ui.can_ask() && !ui.has_yes();
+        let job = self.prepare(ui, state, handover).await?;
 
         ui.announce(|ui| job.edits().iter().try_for_each(|edit| ui.print_err(&edits::line(edit))))?;
         if !edits::review(job.hazards(), asks) {
@@ -330,9 +344,9 @@ impl<'a> Run<'a> {
 
         let names: Vec<String> = job.topics().iter().map(|topic| topic.name.clone()).collect();
         let targets = self.args.topics.rename(&names, false)?;
-        let carrier = self
+        let translator = self
             .registries
-            .carrier(self.args, job.source(), job.topics(), &targets)?;
+            .translator(self.args, job.source(), job.topics(), &targets)?;
 
         for (name, target) in names.iter().zip(targets) {
             self.rows.entry(name.clone()).or_insert(Row {
@@ -341,7 +355,7 @@ impl<'a> Run<'a> {
                 bytes: Some(0),
             });
         }
-        Ok(Planned { job, names, carrier })
+        Ok(Planned { job, names, translator })
     }
 
     /// Within one cluster, the copies may match `--include` as well, and would be copied again and again.
@@ -362,13 +376,13 @@ impl<'a> Run<'a> {
         bar: &Progress,
         mut signal: ShutdownSignal,
     ) -> CliResult<Summary> {
-        let Planned { job, names, carrier } = planned;
+        let Planned { job, names, translator } = planned;
         let pattern = match self.args.follow && self.args.topics.may_grow(&names) {
             true => Some(self.pattern().await?),
             false => None,
         };
         let stop = Box::pin(async move { drop(signal.requested().await) });
-        let summary = job.execute(carrier.as_deref(), pattern, bar, stop).await?;
+        let summary = job.execute(translator.as_deref(), pattern, bar, stop).await?;
         for (name, count) in names.iter().zip(&summary.counts) {
             if let Some(row) = self.rows.get_mut(name) {
                 row.records += count.records;

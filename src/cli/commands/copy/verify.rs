@@ -57,7 +57,7 @@ pub(super) async fn run(
         .await?
         .topics;
     registries.read(&mut topics)?;
-    let carrier = registries.carrier(args, &source, &topics, &options.names)?;
+    let translator = registries.translator(args, &source, &topics, &options.names)?;
     let total = topics
         .iter()
         .flat_map(|topic| &topic.partitions)
@@ -68,7 +68,7 @@ pub(super) async fn run(
         topics: &topics,
         target: &target,
         options: &options,
-        carrier: carrier.as_deref(),
+        translator: translator.as_deref(),
         watcher: &bar,
     };
     let verdicts = comparison.run_with_groups(with, args.group.clone()).await?;
@@ -91,7 +91,7 @@ pub(super) async fn run(
         ("configs", with.configs),
         ("ACLs", with.acls),
         ("groups", with.groups),
-        ("schemas", carrier.is_some()),
+        ("schemas", translator.is_some()),
     ];
     let names_of = |wanted: bool| -> Vec<&str> {
         parts

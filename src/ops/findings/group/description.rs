@@ -6,7 +6,8 @@ use kt_client::wording::brief;
 use kt_formats::TopicPartition;
 use kt_formats::topic_name::GROUP_METADATA;
 
-use super::{Cause, acls, rough_duration};
+use super::{Cause, acls};
+use crate::time::rough_duration;
 use crate::words::{count, size};
 
 impl fmt::Display for Cause {

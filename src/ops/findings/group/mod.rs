@@ -174,8 +174,3 @@ fn merge_unassigned_topics(evidence: &Evidence<'_>, causes: &mut Vec<Cause>) {
         causes.push(Cause::UnassignedTopics { names });
     }
 }
-
-/// Formats a duration without its milliseconds, unless it is shorter than a second.
-pub(crate) fn rough_duration(ms: i64) -> String {
-    crate::time::short_duration(if ms < 1000 { ms } else { ms - ms % 1000 })
-}

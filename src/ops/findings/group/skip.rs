@@ -3,7 +3,8 @@
 
 use super::progress::LONGEST_INTERVAL_MS;
 use super::undecided::max_poll_interval_ms;
-use super::{Evidence, Progress, rough_duration};
+use super::{Evidence, Progress};
+use crate::time::rough_duration;
 
 /// Why it is too early to suggest a skip: a healthy consumer could still look the same.
 #[derive(Debug, thiserror::Error)]
