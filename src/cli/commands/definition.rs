@@ -6,7 +6,7 @@
 use clap::ArgMatches;
 use clap::{Args, FromArgMatches};
 
-use crate::args::tool::Purpose;
+use crate::args::tool::{Purpose, Running};
 use crate::cluster::{ServerArgs, Session};
 use crate::process::runtime;
 use crate::process::shutdown::interruptible;
@@ -227,7 +227,7 @@ fn run_verb<V: Verb>(ui: &mut Ui, session: &Session, matches: &ArgMatches) -> Cl
     args.discard_old_results()?;
     let request = args.request(ui)?;
 
-    run_to_end(Box::pin(V::run(ui, &session.with_options(servers), request)))
+    run_to_end(V::run(ui, &session.with_options(servers), request))
 }
 
 fn run_standalone<S: Standalone>(ui: &mut Ui, session: &Session, matches: &ArgMatches) -> CliResult {
@@ -241,6 +241,11 @@ fn run_standalone<S: Standalone>(ui: &mut Ui, session: &Session, matches: &ArgMa
 
 /// Runs a command on this thread, until it ends or Ctrl-C ends it.
 pub(crate) fn run_to_end(command: impl Future<Output = CliResult>) -> CliResult {
+    run_erased(Box::pin(command))
+}
+
+/// Not generic, so that the runtime and the signal handling are compiled once, and not once for each command.
+fn run_erased(command: Running<'_>) -> CliResult {
     runtime::block_on(interruptible(command))?
 }
 

@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::io;
+use std::pin::Pin;
 use std::rc::Rc;
 
 use tokio::runtime::{Builder, Runtime};
@@ -15,10 +16,17 @@ thread_local! {
 /// # Errors
 /// The system has no resources left.
 pub fn block_on<T>(future: impl Future<Output = T>) -> io::Result<T> {
-    match SHARED.with_borrow(Clone::clone) {
-        Some(runtime) => Ok(runtime.block_on(future)),
-        None => Ok(Builder::new_current_thread().enable_all().build()?.block_on(future)),
-    }
+    let runtime = match SHARED.with_borrow(Clone::clone) {
+        Some(shared) => shared,
+        None => Rc::new(Builder::new_current_thread().enable_all().build()?),
+    };
+
+    Ok(runtime.block_on(erased(future)))
+}
+
+/// Tokio's `block_on` is large, and is compiled once for each type of future. This leaves one type for each output.
+fn erased<'a, T>(future: impl Future<Output = T> + 'a) -> Pin<Box<dyn Future<Output = T> + 'a>> {
+    Box::pin(future)
 }
 
 /// Lets all calls of [`block_on`] in `work` use one runtime, so that connections outlast them.
@@ -41,5 +49,5 @@ pub fn block_on_all<T>(future: impl Future<Output = T>) -> io::Result<T> {
     // Only what a thread uses of it takes memory.
     #[cfg(feature = "sql")]
     builder.thread_stack_size(kt_sql::STACK_BYTES);
-    Ok(builder.enable_all().build()?.block_on(future))
+    Ok(builder.enable_all().build()?.block_on(erased(future)))
 }
