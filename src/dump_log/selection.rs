@@ -1,6 +1,7 @@
 //! Selects records by offset, time and filters.
 
 use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use kt_formats::record::legacy::LegacyRecord;
 use kt_formats::record::{BatchHeader, Header, Record};
@@ -20,6 +21,8 @@ pub struct Selection {
     pub filters: Vec<Filter>,
     /// What reads keys and values before they are filtered and shown.
     pub schemas: Option<Box<dyn records::Decoder>>,
+    /// Set once a record or an index entry has been selected.
+    pub has_match: AtomicBool,
 }
 
 impl Selection {
@@ -62,10 +65,26 @@ impl Selection {
         decoder: Decoder,
         record: impl FnOnce() -> Received<'a>,
     ) -> Result<bool> {
-        match self.is_everything() || self.in_bounds(offset, timestamp) {
-            true if !self.filters.is_empty() => self.matches(&record(), decoder).map_err(Error::Failed),
-            is_included => Ok(is_included),
+        if self.is_everything() {
+            return Ok(true);
         }
+
+        let is_included = self.in_bounds(offset, timestamp)
+            && (self.filters.is_empty() || self.matches(&record(), decoder).map_err(Error::Failed)?);
+        Ok(self.note_match(is_included))
+    }
+
+    /// Returns its argument.
+    fn note_match(&self, is_match: bool) -> bool {
+        if is_match {
+            self.has_match.store(true, Ordering::Relaxed);
+        }
+        is_match
+    }
+
+    /// Whether conditions were given, and nothing has met them.
+    pub fn has_found_nothing(&self) -> bool {
+        !self.is_everything() && !self.has_match.load(Ordering::Relaxed)
     }
 
     /// A record that cannot be decoded matches, so that printing it reports the error.
@@ -120,7 +139,7 @@ impl Selection {
 
     /// Whether to show an index entry. Filters do not apply: an entry has no key, value or headers.
     pub(super) fn includes_index_entry(&self, offset: i64, timestamp: Option<i64>) -> bool {
-        self.in_bounds(offset, timestamp.unwrap_or(self.times.start))
+        self.note_match(self.in_bounds(offset, timestamp.unwrap_or(self.times.start)))
     }
 
     fn in_bounds(&self, offset: i64, timestamp: i64) -> bool {

@@ -6,6 +6,7 @@ use chrono::{DateTime, FixedOffset, NaiveDate, SecondsFormat, TimeZone, Utc};
 use crate::{CliError, CliResult, Dialect, Invocation, Ui};
 
 pub use kt_java::duration::java_duration_ms;
+use kt_ops::time::rough_duration;
 pub use kt_ops::time::{parse_duration, parse_time, record_timestamp, short_duration};
 
 /// Reads the time in an option that Kafka's script has too. Returns `None` for a script, because each reads it in its
@@ -77,8 +78,8 @@ pub fn describe_time(ms: i64, now_ms: i64) -> String {
     let time = time.unwrap_or_else(|| format!("{ms} ms after 1970"));
     match now_ms.saturating_sub(ms) {
         -999..=999 => format!("{time} (now)"),
-        age @ 0.. => format!("{time} ({} ago)", short_duration(age)),
-        age => format!("{time} ({} in the future)", short_duration(age.saturating_neg())),
+        age @ 0.. => format!("{time} ({} ago)", rough_duration(age)),
+        age => format!("{time} ({} in the future)", rough_duration(age.saturating_neg())),
     }
 }
 

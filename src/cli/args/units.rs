@@ -42,14 +42,26 @@ pub(crate) fn expand(key: &str, value: &str) -> String {
     number.map_or_else(|| value.to_owned(), |number| number.to_string())
 }
 
-/// The value for a table: `604800000 (7d)`.
+/// The value for a person: `7d` or `1GiB`, which `kt` also accepts. A value that no unit expresses exactly keeps its
+/// number: `1048588 (1.0 MiB)`.
 pub(crate) fn annotate(key: &str, value: &str) -> String {
-    // Kafka's largest values mean that there is no limit.
-    match value.trim_end_matches(".0").parse() {
-        Ok(i64::MAX) => value.to_owned(),
-        Ok(ms @ 1000..) if is_duration(key) => format!("{value} ({})", short_duration(ms)),
-        Ok(bytes @ 1024..) if is_size(key) => format!("{value} ({})", kt_ops::words::size(bytes)),
-        _ => value.to_owned(),
+    let Ok(number) = value.trim_end_matches(".0").parse::<i64>() else {
+        return value.to_owned();
+    };
+
+    let with_unit = match number {
+        -1 if key.starts_with("retention.") || key.starts_with("log.retention.") => "unlimited".to_owned(),
+        i64::MAX => "unlimited".to_owned(),
+        1000.. if is_duration(key) => short_duration(number),
+        1024.. if is_size(key) => kt_ops::words::size(number),
+        _ => return value.to_owned(),
+    };
+
+    let as_typed = with_unit.replace(".0 ", "").replace(' ', "");
+    if expand(key, &as_typed) == number.to_string() {
+        as_typed
+    } else {
+        format!("{value} ({with_unit})")
     }
 }
 

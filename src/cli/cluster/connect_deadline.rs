@@ -1,7 +1,6 @@
 //! How long `kt TOOL` waits for a cluster that does not answer. A thread runs the [`Watch`] of each cluster, because
 //! the command may be blocked inside a client.
 
-use std::io::Write;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +14,7 @@ use crate::args::opts::{self, Parsed};
 use crate::args::time::parse_duration;
 use crate::process::ending::{self, End};
 use crate::process::runtime;
-use crate::ui::{progress, terminal};
+use crate::ui::{labels, progress};
 use crate::{CliError, CliResult};
 
 /// How long to wait without `--wait`.
@@ -70,7 +69,9 @@ pub(crate) fn start(observer: &Observer, limit: Duration, after: AfterGivingUp) 
         });
         if let Ok(Some(GaveUp(lines))) = end {
             progress::hide();
-            print_lines(&lines);
+            if !lines.is_empty() {
+                labels::tell_error(&lines.join("\n"));
+            }
 
             match after {
                 AfterGivingUp::Exit => ending::end(End::Code(1)),
@@ -92,9 +93,7 @@ pub fn watch(limit: Duration) {
 }
 
 fn print_lines(lines: &[String]) {
-    if lines.is_empty() {
-        return;
+    if !lines.is_empty() {
+        progress::tell(&lines.join("\n"));
     }
-    // There is no better place to report that stderr is closed.
-    let _ = progress::suspend(|| terminal::stderr().write_all((lines.join("\n") + "\n").as_bytes()));
 }

@@ -197,6 +197,7 @@ impl Verb for Args {
 
         let now = Utc::now();
         let selection = Selection {
+            has_match: false.into(),
             offsets: bounds(self.from_offset, self.to_offset),
             times: bounds(
                 time_ms(self.from_time.as_deref(), now)?,

@@ -287,13 +287,13 @@ const NEW_OFFSETS: &str = "New offsets (choose one)";
 #[derive(Debug, Args)]
 #[group(multiple = false)]
 struct ScenarioArgs {
-    /// The first record of each partition.
+    /// The beginning of each partition: its oldest record.
     #[arg(long, help_heading = NEW_OFFSETS)]
     to_earliest: bool,
-    /// The end of each partition.
+    /// The end of each partition, after its newest record.
     #[arg(long, help_heading = NEW_OFFSETS)]
     to_latest: bool,
-    /// A time, such as 2026-11-21T09:00:00Z or '1h ago'.
+    /// A time or timestamp, such as 2026-11-21T09:00:00Z or '1h ago'.
     #[arg(long, value_name = "TIME", value_parser = check_time, help_heading = NEW_OFFSETS)]
     to_datetime: Option<String>,
     /// This long ago, such as 10m or PT2H.
@@ -302,7 +302,7 @@ struct ScenarioArgs {
     /// This offset.
     #[arg(long, value_name = "OFFSET", allow_negative_numbers = true, help_heading = NEW_OFFSETS)]
     to_offset: Option<i64>,
-    /// Forward by this many records, or back if it is negative.
+    /// Skip this many records, or rewind if it is negative.
     #[arg(long, value_name = "N", allow_negative_numbers = true, help_heading = NEW_OFFSETS)]
     shift_by: Option<i64>,
     /// The committed offsets.

@@ -1,72 +1,45 @@
-//! `kt COMMAND --help`, in one layout for all commands.
+//! `kt COMMAND -h` and `kt COMMAND --help`, in one layout for all commands.
+//!
+//! Both have the usage, the verbs or options, the names of the global options, and examples. `--help` is complete. `-h`
+//! fits about one screen: it has one sentence for each option, and only the first options and examples.
 
+use clap::builder::StyledStr;
 use clap::{Arg, Command};
+use indexmap::IndexSet;
 
-use super::compat::{Canonical, released};
+use super::compat::Canonical;
 use super::registry::{self, Target};
-use super::{option_tables, tree};
-use crate::args::opts::BOOTSTRAP_SERVER;
+use super::{search, tree};
+use crate::commands::definition::Example;
+use crate::ui::layout;
 use crate::{CliError, CliResult, Tool, Ui};
 
 const WIDTH: usize = 120;
 
-/// False if a script prints its own help. In a pipe, that is Kafka's table of options, which programs may parse.
-pub(super) fn covers(ui: &Ui, line: &Canonical) -> bool {
-    match line.target {
-        Target::Script(tool) if registry::passes_arguments_on(tool.names[0]) => false,
-        // These take raw arguments, which only their own usage describes.
-        Target::Script(tool) if tool.opts.is_empty() && tool.commands.is_empty() => false,
-        Target::Script(tool) => ui.out_is_terminal() || tool.script.is_empty(),
-        Target::Command(_) | Target::Noun(_) => true,
-    }
+/// The short help drops its last options until it has at most this many lines.
+const SHORT_LINES: usize = 46;
+const SHORT_WIDTH: usize = 80;
+/// The columns of an option's row that are neither its long name nor its description.
+const INDENT_AND_GAP: usize = "  -t, ".len() + 2;
+
+/// False for the scripts that take raw arguments, which only their own usage describes.
+pub(super) fn covers(line: &Canonical) -> bool {
+    let Target::Script(tool) = line.target else {
+        return true;
+    };
+
+    let has_table = !tool.opts.is_empty() || !tool.commands.is_empty();
+    has_table && !registry::passes_arguments_on(tool.names[0])
 }
 
 pub(super) fn print(ui: &mut Ui, line: &Canonical) -> CliResult {
-    let mut name = line.target.name().to_owned();
-    let mut command = tree::find(&name).ok_or_else(|| CliError::failed(format!("there is no help for {name}")))?;
-
-    let is_released_in_pipe = !ui.out_is_terminal() && released::has_entry(&name);
-    if is_released_in_pipe {
-        command = tree::with_options_of_release(command, &name);
-    }
-
-    // Building passes the shared options down to the subcommands.
-    command = command.disable_help_subcommand(true).bin_name(format!("kt {name}"));
-    command.build();
-    if let Some(below) = line.arguments.first().and_then(|verb| command.find_subcommand(verb)) {
-        name = format!("{name} {}", below.get_name());
-        command = below.clone();
-    }
-
-    let script = if is_released_in_pipe && !matches!(line.target, Target::Script(_)) {
-        registry::script(&name)
+    let page = Page::of(line)?;
+    let help = if line.wants_short_help {
+        page.short()
     } else {
-        None
+        page.full()
     };
 
-    let mut sections: Vec<_> = command.get_after_help().map(ToString::to_string).into_iter().collect();
-    match line.target {
-        Target::Script(tool) => command = as_script(command, &name, tool),
-        Target::Noun(_) => command = command.override_usage(format!("kt {name} COMMAND [OPTIONS]")),
-        Target::Command(verb) if !verb.is_standalone && !is_released_in_pipe => {
-            sections.push(global_options(&command));
-            command = command.mut_args(hide_if_global);
-        }
-        Target::Command(_) => {}
-    }
-
-    // Programs may parse the piped help of a released command, so its options keep their released layout there.
-    if let Some(tool) = script {
-        sections.push(option_tables::in_kafkas_layout(tool, &command)?);
-        command = command.mut_args(hide_if_option);
-    } else if !ui.out_is_terminal() && !matches!(line.target, Target::Script(_)) {
-        command = option_tables::in_one_section(command, is_released_in_pipe);
-    }
-
-    sections.push(examples(&name));
-    sections.retain(|section| !section.is_empty());
-
-    let help = compact(command).after_help(sections.join("\n\n")).render_help();
     let text = if ui.out_has_colour() {
         help.ansi().to_string()
     } else {
@@ -79,31 +52,167 @@ pub(super) fn print(ui: &mut Ui, line: &Canonical) -> CliResult {
     ui.paged(|ui| Ok(ui.write_styled(&text)?))
 }
 
-/// Shows the long texts in clap's compact layout, for both `-h` and `--help`.
-fn compact(mut command: Command) -> Command {
-    if let Some(text) = command.get_long_about().cloned() {
-        command = command.about(text).long_about(None);
-    }
-
-    command.max_term_width(WIDTH).mut_args(with_long_help)
+/// The help of one command.
+struct Page {
+    /// The words after `kt`.
+    name: String,
+    /// Its global options are hidden.
+    command: Command,
+    /// The section that names the global options. `kt --help` explains them.
+    global_options: String,
 }
 
-fn with_long_help(arg: Arg) -> Arg {
-    match full_help(&arg) {
-        Some(text) => arg.help(text).long_help(None),
-        None => arg,
+impl Page {
+    fn of(line: &Canonical) -> CliResult<Self> {
+        let mut name = line.target.name().to_owned();
+        let found = tree::find(&name).ok_or_else(|| CliError::failed(format!("there is no help for {name}")))?;
+
+        // Building passes the shared options down to the subcommands.
+        let mut command = found.disable_help_subcommand(true).bin_name(format!("kt {name}"));
+        command.build();
+        if let Some(below) = line.arguments.first().and_then(|verb| command.find_subcommand(verb)) {
+            name = format!("{name} {}", below.get_name());
+            command = below.clone();
+        }
+
+        command = match line.target {
+            Target::Script(tool) => as_script(command, &name, tool),
+            Target::Noun(_) => command.override_usage(format!("kt {name} COMMAND [OPTIONS]")),
+            Target::Command(_) => command,
+        };
+
+        Ok(Self {
+            name,
+            global_options: global_options(&command),
+            command: command.max_term_width(WIDTH).mut_args(hide_if_global),
+        })
+    }
+
+    /// Shows the long texts, but in clap's compact layout.
+    fn full(&self) -> StyledStr {
+        let mut command = self.command.clone().mut_args(with_full_help);
+        if let Some(text) = command.get_long_about().cloned() {
+            command = command.about(text).long_about(None);
+        }
+
+        let sections = [
+            command.get_after_help().map(ToString::to_string),
+            Some(self.global_options.clone()),
+            examples(&registry::examples(&self.name)),
+            self.kafkas_spelling(),
+            search::page_of(&self.name).map(|page| format!("Manual: kt help {page}")),
+        ];
+        render(command, sections)
+    }
+
+    fn short(&self) -> StyledStr {
+        let mut command = self.command.clone().long_about(None);
+        let mut shown = visible_options(&command);
+
+        // clap would put each description on a line of its own if one of them is long, so they are wrapped here.
+        let widest = shown.iter().map(|option| option.to_string().len()).max();
+        let room = SHORT_WIDTH.saturating_sub(widest.unwrap_or(0) + INDENT_AND_GAP);
+        command = command.term_width(0).mut_args(|arg| with_first_sentence(arg, room));
+
+        loop {
+            let sections = [
+                Some(self.global_options.clone()),
+                examples(&self.first_examples()),
+                Some(format!("'kt {} --help' has more.", self.name)),
+            ];
+
+            let help = render(command.clone(), sections);
+            match shown.pop() {
+                Some(last) if help.to_string().lines().count() > SHORT_LINES => {
+                    command = command.mut_args(|arg| {
+                        if *arg.get_id() == *last.get_id() {
+                            arg.hide(true)
+                        } else {
+                            arg
+                        }
+                    });
+                }
+                _ => return help,
+            }
+        }
+    }
+
+    /// One example of each verb, or the first two of a command without verbs.
+    fn first_examples(&self) -> Vec<Example> {
+        if !self.command.has_subcommands() {
+            return registry::examples(&self.name).into_iter().take(2).collect();
+        }
+
+        let first_of = |verb: &Command| {
+            let examples = registry::examples(&format!("{} {}", self.name, verb.get_name()));
+            examples.first().copied()
+        };
+        self.command.get_subcommands().filter_map(first_of).take(6).collect()
+    }
+
+    /// Says that the command also takes the command line of Kafka's script, if there is one.
+    fn kafkas_spelling(&self) -> Option<String> {
+        let noun = self.name.split(' ').next()?;
+        let first_verb = || registry::script(&format!("{} {}", self.name, registry::verbs_of(&self.name).next()?));
+        let tool = registry::script(&self.name)
+            .or_else(|| registry::script(noun))
+            .or_else(first_verb)?;
+
+        let action = tool.verbs.first().map(|verb| format!(", such as --{}", verb.name));
+        let name = tool.names[0];
+        let script = Some(tool.script).filter(|script| !script.is_empty())?;
+
+        Some(format!(
+            "Kafka's spelling works, too: 'kt {name}' takes the options of {script}.sh{}.",
+            action.unwrap_or_default()
+        ))
     }
 }
 
-/// clap drops the last full stop of a doc comment, which looks like a mistake after several sentences.
-pub(super) fn full_help(arg: &Arg) -> Option<String> {
-    let mut text = arg.get_long_help().or(arg.get_help())?.to_string();
+fn render(command: Command, sections: impl IntoIterator<Item = Option<String>>) -> StyledStr {
+    let sections: Vec<_> = sections.into_iter().flatten().collect();
 
-    // After an example or a list of values, a full stop would look like a part of it.
+    command.after_help(sections.join("\n\n")).render_help()
+}
+
+/// The visible options in the order of the help: section by section, with clap's own "Options" first.
+fn visible_options(command: &Command) -> Vec<Arg> {
+    let visible = command
+        .get_arguments()
+        .filter(|arg| !arg.is_hide_set() && !arg.is_positional());
+    let mut options: Vec<_> = visible.cloned().collect();
+
+    let mut headings = IndexSet::from([None]);
+    headings.extend(command.get_arguments().map(Arg::get_help_heading));
+
+    options.sort_by_key(|option| {
+        (
+            headings.get_index_of(&option.get_help_heading()),
+            option.get_display_order(),
+        )
+    });
+    options
+}
+
+fn with_full_help(arg: Arg) -> Arg {
+    let Some(mut text) = arg.get_long_help().or(arg.get_help()).map(ToString::to_string) else {
+        return arg;
+    };
+
+    // clap drops the last full stop of a doc comment, which looks like a mistake after several sentences. After an
+    // example or a list of values, though, a full stop would look like a part of it.
     if text.contains(". ") && text.ends_with(|last: char| last.is_ascii_lowercase()) && !text.contains(": ") {
         text.push('.');
     }
-    Some(text)
+    arg.help(text).long_help(None)
+}
+
+fn with_first_sentence(arg: Arg, width: usize) -> Arg {
+    let text = arg.get_help().map(ToString::to_string).unwrap_or_default();
+    let sentence = text.split(". ").next().unwrap_or_default().trim_end_matches('.');
+
+    let lines = layout::wrap(sentence, width, width);
+    arg.help(lines.join("\n")).long_help(None)
 }
 
 pub(super) fn is_global(arg: &Arg) -> bool {
@@ -114,21 +223,31 @@ fn hide_if_global(arg: Arg) -> Arg {
     if is_global(&arg) { arg.hide(true) } else { arg }
 }
 
-fn hide_if_option(arg: Arg) -> Arg {
-    if arg.is_positional() { arg } else { arg.hide(true) }
+/// `-b` for `--bootstrap-server`, and `--context` for an option without a letter.
+pub(super) fn shortest_spelling(option: &Arg) -> String {
+    match option.get_short() {
+        Some(letter) => format!("-{letter}"),
+        None => format!("--{}", option.get_long().unwrap_or_default()),
+    }
 }
 
-/// Their names alone, so that the command's own options fit on one screen.
+/// Names the global options of a command, or those of its verbs.
 fn global_options(command: &Command) -> String {
-    let mut text = format!("{}: (see 'kt --help')", tree::HEADING);
-
-    if command
+    let of_verbs = command.get_subcommands().flat_map(Command::get_arguments);
+    let mut options: Vec<_> = command
         .get_arguments()
-        .any(|arg| arg.get_long() == Some(BOOTSTRAP_SERVER.name))
-    {
-        text += "\n  -b/--bootstrap-server, --context, --command-config, -X, -y/--yes, --wait, --via, --map, -v,";
-    }
-    text + "\n  -o/--output, --json, --jq, --no-pager"
+        .chain(of_verbs)
+        .filter(|arg| is_global(arg))
+        .collect();
+    options.sort_by_key(|option| option.get_display_order());
+
+    let spellings: IndexSet<_> = options.into_iter().map(shortest_spelling).collect();
+    let lines: Vec<_> = Vec::from_iter(spellings)
+        .chunks(7)
+        .map(|chunk| chunk.join(", "))
+        .collect();
+
+    format!("{}: (see 'kt --help')\n  {}", tree::HEADING, lines.join(",\n  "))
 }
 
 fn as_script(command: Command, name: &str, tool: &Tool) -> Command {
@@ -155,14 +274,11 @@ fn reveal_deprecated(arg: Arg) -> Arg {
     arg.hide(false).help(help)
 }
 
-fn examples(name: &str) -> String {
-    let mut text = String::new();
+fn examples(examples: &[Example]) -> Option<String> {
+    let mut text = "Examples:".to_owned();
 
-    for (line, what) in registry::examples(name) {
-        if text.is_empty() {
-            text += "Examples:";
-        }
+    for (line, what) in examples {
         text += &format!("\n  {what}:\n    $ {line}");
     }
-    text
+    (!examples.is_empty()).then_some(text)
 }

@@ -2,9 +2,9 @@
 
 use clap::ArgMatches;
 
-use super::compat::{self, Canonical, Meaning, Notes, guesses};
-use super::registry::Target;
-use super::{help, overview, parser, script, search, tree};
+use super::compat::{self, Canonical, Meaning, Mistake, Notes, Refusal, guesses};
+use super::registry::{self, Target};
+use super::{help, overview, parser, related, script, search, tree};
 use crate::args::opts;
 use crate::args::tool::{KAFKA_VERSION, Tool};
 use crate::cluster::Session;
@@ -29,20 +29,28 @@ impl From<CliResult> for End {
 /// Runs the command that the words after `kt` name, and prints its error.
 pub(crate) fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     let End { target, result } = run_silently(ui, words);
+    let result = ui.session().end_dry_run(ui, result);
 
-    let end = match ui.session().end_dry_run(ui, result) {
-        Err(CliError::Usage { .. }) if guesses::is_foreign(words) => {
-            conclude(ui, None, Err(CliError::usage("kt has another name for this command")))
-        }
-        end => conclude(ui, target, end),
+    let is_usage_error = matches!(result, Err(CliError::Usage { .. }));
+    let guess = match &result {
+        Err(e) if ui.exit_code(e) == 1 => guesses::suggest(words, is_usage_error),
+        _ => None,
     };
 
-    if let Err(e) = &end
-        && ui.exit_code(e) == 1
-        && let Some(line) = guesses::suggest(words, matches!(e, CliError::Usage { .. }))
-    {
+    // A whole command line says more than the hints about a single word.
+    if is_usage_error && guess.is_some() {
+        ui.take_hints();
+    }
+
+    let end = if is_usage_error && guesses::is_foreign(words) {
+        conclude(ui, None, Err(CliError::usage("kt has another name for this command")))
+    } else {
+        conclude(ui, target, result)
+    };
+
+    if let Some(line) = guess {
         // The command's error decides the exit code.
-        let _ = ui.print_err(&format!("Did you mean: {line}"));
+        let _ = ui.print_hint(&format!("Did you mean: {line}"));
     }
     end
 }
@@ -59,7 +67,30 @@ pub(crate) fn run_silently(ui: &mut Ui, words: &[String]) -> End {
         Ok(Meaning::Overview) => overview::print(ui).into(),
         Ok(Meaning::OverviewAsJson) => overview::print_json(ui).into(),
         Ok(Meaning::Version) => print_version(ui).into(),
-        Err(refusal) => Err(CliError::usage(refusal.to_string())).into(),
+        Err(refusal) => explain(ui, words, refusal),
+    }
+}
+
+/// Turns a refusal into an error, and adds the hints about its unknown word.
+fn explain(ui: &Ui, words: &[String], refusal: Refusal) -> End {
+    let Refusal::Arguments { command, mistake } = refusal else {
+        if let Refusal::UnknownCommand(word) = &refusal {
+            ui.add_hints(related::command_hint(word));
+        }
+        return Err(CliError::usage(refusal.to_string())).into();
+    };
+
+    if let Mistake::UnknownVerb { word, .. } = &mistake {
+        let hints = related::verb_hints(command, word);
+        let as_name = guesses::with_verb_as_name(words).filter(|_| hints.is_empty());
+
+        ui.add_hints(hints);
+        ui.add_hints(as_name.map(|line| format!("If '{word}' is a name: {line}")));
+    }
+
+    End {
+        target: Some(registry::target(command, None)),
+        result: Err(CliError::usage(mistake.to_string())),
     }
 }
 
@@ -112,7 +143,7 @@ fn run_canonical(ui: &mut Ui, line: Canonical) -> End {
 
     let target = Some(line.target);
     let result = match line.target {
-        _ if line.asks_for_help && help::covers(ui, &line) => help::print(ui, &line),
+        _ if line.asks_for_help && help::covers(&line) => help::print(ui, &line),
         Target::Script(tool) => run_script(ui, tool, line),
         Target::Command(command) if !line.asks_for_version => match parse(ui, session, command, &line) {
             Err(e) => Err(e),
@@ -181,6 +212,10 @@ fn parse(ui: &mut Ui, session: &Session, command: &Command, line: &Canonical) ->
         _ => first_error,
     };
 
+    if let Some(option) = parser::unknown_option(&error, &documented) {
+        ui.add_hints(related::option_hints(command.name, &documented, &option));
+    }
+
     let message = parser::explain(&error, &documented);
     Err(match parser::missing_words(&error, command) {
         Some(missing) => ui.incomplete(&message, &missing),
@@ -209,37 +244,49 @@ pub(super) fn conclude(ui: &mut Ui, target: Option<Target>, end: CliResult) -> C
     if let Err(unwritten) = ui.flush() {
         end = end.and(Err(unwritten));
     }
+
+    match (&end, target) {
+        (Err(CliError::Usage { .. }), Some(target)) => ui.add_hints([format!("Try 'kt {} --help'.", target.name())]),
+        (Err(CliError::Request(cause) | CliError::Exception(cause)), _) => ui.advise(cause),
+        _ => {}
+    }
+
+    let mut hints = ui.take_hints();
     let printed = match &end {
-        Ok(()) | Err(CliError::Reported { .. } | CliError::Exit(_)) => Ok(()),
-        Err(CliError::Io(e)) if e.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
-        Err(CliError::Usage { message, plain, help }) => match (ui.invocation, target) {
-            (Invocation::Script, Some(Target::Script(tool))) if *help => ui
-                .print_err(message)
-                .and_then(|()| Ok(crate::args::help::options(ui.err(), tool, Invocation::Script)?)),
-            (Invocation::Script, _) => ui.print_err(message),
-            (Invocation::Kt, target) => {
-                let hint = target.map(|target| format!("\nTry 'kt {} --help'.", target.name()));
-                ui.print_err(&format!(
-                    "{}{}",
-                    plain.as_ref().unwrap_or(message),
-                    hint.unwrap_or_default()
-                ))
-            }
-        },
-        Err(e @ (CliError::Request(cause) | CliError::Exception(cause))) => ui
-            .print_err(&ui.worded(e.to_string(), e.plain_text()))
-            .and_then(|()| ui.advise(cause)),
-        Err(e) => ui.print_err(&ui.worded(e.to_string(), e.plain_text())),
+        Ok(()) => Ok(()),
+        Err(error) => {
+            hints.extend(session.clusters().advice());
+            print_failure(ui, target, error).and_then(|()| hints.iter().try_for_each(|hint| ui.print_hint(hint)))
+        }
     };
-    let advice = session.clusters().advice().filter(|_| end.is_err());
-    let advised = advice.map_or(Ok(()), |advice| ui.print_err(&advice));
-    end.and(printed).and(advised).and(ui.flush())
+    end.and(printed).and(ui.flush())
+}
+
+fn print_failure(ui: &mut Ui, target: Option<Target>, error: &CliError) -> CliResult {
+    match (error, ui.invocation, target) {
+        (CliError::Reported { .. } | CliError::Exit(_), ..) => Ok(()),
+        (CliError::Io(e), ..) if e.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
+        (
+            CliError::Usage {
+                message, help: true, ..
+            },
+            Invocation::Script,
+            Some(Target::Script(tool)),
+        ) => {
+            ui.print_error(message)?;
+            Ok(crate::args::help::options(ui.err(), tool, Invocation::Script)?)
+        }
+        (CliError::Usage { message, plain, .. }, ..) => {
+            ui.print_error(ui.worded(message, plain.as_ref().unwrap_or(message)))
+        }
+        _ => ui.print_error(&ui.worded(error.to_string(), error.plain_text())),
+    }
 }
 
 /// Fails a command whose list of groups or transactions was incomplete.
 fn report_gaps(ui: &mut Ui, session: &Session, mut end: CliResult) -> CliResult {
     for gap in session.clusters().take_gaps() {
-        end = end.and(ui.print_err(&gap)).and(Err(CliError::reported()));
+        end = end.and(ui.print_error(&gap)).and(Err(CliError::reported()));
     }
     end
 }

@@ -17,11 +17,11 @@ mod kafka_home;
 pub(crate) mod line;
 mod manual;
 pub mod multicall;
-mod option_tables;
 pub mod overview;
 pub(crate) mod parser;
 pub mod reference;
 pub(crate) mod registry;
+mod related;
 #[cfg(test)]
 mod rule_tests;
 mod script;

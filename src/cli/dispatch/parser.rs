@@ -5,6 +5,7 @@ use std::error::Error as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgMatches};
 
+use crate::args::spelling::corrected;
 use crate::args::values::InvalidValue;
 use crate::args::{argv, opts};
 use crate::commands::definition::Command;
@@ -53,7 +54,7 @@ pub(super) fn explain(error: &clap::Error, parser: &clap::Command) -> String {
 
     match error.kind() {
         ErrorKind::UnknownArgument if argument.starts_with('-') => {
-            let hint = context(error, ContextKind::SuggestedArg).map(|near| format!("; did you mean {near}?"));
+            let hint = corrected_option(parser, &argument).map(|near| format!("; did you mean --{near}?"));
             format!("there is no option {argument}{}", hint.unwrap_or_default())
         }
         ErrorKind::UnknownArgument => format!("unexpected argument '{argument}'"),
@@ -79,15 +80,32 @@ pub(super) fn explain(error: &clap::Error, parser: &clap::Command) -> String {
         | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
             if parser.has_subcommands() =>
         {
-            opts::choose(
-                &parser
-                    .get_subcommands()
-                    .map(clap::Command::get_name)
-                    .collect::<Vec<_>>(),
-            )
+            let verbs: Vec<_> = parser.get_subcommands().map(clap::Command::get_name).collect();
+
+            match context(error, ContextKind::InvalidSubcommand) {
+                Some(word) if error.kind() == ErrorKind::InvalidSubcommand => {
+                    format!("there is no action '{word}'; {}", opts::choose(&verbs))
+                }
+                _ => opts::choose(&verbs),
+            }
         }
         _ => without_usage(error),
     }
+}
+
+fn corrected_option<'a>(parser: &'a clap::Command, typed: &str) -> Option<&'a str> {
+    let of_verbs = parser.get_subcommands().flat_map(clap::Command::get_arguments);
+    let visible = parser.get_arguments().chain(of_verbs).filter(|arg| !arg.is_hide_set());
+
+    corrected(typed.strip_prefix("--")?, visible.filter_map(Arg::get_long))
+}
+
+/// The option that the parser does not know, unless it is only a typo.
+pub(super) fn unknown_option(error: &clap::Error, parser: &clap::Command) -> Option<String> {
+    let argument = context(error, ContextKind::InvalidArg)?;
+    let is_unknown = error.kind() == ErrorKind::UnknownArgument && argument.starts_with('-');
+
+    (is_unknown && corrected_option(parser, &argument).is_none()).then_some(argument)
 }
 
 /// The words that would complete the command line. `None` if something else is wrong with it.

@@ -1,7 +1,7 @@
 //! Runs a script with Kafka's parser: under its own name, or under `kt` if no clap command replaces it.
 
 use crate::args::opts::{self, Arity, Opt, OptError, Parsed};
-use crate::args::spelling::closest;
+use crate::args::spelling::corrected;
 use crate::args::tool::{Grammar, KAFKA_VERSION, Line, Tool};
 use crate::args::{common, help};
 use crate::process::{runtime, shutdown};
@@ -159,7 +159,7 @@ fn plain_error(tool: &Tool, e: &OptError) -> String {
         OptError::Unrecognized(name) if name.chars().count() == 1 => format!("there is no option -{name}"),
         OptError::Unrecognized(name) => {
             let names = tool.opts.iter().chain(opts::COMMON).map(|o| o.name);
-            let hint = closest(name, names).map(|near| format!("; did you mean --{near}?"));
+            let hint = corrected(name, names).map(|near| format!("; did you mean --{near}?"));
             format!("there is no option --{name}{}", hint.unwrap_or_default())
         }
         OptError::Ambiguous(name, all) => format!("--{name} could be --{}", all.join(" or --")),

@@ -93,6 +93,29 @@ pub(super) fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     Ok(writeln!(ui.out(), "To read a page: kt help {}", best.page)?)
 }
 
+/// The page of the manual for a command such as `topics create`. Only the main tools have one.
+pub(super) fn page_of(command: &str) -> Option<&'static str> {
+    let tool = match command.split(' ').next()? {
+        "consume" => "console-consumer",
+        "groups" => "consumer-groups",
+        "produce" => "console-producer",
+        noun => noun,
+    };
+
+    let mut names = PAGES.get()?.iter().map(|(name, _)| *name);
+    names.find(|name| name.strip_prefix("tools/") == Some(tool))
+}
+
+/// Each heading with the name of its page, in the order of the pages.
+pub(super) fn headings() -> impl Iterator<Item = (&'static str, &'static str)> {
+    let pages = PAGES.get().copied().unwrap_or_default();
+
+    pages
+        .iter()
+        .flat_map(|(name, text)| sections(name, text))
+        .map(|section| (section.page, section.heading))
+}
+
 fn visible_lines(text: &str) -> impl Iterator<Item = &str> {
     text.lines().filter(|line| !line.starts_with("<!--"))
 }
@@ -121,7 +144,7 @@ fn sections(page: &'static str, text: &'static str) -> Vec<Section> {
 }
 
 /// The stems of the words in a text.
-fn terms(text: &str) -> impl Iterator<Item = String> {
+pub(super) fn terms(text: &str) -> impl Iterator<Item = String> {
     let stemmer = rust_stemmers::Stemmer::create(rust_stemmers::Algorithm::English);
 
     text.split(|letter: char| !letter.is_alphanumeric())

@@ -75,11 +75,6 @@ pub(super) fn with_released_options(deprecated: Deprecated) -> Command {
     })
 }
 
-/// One command of [`with_released_options`].
-pub(super) fn with_options_of_release(command: Command, name: &str) -> Command {
-    add_released(command, name, Deprecated::Shown)
-}
-
 fn add_released(mut command: Command, name: &str, deprecated: Deprecated) -> Command {
     let Some(syntax) = released::syntax(name) else {
         return command;

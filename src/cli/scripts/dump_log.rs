@@ -88,6 +88,7 @@ fn options(parsed: &Parsed) -> Options {
         || parsed.has(opt::KEY_DECODER_CLASS)
         || DECODERS.iter().any(|(flag, _)| parsed.has(flag));
     let everything = Selection {
+        has_match: false.into(),
         offsets: UNBOUNDED,
         times: UNBOUNDED,
         producer_id: None,

@@ -4,7 +4,6 @@ use kt_client::ApiError;
 use kt_formats::wire::ErrorCode;
 
 use super::Ui;
-use crate::CliResult;
 
 fn advice(code: ErrorCode) -> Option<String> {
     let lacks_acl = |resource| format!("this user lacks an ACL on the {resource}; see 'kt help permissions'");
@@ -22,13 +21,8 @@ fn advice(code: ErrorCode) -> Option<String> {
 }
 
 impl Ui {
-    /// Adds a line to stderr after an error, if there is advice for it. Kafka's scripts have no such line.
-    pub(crate) fn advise(&mut self, error: &ApiError) -> CliResult {
-        let line = error.reasons().find_map(|reason| advice(reason.code));
-
-        match self.worded(None, line) {
-            Some(line) => self.print_err(&line),
-            None => Ok(()),
-        }
+    /// Adds the hint that goes with an error, if there is one.
+    pub(crate) fn advise(&self, error: &ApiError) {
+        self.add_hints(error.reasons().find_map(|reason| advice(reason.code)));
     }
 }

@@ -1,14 +1,18 @@
 //! Changes as lines like those of a diff, or as rows. Dry runs, `kt apply`, `kt undo` and `kt log` print them.
 
+use std::ops::Range;
+
 use kt_client::wording::brief;
+use kt_formats::printable;
 use kt_ops::plan::losses::Loss;
-use kt_ops::plan::wording::action;
 pub use kt_ops::plan::wording::line;
-use kt_ops::plan::{Edit, Outcome, Resource};
+use kt_ops::plan::{Edit, Outcome, Resource, State};
 use kt_ops::rows;
+use serde_json::Value;
 
 use super::table::{self, Receipt, Shape, Sheet};
-use super::{Ui, progress};
+use super::{Ui, count, progress};
+use crate::args::units;
 pub use crate::released::session::print_edits as print;
 use crate::{CliError, CliResult};
 
@@ -62,20 +66,71 @@ pub(crate) fn print_with_receipts(
 
 fn print_lines(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
     let has_colour = ui.out_has_colour();
+    let is_for_people = ui.out_is_for_people();
+
     ui.paged(|ui| {
         for Outcome { edit, .. } in outcomes.iter().filter(|outcome| outcome.error.is_none()) {
-            let colour = match action(edit).1 {
-                '+' => 32,
-                '-' => 31,
+            let text = if is_for_people {
+                line_for_people(edit)
+            } else {
+                line(edit)
+            };
+            let colour = match text.chars().next() {
+                Some('+') => 32,
+                Some('-') => 31,
                 _ => 33,
             };
-            match has_colour {
-                true => ui.write_styled(&format!("\x1b[{colour}m{}\x1b[0m\n", line(edit)))?,
-                false => writeln!(ui.out(), "{}", line(edit))?,
+
+            if has_colour {
+                ui.write_styled(&format!("\x1b[{colour}m{text}\x1b[0m\n"))?;
+            } else {
+                writeln!(ui.out(), "{text}")?;
             }
         }
         Ok(())
     })
+}
+
+/// Like [`line()`], but it counts deleted records, and gives the values of configs their units.
+fn line_for_people(edit: &Edit) -> String {
+    if let (
+        Some(offsets),
+        Resource::Records {
+            topic,
+            partition: Some(partition),
+        },
+    ) = (deleted_offsets(edit), &edit.thing)
+    {
+        let records = count(usize::try_from(offsets.end - offsets.start).unwrap_or(0), "record");
+        let text = format!(
+            "- {records} of {topic}-{partition} (offsets {} to {})",
+            offsets.start,
+            offsets.end - 1
+        );
+
+        return printable::line(&text).into_owned();
+    }
+
+    let mut shown = edit.clone();
+    if let Resource::Config { key, .. } = &edit.thing {
+        for state in [&mut shown.before, &mut shown.after] {
+            if let State::Is(Value::String(value)) = state {
+                *value = units::annotate(key, value);
+            }
+        }
+    }
+    line(&shown)
+}
+
+/// The offsets that an edit deletes from a partition. Its states are the partition's first offset.
+fn deleted_offsets(edit: &Edit) -> Option<Range<i64>> {
+    let (Resource::Records { partition: Some(_), .. }, State::Is(before), State::Is(after)) =
+        (&edit.thing, &edit.before, &edit.after)
+    else {
+        return None;
+    };
+
+    Some(before.as_i64()?..after.as_i64()?).filter(|offsets| !offsets.is_empty())
 }
 
 /// Prints the edits of an entry of the journal.

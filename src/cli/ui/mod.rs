@@ -7,6 +7,7 @@ mod advice;
 pub mod edits;
 pub mod error;
 mod jq;
+pub(crate) mod labels;
 pub mod layout;
 pub mod live;
 mod older;
@@ -22,6 +23,8 @@ use std::cell::RefCell;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
+
+use indexmap::IndexSet;
 
 use super::{CliError, CliResult};
 use crate::args::opts::Parsed;
@@ -86,6 +89,8 @@ pub struct Ui {
     format: Option<Format>,
     /// While a command runs for several names: the rows so far, which become one document.
     held_sheets: Option<Vec<table::Sheet>>,
+    /// See [`Ui::add_hints`].
+    hints: RefCell<IndexSet<String>>,
 }
 
 /// Drops what nobody reads any more. A broken pipe ends a command with exit code 0, which is only right for stdout.
@@ -147,6 +152,7 @@ impl Ui {
             pager: adapts.then(Pager::from_env).flatten(),
             format: None,
             held_sheets: None,
+            hints: RefCell::default(),
         }
     }
 
@@ -170,6 +176,7 @@ impl Ui {
             pager: None,
             format: None,
             held_sheets: None,
+            hints: RefCell::default(),
         }
     }
 
@@ -281,12 +288,12 @@ impl Ui {
 
     /// The error for a command line that lacks something. A person is also shown their line with `missing` added.
     pub(crate) fn incomplete(&self, message: &str, missing: &str) -> CliError {
-        if !self.err_is_terminal {
-            return CliError::usage(message);
+        if self.err_is_terminal {
+            let line = crate::args::argv::for_shell(&self.typed_line);
+            self.add_hints([format!("For example: {line} {missing}")]);
         }
 
-        let line = crate::args::argv::for_shell(&self.typed_line);
-        CliError::usage(format!("{message}\nFor example: {line} {missing}"))
+        CliError::usage(message)
     }
 
     /// `--no-pager`
@@ -326,6 +333,11 @@ impl Ui {
         self.out_is_terminal() && self.dialect().has_extensions()
     }
 
+    /// Whether a person gets tables, which may have other rows and columns than the data for programs.
+    pub(crate) fn shows_tables(&self) -> bool {
+        self.out_is_for_people() && self.format() == Format::Table
+    }
+
     /// How long lines may be. `None` if stdout is not a terminal.
     pub fn screen_width(&self) -> Option<usize> {
         self.screen.map(|s| s.width)
@@ -333,7 +345,7 @@ impl Ui {
 
     /// Whether stdout is a terminal that may show colours.
     pub fn out_has_colour(&self) -> bool {
-        self.out_is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|v| v.is_empty())
+        self.out_is_terminal() && labels::allows_colour()
     }
 
     /// Waits until nobody can read stdout any more, as in `kt ... | head -1`. Never returns for terminals and files,
@@ -388,23 +400,24 @@ impl Ui {
         let line = self.worded(line.to_owned(), error::plain(line));
         // Text on stderr would garble the pager's screen.
         if self.err_is_terminal && self.out.inner.inner.is_in_page() {
-            return Ok(writeln!(self.out.inner, "{line}")?);
+            return Ok(self.write_styled(&labels::styled(&line))?);
         }
         // If stdout's disk is full, the line may say just that.
         let flushed = self.out.flush();
         if flushed.as_ref().is_err_and(|e| e.kind() == io::ErrorKind::BrokenPipe) {
             return Ok(flushed?);
         }
-        match self.err_is_terminal {
-            true => progress::suspend(|| writeln!(self.err(), "{line}"))?,
-            false => writeln!(self.err(), "{line}")?,
-        }
+        self.warn(&line)?;
         Ok(flushed?)
     }
 
     /// Prints a line to stderr without flushing stdout.
     pub fn warn(&self, line: &str) -> CliResult {
-        Ok(progress::suspend(|| writeln!(self.err.borrow_mut(), "{line}"))?)
+        if self.err_is_terminal {
+            return Ok(labels::write_to_stderr(line)?);
+        }
+
+        Ok(writeln!(self.err.borrow_mut(), "{line}")?)
     }
 
     /// Prints a line that Kafka's tools print to stdout although it is not data, such as a warning or progress. Uses

@@ -3,7 +3,6 @@
 //! Only `kt TOOL` shows them, on a terminal, and only once the work has taken a second. They leave nothing behind.
 
 use std::borrow::Cow;
-use std::io::Write;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -34,8 +33,7 @@ pub fn hide() {
 
 /// Prints a line to stderr from anywhere. There is no better place to report that stderr is closed.
 pub fn tell(line: &str) {
-    // In one piece, because another thread may be writing to the same terminal.
-    let _ = suspend(|| super::terminal::stderr().write_all(format!("{line}\n").as_bytes()));
+    let _ = super::labels::write_to_stderr(line);
 }
 
 /// What is counted.

@@ -3,7 +3,9 @@
 use std::io::{self, BufWriter, IntoInnerError, Write};
 use std::sync::OnceLock;
 
+use indexmap::{IndexMap, IndexSet};
 pub use kt_ops::spreadsheet::csv_cell;
+use kt_ops::time::rough_duration;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
 
@@ -13,6 +15,7 @@ use crate::args::time::short_duration;
 use crate::args::units;
 use crate::{CliError, CliResult};
 use kt_client::ApiError;
+use kt_client::wording::brief;
 
 /// What a command prints as JSON, JSON lines or CSV: one object per row. `docs/output.md` lists all shapes.
 #[derive(Debug)]
@@ -239,6 +242,8 @@ pub struct Sheet {
     rows: Vec<Vec<Value>>,
     /// One for each row, if the shape has their fields.
     receipts: Option<Vec<Receipt>>,
+    /// See [`Sheet::say_if_empty`].
+    if_empty: Option<String>,
 }
 
 const WRITE_BYTES: usize = 64 << 10;
@@ -268,7 +273,13 @@ impl Sheet {
             columns: shape.columns[..receipt_at.unwrap_or(shape.columns.len())].to_vec(),
             receipts: receipt_at.map(|_| Vec::new()),
             rows: Vec::new(),
+            if_empty: None,
         }
+    }
+
+    /// Sets the sentence that a terminal shows in place of a table without rows.
+    pub(crate) fn say_if_empty(&mut self, sentence: impl Into<String>) {
+        self.if_empty = Some(sentence.into());
     }
 
     /// Adds a row with one value per column.
@@ -368,11 +379,26 @@ impl Sheet {
                 columns: self.columns.clone(),
                 rows: self.rows.clone(),
                 receipts: None,
+                if_empty: None,
             });
             return Ok(());
         }
 
+        if self.rows.is_empty() && ui.shows_tables() {
+            return self.print_emptiness(ui);
+        }
         self.print_rows(ui, self.rows.iter())
+    }
+
+    fn print_emptiness(&self, ui: &mut Ui) -> CliResult {
+        // A command that has changed nothing says why in a note or an error.
+        let is_of_changes = self.columns.iter().any(|column| column.kind == Kind::Error);
+
+        match &self.if_empty {
+            Some(sentence) => Ok(writeln!(ui.out(), "{sentence}")?),
+            None if is_of_changes => Ok(()),
+            None => Ok(writeln!(ui.out(), "Nothing was found.")?),
+        }
     }
 
     fn with_columns_for(&self, receipts: &[Receipt]) -> Self {
@@ -385,6 +411,7 @@ impl Sheet {
             columns: [&self.columns[..], &[CONFIRMED, CHANGE_ID]].concat(),
             rows,
             receipts: None,
+            if_empty: None,
         }
     }
 
@@ -449,17 +476,68 @@ impl Sheet {
         }
     }
 
-    /// Prints the results of changes, then returns `end`. Drops the message of `end` if it is in a table on the screen.
+    /// Prints the results of changes, then returns `end`. On a terminal, the table has only the changes that were made,
+    /// and each of the others is an error below it.
     ///
     /// # Errors
     /// Those of `end`.
     pub fn print_and_end(&self, ui: &mut Ui, end: CliResult) -> CliResult {
-        self.print(ui)?;
-        let is_shown = ui.out_is_terminal() && ui.format() == Format::Table && !ui.is_silent;
-        match end {
-            Err(_) if is_shown && self.rows.iter().any(|row| failure(row).is_some()) => Err(CliError::reported()),
-            end => end,
+        let (failed, made): (Vec<_>, Vec<_>) = self.rows.iter().partition(|row| failure(row).is_some());
+        if end.is_ok() || failed.is_empty() || !ui.shows_tables() || ui.is_silent {
+            self.print(ui)?;
+            return end;
         }
+
+        if !made.is_empty() {
+            self.print_rows(ui, made.into_iter())?;
+        }
+        for error in self.errors(&failed) {
+            ui.print_error(&error)?;
+        }
+
+        if let Err(CliError::Request(cause)) = &end {
+            ui.advise(cause);
+        }
+        Err(CliError::reported())
+    }
+
+    /// A line for each distinct error, which names what has failed unless the error does that itself.
+    fn errors(&self, failed: &[&Vec<Value>]) -> Vec<String> {
+        let mut subjects_by_error = IndexMap::<String, IndexSet<String>>::new();
+        for row in failed {
+            let error = row.last().map(cell).unwrap_or_default();
+            subjects_by_error.entry(error).or_default().insert(self.subject(row));
+        }
+
+        let mut lines = Vec::new();
+        for (error, subjects) in subjects_by_error {
+            let is_named = |subject: &String| subject.is_empty() || error.contains(&format!("'{subject}'"));
+
+            if subjects.iter().all(is_named) {
+                lines.push(error);
+            } else {
+                lines.push(format!("{}: {error}", brief(&Vec::from_iter(subjects))));
+            }
+        }
+        lines
+    }
+
+    /// What a row is about, such as `orders` or `billing orders-0`.
+    fn subject(&self, row: &[Value]) -> String {
+        let mut subject = String::new();
+
+        for (index, (column, value)) in self.columns.iter().zip(row).enumerate() {
+            let is_first = index == 0 && column.kind != Kind::Error;
+            let separator = match column.name {
+                _ if value.is_null() => continue,
+                "partition" => "-",
+                "client_id" | "entity" | "group" | "ip" | "topic" | "user" => " ",
+                _ if is_first => "",
+                _ => continue,
+            };
+            subject += &format!("{separator}{}", cell(value));
+        }
+        subject.trim_start().to_owned()
     }
 
     fn csv(&self, rows: impl Iterator<Item = impl AsRef<[Value]>>) -> CliResult<Vec<u8>> {
@@ -474,7 +552,7 @@ impl Sheet {
             .map_err(|e| CliError::Io(std::io::Error::other(e.to_string())))
     }
 
-    /// With `has_units`, the value of a config or a quota is followed by its meaning.
+    /// With `has_units`, durations, sizes and the values of configs and quotas are written for people.
     fn cells(&self, row: &[Value], has_units: bool) -> Vec<Option<String>> {
         let name = self
             .columns
@@ -484,6 +562,7 @@ impl Sheet {
 
         let text = |(column, value): (&Column, &Value)| match (column.name, name) {
             _ if !has_units => column.text(value),
+            _ if column.kind == Kind::Duration => value.as_i64().map(rough_duration),
             ("value" | "old_value", Some(name)) => column.text(value).map(|text| units::annotate(name, &text)),
             ("size_bytes", _) => column.text(value).map(|text| units::annotate(".bytes", &text)),
             ("configs", _) if value.is_object() => {
@@ -534,6 +613,7 @@ impl Ui {
         let joined = Sheet {
             columns: first.columns.clone(),
             receipts: None,
+            if_empty: None,
             rows: sheets.into_iter().flat_map(|sheet| sheet.rows).collect(),
         };
         joined.print(self)
@@ -572,8 +652,7 @@ pub fn print_change(ui: &mut Ui, shape: &'static Shape, mut row: Vec<Value>, end
     let mut sheet = Sheet::new(shape);
     row.push(end.as_ref().err().map(ApiError::text).into());
     sheet.push(row);
-    sheet.print(ui)?;
-    end.map_err(|_| CliError::reported())
+    sheet.print_and_end(ui, end.map_err(|_| CliError::reported()))
 }
 
 #[cfg(test)]

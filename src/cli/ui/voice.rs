@@ -54,7 +54,7 @@ impl Ui {
     pub fn print_problem(&mut self, line: &str) -> CliResult {
         match self.invocation {
             Invocation::Script => Ok(writeln!(self.out(), "{line}")?),
-            Invocation::Kt => self.print_err(line),
+            Invocation::Kt => self.print_error(line),
         }
     }
 
@@ -62,7 +62,7 @@ impl Ui {
     pub fn report(&mut self, line: &str, in_kafkas_way: impl FnOnce(&mut Self) -> CliResult) -> CliResult {
         match self.invocation {
             Invocation::Script => in_kafkas_way(self),
-            Invocation::Kt => self.print_err(line),
+            Invocation::Kt => self.print_error(line),
         }
     }
 
@@ -99,7 +99,13 @@ impl Ui {
 
     /// Prints a line to stderr. A script prints it as log4j does for Kafka's tools.
     pub fn log(&mut self, level: &str, message: &str, class: &str) -> CliResult {
-        self.print_err(&self.worded(log_line(level, message, class), message.to_owned()))
+        let line = self.worded(log_line(level, message, class), message.to_owned());
+
+        if level == "ERROR" {
+            self.print_error(&line)
+        } else {
+            self.print_err(&line)
+        }
     }
 
     /// Like [`Ui::log`], for what Java logs about an error that is reported anyway.
@@ -116,6 +122,6 @@ impl Ui {
     pub fn log_exception(&mut self, message: &str, e: &ApiError, class: &str) -> CliResult {
         self.log_again(message, class)?;
         let chain: Vec<String> = e.chain().map(ToString::to_string).collect();
-        self.print_err(&chain.join("\nCaused by: "))
+        self.print_error(&chain.join("\nCaused by: "))
     }
 }

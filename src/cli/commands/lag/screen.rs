@@ -5,12 +5,12 @@ use std::collections::{HashMap, VecDeque};
 use kt_client::{ApiError, wording};
 use kt_formats::printable;
 use kt_ops::lag::{Group, Report, Verdict};
+use kt_ops::time::rough_duration;
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::style::{Color, Style};
 use ratatui::symbols::bar;
 use ratatui::widgets::{Block, Row, Table, Widget};
 
-use crate::args::time::short_duration;
 use crate::ui::live::Rounds;
 
 /// How many rounds a sparkline shows.
@@ -49,9 +49,9 @@ impl Screen {
             group.verdict().name().to_owned(),
             known(group.lag().map(|lag| lag.to_string())),
             self.history.get(&group.name).map(sparkline).unwrap_or_default(),
-            known(group.lag_ms().map(short_duration)),
+            known(group.lag_ms().map(rough_duration)),
             known(group.rate(now_ms).map(|rate| format!("{rate:.0}/s"))),
-            known(group.catch_up_ms(now_ms).map(short_duration)),
+            known(group.catch_up_ms(now_ms).map(rough_duration)),
             group.reason().unwrap_or_default(),
         ];
         Row::new(cells).style(Style::new().fg(colour))

@@ -17,7 +17,7 @@ use crate::{CliResult, Ui};
 #[derive(Debug, clap::Args)]
 #[command(group(ArgGroup::new("payload")))]
 pub(super) struct SendingArgs {
-    /// Number of records to send. Default: 1000000, in 'run' no limit.
+    /// Number of records (messages) to send. Default: 1000000, in 'run' no limit.
     #[arg(short, long, value_name = "N", value_parser = values::count::<u64>)]
     pub num_records: Option<u64>,
     /// Records or bytes per second: 20k, 50MB/s or max. Default: max, in 'run' 10k.

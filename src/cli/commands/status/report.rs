@@ -2,7 +2,6 @@
 
 use std::io::{self, Write};
 
-use crate::args::time::short_duration;
 use crate::ui::table::{self, Shape};
 use crate::ui::{Format, count};
 use crate::{CliError, CliResult, Ui};
@@ -12,6 +11,7 @@ use kt_formats::printable;
 use kt_ops::findings::Finding;
 use kt_ops::status::Status;
 use kt_ops::status::report::{as_json_with, connectors, disk_text, is_healthy, problems_among, unchecked};
+use kt_ops::time::rough_duration;
 
 /// How many groups, disks and topics the text shows.
 const MAX_ITEMS: usize = 5;
@@ -101,7 +101,7 @@ pub fn write_text(out: &mut dyn Write, s: &Status, findings: &[Finding]) -> io::
             write!(out, ", {lost} of them lost")?;
         }
         if let Some(ms) = g.lag_ms() {
-            write!(out, ", oldest from {} ago", short_duration(ms))?;
+            write!(out, ", oldest from {} ago", rough_duration(ms))?;
         }
         writeln!(out)?;
     }

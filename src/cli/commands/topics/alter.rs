@@ -128,7 +128,7 @@ impl Args {
             (None, Some(growth), None) => Ok(Change::Partitions(growth)),
             (None, None, None) => Err(ui.incomplete(
                 "specify --partitions, --config, --delete-config or --replication-factor",
-                "--config retention.ms=30d",
+                "--config KEY=VALUE",
             )),
         }
     }

@@ -3,6 +3,7 @@
 use indexmap::IndexMap;
 
 use crate::args::units;
+use crate::tools::configs::names::hint_at_topic_configs;
 use crate::{CliError, CliResult, Ui};
 
 /// Parses `KEY=VALUE` pairs, and expands the units of their values.
@@ -24,5 +25,7 @@ pub(super) fn parse(ui: &Ui, pairs: &[String]) -> CliResult<Vec<(String, String)
             ui.warn(&format!("warning: {key} was given twice, and is set to {value}"))?;
         }
     }
+
+    hint_at_topic_configs(ui, configs.keys().map(String::as_str));
     Ok(configs.into_iter().collect())
 }

@@ -44,6 +44,8 @@ pub(crate) struct Canonical {
     /// For a script, they begin with its verb if that was typed as a word.
     pub arguments: Vec<String>,
     pub asks_for_help: bool,
+    /// Whether it asks with `-h`, and not with `--help`.
+    pub wants_short_help: bool,
     pub asks_for_version: bool,
     /// The user's options that choose the cluster, for suggested commands.
     pub connection: Vec<String>,
@@ -78,7 +80,7 @@ pub(crate) enum Refusal {
     #[error("'{typed}' could be {}", .meanings.join(" or "))]
     AmbiguousCommand { typed: String, meanings: Vec<String> },
     #[error("{mistake}\nTry 'kt {command} --help'.")]
-    Arguments { command: String, mistake: Mistake },
+    Arguments { command: &'static str, mistake: Mistake },
 }
 
 /// What is wrong with the arguments of a command.
@@ -86,6 +88,8 @@ pub(crate) enum Refusal {
 pub(crate) enum Mistake {
     #[error("{}", opts::choose(&.0.iter().map(String::as_str).collect::<Vec<_>>()))]
     NoVerb(Vec<String>),
+    #[error("there is no action '{word}'; {}", opts::choose(&.verbs.iter().map(String::as_str).collect::<Vec<_>>()))]
+    UnknownVerb { word: String, verbs: Vec<String> },
     #[error("{second} is a second action after '{first}'; choose one action")]
     SecondVerb { first: String, second: String },
     #[error("{spelling} could be --{}", .meanings.join(" or --"))]
@@ -153,7 +157,7 @@ pub(crate) fn canonical(words: &[String], files: &[String]) -> Result<Meaning, R
     match line.translate() {
         Ok(target) => Ok(Meaning::Command(Box::new(line.finish(target)))),
         Err(mistake) => Err(Refusal::Arguments {
-            command: line.target().name().to_owned(),
+            command: line.target().name(),
             mistake,
         }),
     }
@@ -171,6 +175,8 @@ struct Line {
     files: Vec<String>,
     /// Once it has been taken out of the tokens.
     verb: Option<verbs::Verb>,
+    /// Whether the line had `-h` before that was translated.
+    wants_short_help: bool,
     notes: Notes,
 }
 
@@ -183,8 +189,12 @@ impl Line {
             tokens::split(&syntax, arguments, files)
         };
 
+        let mut options = tokens.iter().filter_map(Token::as_option);
+        let wants_short_help = options.any(|option| option.spelling == "-h");
+
         Self {
             name,
+            wants_short_help,
             syntax,
             tokens,
             files: files.to_vec(),
@@ -273,6 +283,7 @@ impl Line {
         Canonical {
             target,
             asks_for_help: self.asks_for_help(),
+            wants_short_help: self.wants_short_help,
             asks_for_version: self.asks_for_version(),
             connection: self.connection(),
             notes: std::mem::take(&mut self.notes),

@@ -3,8 +3,8 @@
 
 use super::{Refusal, released, vocabulary, with_command};
 use crate::args::opts::Arity;
-use crate::args::spelling::closest;
-use crate::dispatch::registry;
+use crate::args::spelling::corrected;
+use crate::dispatch::{registry, related};
 use crate::scripts::run_class;
 
 /// What the first words of a command line name.
@@ -114,7 +114,9 @@ pub(super) fn closest_command(word: &str) -> Option<String> {
         return None;
     }
 
-    closest(word, registry::listed().iter().map(|target| target.name())).map(str::to_owned)
+    let names = registry::listed().into_iter().map(registry::Target::name);
+    let meant = corrected(word, names).or_else(|| related::command_named(word));
+    meant.map(str::to_owned)
 }
 
 /// The command that an unknown name stands for: the only released one that begins with it.

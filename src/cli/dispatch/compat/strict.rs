@@ -5,7 +5,7 @@
 use clap::ArgAction;
 
 use super::syntax::Takes;
-use super::tokens::{GivenOption, Token};
+use super::tokens::{self, GivenOption, Token};
 use super::{Line, Mistake, vocabulary};
 use crate::args::opts::CONTEXT;
 use crate::args::tool::Grammar;
@@ -121,9 +121,14 @@ pub(super) fn check(line: &mut Line, target: Target) -> Result<(), Mistake> {
     refuse_word_after_topic(line)?;
 
     match target {
-        Target::Noun(_) => Err(Mistake::NoVerb(
-            line.syntax.verbs.iter().map(|verb| verb.name.clone()).collect(),
-        )),
+        Target::Noun(_) => {
+            let verbs = line.syntax.verbs.iter().map(|verb| verb.name.clone()).collect();
+
+            Err(match tokens::first_word(&line.tokens) {
+                Some((_, word)) => Mistake::UnknownVerb { word, verbs },
+                None => Mistake::NoVerb(verbs),
+            })
+        }
         Target::Command(command) => check_command(line, command),
         Target::Script(tool) => super::scripts::check(line, tool),
     }

@@ -121,5 +121,6 @@ pub(crate) fn print_failure(ui: &mut Ui, kind: Kind, connect: Option<&ConnectCon
         ui.print_err(&e.to_string())
     })?;
 
-    ui.advise(e)
+    ui.advise(e);
+    Ok(())
 }

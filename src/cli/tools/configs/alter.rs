@@ -14,9 +14,10 @@ use kt_ops::plan::{self, Change, Plans};
 use super::altered::{self, Old};
 use super::changes::Changes;
 use super::entity::{Entity, EntityType};
-use super::names::names_for;
+use super::names::{hint_at_topic_configs, names_for};
 use super::{describe, for_each, quotas, resource, scram, with_timeout};
 use crate::cluster::Session;
+use crate::shared::nearest;
 use crate::ui::edits;
 use crate::ui::table::Receipt;
 use crate::{CliError, CliResult, Ui};
@@ -69,6 +70,18 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut reque
         }
     }
 
+    let end = alter_all(ui, session, admin, &request).await;
+
+    let of_topics = request.entities.iter().filter(|entity| entity.has(EntityType::Topics));
+    let topics: Vec<_> = of_topics.map(|entity| &entity.names[0]).collect();
+    if end.is_err() && !topics.is_empty() {
+        hint_at_topic_configs(ui, request.changes.names());
+        nearest::hint_at_topics(ui, admin, &topics).await;
+    }
+    end
+}
+
+async fn alter_all(ui: &mut Ui, session: &Session, admin: &Admin, request: &AlterEntities) -> CliResult {
     let mut all = Vec::new();
     for entity in &request.entities {
         all.push((entity, request.prepare(ui, admin, entity).await));

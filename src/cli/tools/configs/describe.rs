@@ -3,7 +3,8 @@
 use serde_json::Value;
 
 use super::entity::{Entity, EntityType};
-use super::{for_each, older, quotas, resource, validate_topic, with_timeout};
+use super::{for_each, older, quotas, resource, summary, validate_topic, with_timeout};
+use crate::shared::nearest;
 use crate::ui::Format;
 use crate::ui::table::{self, Column, Shape, Sheet};
 use crate::{CliError, CliResult, Ui};
@@ -92,15 +93,35 @@ async fn describe_resources(ui: &mut Ui, admin: &Admin, request: &DescribeEntiti
         let text = format!("The {singular} '{name}' doesn't exist and doesn't have dynamic config.");
         match ui.format() {
             Format::Kafka => writeln!(ui.out(), "{text}")?,
-            _ => ui.print_err(&text)?,
+            _ => ui.print_error(&text)?,
+        }
+
+        match entity_type {
+            EntityType::Topics => nearest::hint_at_topics(ui, admin, &[name]).await,
+            EntityType::Groups => nearest::hint_at_groups(ui, admin, &[name]).await,
+            _ => {}
         }
         return Err(CliError::reported_with_exit_zero());
     }
+
+    if let Some(name) = name
+        && !all
+        && ui.shows_tables()
+        && summary::covers(entity_type, name)
+    {
+        return summary::print(ui, admin, entity_type, name).await;
+    }
+
     let entities = match name {
         Some(name) => vec![name.to_string()],
         None => all_entities(admin, entity_type).await?,
     };
     let mut sheet = Sheet::new(&CONFIGS);
+    sheet.say_if_empty(match name {
+        Some("") => "No cluster-wide default is set. --broker ID shows the values in effect.".to_owned(),
+        Some(name) => format!("The {singular} {name} has no overrides. --all shows the values in effect."),
+        None => format!("No {singular} has overrides."),
+    });
     let as_text = ui.format() == Format::Kafka;
     // Each broker answers for itself, and one that is down must not hold back the output for those before it.
     let per_request = if entity_type == EntityType::Topics {
@@ -343,6 +364,7 @@ pub(super) fn entry_row(entity_type: EntityType, entity: &str, e: &ConfigEntry) 
 async fn describe_quotas(ui: &mut Ui, admin: &Admin, wanted: &Entity) -> CliResult {
     let as_text = ui.format() == Format::Kafka;
     let mut sheet = Sheet::new(&QUOTAS);
+    sheet.say_if_empty("Nothing is set. A default quota may still apply; see 'kt quotas list'.");
     for (entity, values) in quotas::describe(admin, wanted).await? {
         if as_text {
             let (entity_text, values) = (quotas::entity_text(&entity), quotas::values_text(&values));

@@ -6,6 +6,7 @@ use kt_formats::topic_name;
 use super::describe::{self, CONFIGS, DescribeEntities, entry_row};
 use super::entity::{Entity, EntityType};
 use crate::args::spelling::closest;
+use crate::shared::nearest;
 use crate::ui::table::Sheet;
 use crate::{CliError, CliResult, Ui};
 
@@ -36,7 +37,14 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: GetConfigs) -> CliR
 
     let mut found = Vec::new();
     for entity in &describe.entities {
-        let entries = entries_of(admin, entity).await?;
+        let entries = match entries_of(admin, entity).await {
+            Err(e) if entity_type == EntityType::Topics => {
+                nearest::hint_at_topics(ui, admin, &entity.names).await;
+                return Err(e);
+            }
+            entries => entries?,
+        };
+
         for key in &keys {
             let entry = find(entity, &entries, key)?;
             if entry.value.is_none()

@@ -11,6 +11,7 @@ pub(crate) mod names;
 pub(crate) mod older;
 mod quotas;
 mod scram;
+mod summary;
 
 use std::time::Duration;
 

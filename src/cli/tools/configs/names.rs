@@ -1,12 +1,22 @@
 //! The configuration names that `kafka-configs.sh --help` lists, by entity type.
 
 use super::EntityType;
+use crate::Ui;
+use crate::shared::nearest;
 
 /// The names for entities of a type. There are none for `broker-loggers`, whose names are those of Java classes.
 pub fn names_for(entity_type: EntityType) -> impl Iterator<Item = &'static str> {
     let of_type = |line: &'static str| line.strip_prefix(entity_type.name())?.strip_prefix(": ");
     let names = ADD_CONFIG_HELP.lines().find_map(of_type).unwrap_or_default();
     names.split(", ").filter(|name| !name.is_empty())
+}
+
+/// Prepares a hint for each key that Apache Kafka does not know. Only the cluster can refuse such a key, because hosted
+/// services and newer releases have more.
+pub(crate) fn hint_at_topic_configs<'a>(ui: &Ui, keys: impl Iterator<Item = &'a str>) {
+    let known: Vec<_> = names_for(EntityType::Topics).collect();
+
+    nearest::add_hints(ui, "topic config", &Vec::from_iter(keys), &known);
 }
 
 /// The help of `--add-config`.

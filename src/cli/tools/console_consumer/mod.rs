@@ -116,6 +116,14 @@ impl Behavior {
 }
 
 impl Extent {
+    fn why_nothing_was_read(self) -> &'static str {
+        match self {
+            Self::Live(Start::Latest) => "No new record was found. --from-beginning also reads the existing ones.",
+            Self::Backlog => "No record was found after the group's committed offsets.",
+            _ => "No record was found: the topic is empty, or none is in the range and matches.",
+        }
+    }
+
     /// Whether each record has to be read for the command to succeed. Otherwise `auto.offset.reset` decides.
     pub fn is_range(self) -> bool {
         !matches!(self, Self::Live(_) | Self::Backlog)
@@ -202,6 +210,9 @@ impl Consumer {
 
         if reading.reports_total {
             writeln!(ui.err(), "Processed a total of {} messages", outcome.records)?;
+        }
+        if outcome.records == 0 && matches!(outcome.end, End::Done | End::TimedOut) && ui.shows_tables() {
+            ui.note(reading.extent.why_nothing_was_read())?;
         }
         if reading.prints_systest_events && !is_pipe_closed {
             ui.print_notice("shutdown_complete")?;

@@ -17,6 +17,7 @@ use kt_ops::plan::{Plan, losses};
 
 pub(crate) use self::outcome::DELETED;
 use self::outcome::{Outcome, PartitionOutcome};
+use crate::shared::nearest;
 use crate::ui::{Format, count, edits};
 use crate::{CliError, CliResult, Ui};
 
@@ -45,6 +46,18 @@ pub(crate) enum Offsets {
     },
 }
 
+impl Offsets {
+    fn topics(&self) -> Vec<String> {
+        match self {
+            Self::Listed(changes) => {
+                let names = changes.iter().map(|change| change.partition.topic.to_string());
+                BTreeSet::from_iter(names).into_iter().collect()
+            }
+            Self::OfTopic { topic, .. } => vec![topic.clone()],
+        }
+    }
+}
+
 /// The first record that stays.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Before {
@@ -56,7 +69,14 @@ pub(crate) enum Before {
 
 pub(crate) async fn run(ui: &mut Ui, admin: &Admin, deletion: Deletion) -> CliResult {
     let is_dry_run = deletion.is_dry_run;
-    let mut plan = make_plan(admin, deletion).await?;
+    let topics = deletion.offsets.topics();
+    let mut plan = match make_plan(admin, deletion).await {
+        Ok(plan) => plan,
+        Err(e) => {
+            nearest::hint_at_topics(ui, admin, &topics).await;
+            return Err(e);
+        }
+    };
 
     if is_dry_run {
         plan = plan.with_present(admin).await;

@@ -48,7 +48,7 @@ impl Outcome {
             _ => self.sheet().print_changes(ui),
         };
 
-        if let Some(summary) = self.summary() {
+        if let Some(summary) = self.summary(ui) {
             ui.note(&summary)?;
         }
         end
@@ -91,7 +91,7 @@ impl Outcome {
     }
 
     /// `None` if every partition failed, or the number of records is not known.
-    fn summary(&self) -> Option<String> {
+    fn summary(&self, ui: &Ui) -> Option<String> {
         let succeeded = Vec::from_iter(self.partitions.iter().filter(|outcome| outcome.low_watermark.is_ok()));
         if succeeded.is_empty() && !self.partitions.is_empty() {
             return None;
@@ -112,6 +112,8 @@ impl Outcome {
             format!("would delete {amount}; this is a dry run")
         } else if has_changed_nothing {
             format!("deleted {amount}, so nothing was changed")
+        } else if ui.shows_tables() {
+            format!("deleted {amount}; this cannot be undone")
         } else {
             format!("deleted {amount}")
         })

@@ -165,8 +165,14 @@ fn check_name(file: &Path) -> CliResult {
 /// Prints the contents of the files. Returns whether any is damaged.
 fn print(ui: &mut Ui, options: Options, files: &[String]) -> CliResult<bool> {
     let json = json_of(ui.format())?;
+    let selection = Arc::clone(&options.selection);
 
-    Ok(Dump::new(ui, options, json).print(files)?)
+    let is_damaged = Dump::new(ui, options, json).print(files)?;
+
+    if selection.has_found_nothing() && ui.shows_tables() {
+        ui.note("No record matches. These files may not cover the offsets or the time.")?;
+    }
+    Ok(is_damaged)
 }
 
 fn json_of(format: Format) -> CliResult<Option<Json>> {

@@ -44,13 +44,11 @@ pub(crate) async fn describe(ui: &mut Ui, session: &Session, admin: &Admin, requ
             Err(CliError::Exception(e)) => Err(CliError::Request(e)),
             result => result,
         };
-        let cause = match &result {
-            Err(CliError::Request(e)) => Some(e.clone()),
-            _ => None,
-        };
+        if let Err(CliError::Request(cause)) = &result {
+            ui.advise(cause);
+        }
 
         report_failure(ui, result, &mut overall)?;
-        cause.iter().try_for_each(|cause| ui.advise(cause))?;
     }
     ui.print_held_sheets()?;
     overall

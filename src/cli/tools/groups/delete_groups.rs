@@ -154,7 +154,7 @@ pub fn print(ui: &mut Ui, session: &Session, kind: Kind, items: &Deleted) -> Cli
         note_no_groups(ui, kind)?;
     }
     if let Some(error) = items.iter().find_map(|(_, result)| result.as_ref().err()) {
-        ui.advise(error)?;
+        ui.advise(error);
     }
     printed
 }

@@ -8,10 +8,15 @@ use crate::ui::Format;
 use crate::ui::table::{Shape, Sheet};
 use crate::{CliResult, Ui};
 
+/// What a terminal shows for an empty list of groups.
+pub(super) const NO_GROUPS: &str =
+    "No group was found. A group exists once a consumer has joined it or has committed offsets.";
+
 /// `shape` has the ids and the states.
 pub(super) fn print(ui: &mut Ui, shape: &'static Shape, request: &ListGroups, groups: &[GroupListing]) -> CliResult {
     if ui.format() != Format::Kafka {
         let mut sheet = Sheet::new(shape);
+        sheet.say_if_empty(NO_GROUPS);
         for group in groups {
             sheet.push(vec![json!(group.group_id), json!(group.state.map(GroupState::name))]);
         }

@@ -85,6 +85,7 @@ pub(crate) fn print(ui: &mut Ui, request: &ListAllGroups, mut groups: Vec<GroupL
     }
 
     let mut sheet = Sheet::new(&GROUPS);
+    sheet.say_if_empty(super::list::NO_GROUPS);
     for group in &groups {
         sheet.push(vec![
             json!(group.group_id),

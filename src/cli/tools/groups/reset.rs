@@ -212,8 +212,8 @@ impl Resetter {
             // Kafka's table has no column for errors, so it must not list the offsets.
             if !prints_rows(ui, self.request.exports) {
                 new.offsets.clear();
-                ui.print_err(&format!("the reset of group {} failed: {}", new.group, e.text()))?;
-                ui.advise(&e)?;
+                ui.print_error(&format!("the reset of group {} failed: {}", new.group, e.text()))?;
+                ui.advise(&e);
             }
         }
         Ok(())

@@ -12,6 +12,7 @@ use super::reset::Resetter;
 use super::{DeleteGroups, DeleteOffsets, DescribeGroups, Groups, Kind, ListGroups, ResetOffsets};
 use super::{consumer, delete_groups, delete_offsets, list, listing_failed, of_topics, share, streams};
 use crate::cluster::Session;
+use crate::shared::nearest;
 use crate::{CliResult, Ui};
 
 /// The timeout of each request in Kafka's tools.
@@ -68,15 +69,25 @@ impl Service {
     }
 
     pub async fn delete(&self, ui: &mut Ui, request: &DeleteGroups) -> CliResult {
-        if request.checks_first {
-            delete_groups::check_names(self, &request.groups.names()).await?;
+        let names = request.groups.names();
+        if request.checks_first
+            && let Err(e) = delete_groups::check_names(self, &names).await
+        {
+            nearest::hint_at_groups(ui, &self.admin, &names).await;
+            return Err(e);
         }
 
-        match self.kind {
+        let end = match self.kind {
             Kind::Consumer => delete_groups::of_consumers(ui, self, request).await,
             Kind::Share => share::changes::delete_groups(ui, self, request).await,
             Kind::Streams => streams::delete::groups(ui, self, request).await,
+        };
+
+        // Several names were checked above, and a group that was just deleted is no typo.
+        if end.is_err() && names.len() == 1 {
+            nearest::hint_at_groups(ui, &self.admin, &names).await;
         }
+        end
     }
 
     pub async fn delete_offsets(&self, ui: &mut Ui, request: &DeleteOffsets) -> CliResult {

@@ -30,7 +30,10 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin) -> CliResult {
         let rows = current
             .iter()
             .map(|(tp, r)| kt_ops::rows::reassignment(tp, r, copied.get(tp)));
-        return Sheet::of(&REASSIGNMENTS, rows).print(ui);
+
+        let mut sheet = Sheet::of(&REASSIGNMENTS, rows);
+        sheet.say_if_empty("No partition is being reassigned. 'kt reassign-partitions plan' plans moves.");
+        return sheet.print(ui);
     }
 
     if current.is_empty() {

@@ -1,5 +1,7 @@
 //! Creates topics.
 
+use std::collections::HashMap;
+
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreatedTopic, Items, NewTopic, format_topic_id};
 use kt_formats::wire::ErrorCode;
@@ -98,12 +100,7 @@ pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut reque
         request.fill_in_from(admin, template).await?;
     }
 
-    if request.names.iter().any(|name| name.contains(['.', '_'])) {
-        ui.print_notice(
-            "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. \
-             To avoid issues it is best to use either, but not both.",
-        )?;
-    }
+    warn_of_collisions(ui, &request.names)?;
 
     let topics = request.new_topics()?;
     if topics.len() > 1 && !session.is_dry_run() {
@@ -131,6 +128,31 @@ pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut reque
         sheet.push_change(row(&topic.name, result), session.changes().receipt_of(topic));
     }
     sheet.print_and_end(ui, conclude(created, &request))
+}
+
+/// Metric names do not tell a period from an underscore. The controller itself refuses a name that collides with an
+/// existing topic.
+fn warn_of_collisions(ui: &mut Ui, names: &[String]) -> CliResult {
+    if ui.format() == Format::Kafka {
+        // Kafka's text has this warning for every name that could ever collide.
+        if names.iter().any(|name| name.contains(['.', '_'])) {
+            ui.print_notice(
+                "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could \
+                 collide. To avoid issues it is best to use either, but not both.",
+            )?;
+        }
+        return Ok(());
+    }
+
+    let mut by_metric_name = HashMap::new();
+    for name in names {
+        if let Some(other) = by_metric_name.insert(name.replace('.', "_"), name) {
+            ui.print_err(&format!(
+                "warning: the metrics of {other} and {name} would have the same name"
+            ))?;
+        }
+    }
+    Ok(())
 }
 
 fn conclude(created: Items<NewTopic, CreatedTopic>, request: &CreateTopics) -> CliResult {

@@ -80,6 +80,24 @@ pub(crate) struct View {
 }
 
 impl View {
+    /// Says that none of the topics or partitions is in the selected state.
+    fn no_match(&self) -> String {
+        if self.with_overrides {
+            return "No topic has overrides.".to_owned();
+        }
+
+        let states = [
+            (self.under_replicated, "under-replicated"),
+            (self.unavailable, "unavailable"),
+            (self.under_min_isr, "below its min.insync.replicas"),
+            (self.at_min_isr, "at its min.insync.replicas"),
+        ];
+        let selected = states.into_iter().filter(|(is_selected, _)| *is_selected);
+        let names: Vec<_> = selected.map(|(_, state)| state).collect();
+
+        format!("No partition is {}.", names.join(" or "))
+    }
+
     /// Whether to show topics and all of their partitions, because no option selects partitions by state.
     fn shows_topics(&self) -> bool {
         !(self.under_replicated || self.unavailable || self.under_min_isr || self.at_min_isr)
@@ -106,6 +124,12 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: DescribeTopics) -> 
     let mut reassignments = reassignments.map_err(|e| e.in_execution_exception().in_runtime_exception())?;
 
     let mut sheet = Sheet::new(if view.with_overrides { &OVERRIDES } else { &PARTITIONS });
+    sheet.say_if_empty(if descriptions.is_empty() {
+        "There is no topic to describe.".to_owned()
+    } else {
+        view.no_match()
+    });
+
     for (description, (_, configs)) in descriptions.into_iter().zip(configs) {
         let configs = configs.map_err(|e| {
             ui.worded(
@@ -126,7 +150,7 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: DescribeTopics) -> 
         }
     }
 
-    if details::are_shown(ui) && view.shows_topics() && !view.with_overrides {
+    if ui.shows_tables() && view.shows_topics() && !view.with_overrides {
         let names = resources.into_iter().map(|topic| topic.name).collect();
         details::add_to_partitions(&mut sheet, admin, names).await;
     }

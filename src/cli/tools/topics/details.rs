@@ -9,18 +9,12 @@ use kt_ops::topics::partition_sizes;
 use kt_ops::words::size;
 use serde_json::{Value, json};
 
-use crate::Ui;
 use crate::args::time::short_duration;
 use crate::shared::nouns::DETAILS_TIMEOUT;
-use crate::ui::Format;
 use crate::ui::table::{self, Sheet};
 
 /// The configs of a topic take about 3 kB.
 const TOPICS_PER_REQUEST: usize = 1000;
-
-pub fn are_shown(ui: &Ui) -> bool {
-    ui.out_is_for_people() && ui.format() == Format::Table
-}
 
 fn name(row: &Value) -> &str {
     row["topic"].as_str().unwrap_or_default()

@@ -20,10 +20,10 @@ pub(crate) struct ListTopics {
 pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: &ListTopics) -> CliResult {
     let names = request.selection.matching(admin).await?;
 
-    if let Topics::Terms(terms) = &request.selection.topics
-        && terms.iter().find_map(Term::meant_as_glob).is_some()
-    {
-        ui.note("the pattern is a regular expression, in which .* matches any text")?;
+    if let Some(meant) = request.selection.terms().iter().find_map(Term::meant_as_glob) {
+        ui.note(&format!(
+            "note: the pattern is a regular expression, in which .* matches any text; you may mean '{meant}'"
+        ))?;
     }
 
     if names.is_empty() && ui.prints_as_with_zookeeper() {
@@ -34,10 +34,14 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: &ListTopics) -> Cli
     }
 
     let mut sheet = Sheet::new(&TOPICS);
+    sheet.say_if_empty(match request.selection.topics {
+        Topics::All => "There is no topic that you are authorized to describe.",
+        _ => "No topic matches. A pattern must match the whole name.",
+    });
     for name in &names {
         sheet.push(vec![name.as_str().into()]);
     }
-    if details::are_shown(ui) {
+    if ui.shows_tables() && !names.is_empty() {
         details::add_to_list(&mut sheet, admin, &names).await;
     }
     sheet.print(ui)

@@ -56,11 +56,19 @@ pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: 
     }));
     plans.read(admin).await;
 
-    if !session.is_dry_run() && !plans.edits().is_empty() {
+    let deletes_records = !session.is_dry_run() && !plans.edits().is_empty();
+    if deletes_records {
         edits::print_losses(ui, &losses::of(admin, &plans.edits()).await)?;
         nouns::confirm(ui, edits::LOSS_QUESTION)?;
     }
-    nouns::apply(ui, session, admin, &plans).await
+    nouns::apply(ui, session, admin, &plans).await?;
+
+    // Whoever was asked has been told already.
+    let was_asked = ui.can_ask() && !ui.has_yes();
+    if deletes_records && ui.out_is_for_people() && !was_asked {
+        ui.note("the records were deleted; this cannot be undone")?;
+    }
+    Ok(())
 }
 
 /// The broker would refuse them only after the other topics have been purged.

@@ -7,6 +7,7 @@ use kt_client::{ApiError, topic_name};
 use kt_formats::topic_name::is_internal;
 use kt_formats::wire::ErrorCode;
 
+use crate::shared::nearest;
 use crate::shared::topic_filter::TopicFilter;
 use crate::{CliError, CliResult, Ui};
 
@@ -116,9 +117,18 @@ impl Selection {
 
         let names = self.matching(admin).await?;
         if names.is_empty() && !pattern.is_empty() && !self.allows_missing {
+            nearest::hint_at_topics(ui, admin, &[pattern]).await;
             return Err(missing(ui, &format!("Topic '{pattern}'")));
         }
         Ok(names)
+    }
+
+    /// Empty unless the selection was split into names and patterns.
+    pub fn terms(&self) -> &[Term] {
+        match &self.topics {
+            Topics::Lenient(terms) | Topics::Terms(terms) | Topics::Alternatives(terms) => terms,
+            Topics::All | Topics::KafkaPattern(_) | Topics::Name(_) => &[],
+        }
     }
 
     /// Whether these are just the topics that the user has named, so that none can be a surprise.
@@ -222,6 +232,7 @@ async fn report_unmatched(ui: &mut Ui, admin: &Admin, unmatched: &[String], may_
     refuse_hidden(admin, unmatched).await?;
 
     if !may_skip && !unmatched.is_empty() {
+        nearest::hint_at_topics(ui, admin, unmatched).await;
         return Err(missing(ui, &format!("Topic '{}'", unmatched.join("' and '"))));
     }
 

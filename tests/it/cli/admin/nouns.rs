@@ -3,7 +3,6 @@
 use serde_json::json;
 
 use crate::support::session::Session;
-use crate::support::terminal::{StartedBy, screen};
 use crate::support::user::User;
 
 #[test]
@@ -122,37 +121,6 @@ fn a_backup_restores_json_records_and_their_configs() {
     assert!(user.succeed("kt topics describe t").contains("retention.ms=2592000000"));
 
     user.warn(r"printf '\0\0\0\0\7x\n' | kt produce t && kt consume t", "schema id 7");
-}
-
-#[test]
-fn the_overview_is_short_and_every_help_has_one_layout() {
-    let user = User::of("");
-    assert!(user.succeed("kt --help").lines().count() <= 40);
-
-    let names = r#"kt help --json --jq '.commands[] | .name as $noun | $noun, "\($noun) \(.commands[].name)"'"#;
-    let names = user.succeed(names);
-    let styles = fancy_regex::Regex::new(r"\x1b\[[0-9;]*m").unwrap();
-    let differs = |name: &&str| {
-        let help = screen(user.command(&format!("kt {name} -h")), (120, 1000), StartedBy::Script);
-        let help = styles.replace_all(&help, "");
-        !help.contains(&format!("Usage: kt {name}")) || !help.contains("Global options:")
-    };
-    let names: Vec<_> = names.lines().collect();
-    crate::support::in_parallel(&names, 4, |name| assert!(!differs(name), "{name}"));
-}
-
-#[test]
-fn a_piped_help_lists_all_options_in_their_released_layout() {
-    let user = User::of("");
-
-    let topics = user.succeed("kt topics --help");
-    assert!(
-        topics.contains("\n--bootstrap-server <") && topics.contains("\n--purge "),
-        "{topics}"
-    );
-
-    let users = user.succeed("kt users --help");
-    assert!(users.contains("\n      --mechanism <"), "{users}");
 }
 
 #[test]

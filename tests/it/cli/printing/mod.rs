@@ -3,6 +3,7 @@
 mod jq;
 mod output;
 mod plain_words;
+mod screens;
 mod terminal;
 mod tour;
 mod users_text;

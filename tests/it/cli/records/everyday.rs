@@ -164,12 +164,3 @@ fn a_filter_says_when_no_record_had_its_field() {
         assert!(said.contains(note), "{line}: {said}");
     }
 }
-
-#[test]
-fn the_help_begins_with_produce_and_consume() {
-    let help = User::of("").succeed("kt --help");
-    let commands = help
-        .lines()
-        .filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-    assert_eq!(Vec::from_iter(commands.take(2)), ["produce", "consume"]);
-}

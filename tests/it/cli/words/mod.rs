@@ -5,4 +5,6 @@ mod every_word;
 mod examples;
 mod extensions;
 mod generated;
+mod help;
+mod suggestions;
 mod user_files;

@@ -4,13 +4,16 @@
 mod options;
 mod phrases;
 
+use clap::error::ErrorKind;
 use kt_ops::words::shell_word;
 
 use self::phrases::{command_name, rephrase};
 use super::tokens::{self, Token};
-use super::{Line, Named, names, vocabulary, with_command};
+use super::{Line, Meaning, Named, canonical, names, vocabulary, with_command};
 use crate::args::argv::for_shell;
-use crate::args::spelling::closest;
+use crate::args::spelling::corrected;
+use crate::dispatch::parser;
+use crate::dispatch::registry::Target;
 
 /// After these, a word that is no verb is probably the name of a thing to describe.
 const NOUNS_WITH_NAMES: [&str; 11] = [
@@ -35,7 +38,7 @@ pub(in crate::dispatch) fn suggest(words: &[String], is_usage_error: bool) -> Op
 
     let meant = match rephrase(words).or_else(|| correct_command(words)) {
         Some(rephrased) => correct_arguments(&rephrased).unwrap_or(rephrased),
-        None if is_usage_error => correct_arguments(words)?,
+        None if is_usage_error => correct_arguments(words).filter(|meant| is_accepted(meant))?,
         None => return None,
     };
 
@@ -44,6 +47,25 @@ pub(in crate::dispatch) fn suggest(words: &[String], is_usage_error: bool) -> Op
         text = format!("{text}\n{warning}");
     }
     Some(text)
+}
+
+/// Whether the parser takes a corrected line. It may still lack a word, or have a placeholder for a value.
+fn is_accepted(words: &[String]) -> bool {
+    let Ok(Meaning::Command(line)) = canonical(words, &[]) else {
+        return false;
+    };
+    let Target::Command(command) = line.target else {
+        return true;
+    };
+
+    let parsed = parser::of(command)
+        .no_binary_name(true)
+        .try_get_matches_from(&line.arguments);
+    match parsed.map_err(|e| e.kind()) {
+        Err(ErrorKind::UnknownArgument) => warn_of_unknown_option(words).is_some(),
+        Err(ErrorKind::ArgumentConflict) => false,
+        _ => true,
+    }
 }
 
 /// An option without a translation stays in the suggestion, because without it the command might change more.
@@ -108,6 +130,25 @@ fn purge_partitions(line: &Line) -> Option<Vec<String>> {
     Some(with_command("delete-records", tokens::join(tokens)))
 }
 
+/// In `topics alter orders 3`, the number is the new partition count, and not a second topic.
+fn name_partition_count(line: &Line) -> Option<Vec<String>> {
+    let (_, verb) = line.verb_word()?;
+    if line.syntax.name != "topics" || verb != "alter" {
+        return None;
+    }
+
+    let is_word = |index: &usize| matches!(line.tokens[*index], Token::Word(_));
+    let word_indexes: Vec<_> = (0..line.tokens.len()).filter(is_word).collect();
+    let [_verb, _topic, last] = word_indexes[..] else {
+        return None;
+    };
+    let count: u32 = line.tokens[last].clone().into_words().concat().parse().ok()?;
+
+    let mut tokens = line.tokens.clone();
+    tokens[last] = Token::option("partitions", Some(count.to_string()));
+    Some(with_command("topics", tokens::join(tokens)))
+}
+
 /// Whether the command is named as in another tool. The parser's error would only mislead then.
 pub(in crate::dispatch) fn is_foreign(words: &[String]) -> bool {
     rephrase(words).is_some()
@@ -130,13 +171,39 @@ fn correct_command(words: &[String]) -> Option<Vec<String>> {
     )
 }
 
+/// The word that stands where a verb should, with its position.
+fn unknown_verb(line: &Line) -> Option<(usize, String)> {
+    let has_verb = line.verb_word().is_some() || line.first_action().is_some();
+
+    tokens::first_word(&line.tokens).filter(|_| !has_verb)
+}
+
+/// The command line that describes what an unknown verb names: `kt topics describe orders` for `kt topics orders`.
+pub(in crate::dispatch) fn with_verb_as_name(words: &[String]) -> Option<String> {
+    let mut line = read(words)?;
+    let (index, word) = unknown_verb(&line)?;
+
+    let is_only_word = tokens::first_word(&line.tokens[index + 1..]).is_none();
+    if !NOUNS_WITH_NAMES.contains(&line.name) || !vocabulary::verbs(&word).is_empty() || !is_only_word {
+        return None;
+    }
+
+    let verb = ["describe", "list"]
+        .into_iter()
+        .find(|verb| line.syntax.has_verb(verb))?;
+    line.tokens.insert(index, Token::Word(verb.to_owned()));
+
+    let meant = with_command(line.name, tokens::join(line.tokens));
+    is_accepted(&meant).then(|| for_shell(&meant))
+}
+
 /// Corrects a mistyped verb and unknown options. `None` if there is nothing to correct.
 fn correct_arguments(words: &[String]) -> Option<Vec<String>> {
     let mut line = read(words)?;
     if let Some(other_command) = line.redirect() {
         return correct_arguments(&other_command);
     }
-    if let Some(other_command) = purge_partitions(&line) {
+    if let Some(other_command) = purge_partitions(&line).or_else(|| name_partition_count(&line)) {
         return Some(other_command);
     }
 
@@ -146,34 +213,24 @@ fn correct_arguments(words: &[String]) -> Option<Vec<String>> {
     }
 
     let mut is_corrected = false;
-    if line.verb_word().is_none()
-        && line.first_action().is_none()
-        && let Some((index, word)) = tokens::first_word(&line.tokens)
+    if let Some((index, word)) = unknown_verb(&line)
+        && let Some(verb) = corrected(&word, line.syntax.verbs.iter().map(|verb| verb.name.as_str()))
     {
-        if let Some(verb) = closest(&word, line.syntax.verbs.iter().map(|verb| verb.name.as_str())) {
-            line.tokens[index] = Token::Word(verb.to_owned());
-            is_corrected = true;
-        } else if let Some(verb) = ["describe", "list"].into_iter().find(|verb| line.syntax.has_verb(verb))
-            && NOUNS_WITH_NAMES.contains(&line.name)
-            && vocabulary::verbs(&word).is_empty()
-            && tokens::first_word(&line.tokens[index + 1..]).is_none()
-        {
-            line.tokens.insert(index, Token::Word(verb.to_owned()));
-            is_corrected = true;
-        }
+        line.tokens[index] = Token::Word(verb.to_owned());
+        is_corrected = true;
     }
 
     // The verb goes first, under the command's name for it.
-    let mut corrected = Vec::new();
+    let mut tokens = Vec::new();
     if line.verb_word().is_some() {
         line.take_verb().ok()?;
-        corrected.extend(line.verb.as_ref().map(|verb| Token::Word(verb.name.clone())));
+        tokens.extend(line.verb.as_ref().map(|verb| Token::Word(verb.name.clone())));
     }
 
     for token in &line.tokens {
         let replacement = options::correct(&line, token);
         is_corrected |= replacement.is_some();
-        corrected.extend(replacement.unwrap_or_else(|| vec![token.clone()]));
+        tokens.extend(replacement.unwrap_or_else(|| vec![token.clone()]));
     }
-    is_corrected.then(|| with_command(&line.syntax.name, tokens::join(corrected)))
+    is_corrected.then(|| with_command(&line.syntax.name, tokens::join(tokens)))
 }

@@ -2,7 +2,7 @@
 
 use super::super::tokens::{GivenOption, Token};
 use super::super::{Line, vocabulary};
-use crate::args::spelling::closest;
+use crate::args::spelling::corrected;
 
 /// `None` if the option stays as it is.
 type Replacement = Option<Vec<Token>>;
@@ -180,7 +180,7 @@ fn for_typo(line: &Line, option: &GivenOption) -> Replacement {
 
     let typed = option.spelling.strip_prefix("--")?;
     let names = line.syntax.options.iter().map(|option| option.long.as_str());
-    let name = closest(typed, names).filter(|name| strsim::damerau_levenshtein(typed, name) <= 2)?;
+    let name = corrected(typed, names)?;
 
     Some(vec![Token::option(name, option.value.clone())])
 }

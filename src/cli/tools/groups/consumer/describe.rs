@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use serde_json::json;
 
 use super::{older, print};
+use crate::shared::nearest;
 use crate::tools::groups::lag::{Position, time_lags};
 use crate::tools::groups::{DescribeGroups, Service, View, committed_offsets, first_error, future_failed, print_error};
 use crate::ui::Format;
@@ -105,7 +106,18 @@ fn assignment_text(partitions: &[TopicPartition]) -> String {
 }
 
 pub(crate) async fn run(ui: &mut Ui, service: &Service, request: &DescribeGroups, names: Vec<String>) -> CliResult {
-    let Described { groups, missing } = describe_groups(&service.admin, names).await?;
+    let described = describe_groups(&service.admin, names.clone()).await;
+
+    let may_lack_group = match &described {
+        Ok(Described { groups, missing }) => !missing.is_empty() || groups.iter().any(|g| g.state == GroupState::Dead),
+        Err(CliError::Request(e)) => e.reasons().any(|reason| reason.code == ErrorCode::GROUP_ID_NOT_FOUND),
+        Err(_) => false,
+    };
+    if may_lack_group {
+        nearest::hint_at_groups(ui, &service.admin, &names).await;
+    }
+
+    let Described { groups, missing } = described?;
     for name in &missing {
         print_missing(ui, name)?;
     }
@@ -117,7 +129,7 @@ pub(crate) async fn run(ui: &mut Ui, service: &Service, request: &DescribeGroups
     }
 
     // Brokers before 4.0 call a group that does not exist dead, instead of failing.
-    if !missing.is_empty() || groups.iter().any(|g| g.state == GroupState::Dead) {
+    if may_lack_group {
         return Err(CliError::reported_with_exit_zero());
     }
     Ok(())
@@ -264,6 +276,7 @@ fn print_sheet(ui: &mut Ui, sheet: &Sheet) -> CliResult {
 
 fn members(ui: &mut Ui, groups: &[GroupDescription], verbose: bool) -> CliResult {
     let mut sheet = Sheet::new(&MEMBERS);
+    sheet.say_if_empty("There are no members: no consumer is running.");
     for g in groups {
         note_state(ui, g)?;
         let mut all: Vec<Member> = g.members.iter().map(|m| Member::of(g, m)).collect();
@@ -311,6 +324,7 @@ async fn offsets(ui: &mut Ui, service: &Service, groups: &[GroupDescription], ve
     }
     let lags = time_lags(&service.admin, shown.iter().filter_map(Row::position)).await;
     let mut sheet = Sheet::new(&OFFSETS);
+    sheet.say_if_empty("There are no committed offsets in the topics that you are authorized to describe.");
     for r in &shown {
         let lag_ms = lags.get(&(r.tp.clone(), r.offset.unwrap_or(-1))).copied();
         let owner = r.owner.as_ref();

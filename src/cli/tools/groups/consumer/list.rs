@@ -30,6 +30,7 @@ pub(crate) fn print(ui: &mut Ui, request: &ListGroups, groups: &[GroupListing]) 
     }
 
     let mut sheet = Sheet::new(&GROUPS);
+    sheet.say_if_empty(list::NO_GROUPS);
     for group in groups {
         sheet.push(vec![
             json!(group.group_id),

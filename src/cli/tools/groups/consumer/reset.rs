@@ -10,6 +10,7 @@ use kt_ops::groups::reset::NewOffset;
 use tokio::time::Instant;
 
 use super::print;
+use crate::shared::nearest;
 use crate::tools::groups::partitions::{check_partitions, partitions_to_reset};
 use crate::tools::groups::reset::{NewOffsets, Resetter};
 use crate::tools::groups::scenario::{self, Scope};
@@ -64,7 +65,7 @@ pub(crate) async fn run(ui: &mut Ui, resetter: &Resetter) -> CliResult {
                 "Assignments can only be reset if the group '{group}' is inactive, but the current state is {state}."
             );
             all.push(NewOffsets::refusal(ui, request.exports, group, text)?);
-            ui.advise(&ErrorCode::NON_EMPTY_GROUP.into())?;
+            ui.advise(&ErrorCode::NON_EMPTY_GROUP.into());
             description
                 .iter()
                 .try_for_each(|group| members::advise_on_static(ui, group))?;
@@ -81,6 +82,7 @@ pub(crate) async fn run(ui: &mut Ui, resetter: &Resetter) -> CliResult {
         };
         if state == GroupState::Dead {
             has_wrong_name |= resetter.report_missing(ui, &new)?;
+            name_nearest_group(ui, resetter, &new.group).await?;
         }
         if !request.checks_first {
             resetter.finish(ui, &mut new, undo.as_mut()).await?;
@@ -111,6 +113,15 @@ pub(crate) async fn run(ui: &mut Ui, resetter: &Resetter) -> CliResult {
         return Err(CliError::reported_with_exit_zero());
     }
     coverage::check(ui, resetter, &all).await
+}
+
+/// A reset creates a misspelled group and succeeds, so a person gets this hint even without an error.
+async fn name_nearest_group(ui: &mut Ui, resetter: &Resetter, group: &str) -> CliResult {
+    if ui.out_is_for_people() {
+        nearest::hint_at_groups(ui, &resetter.service.admin, &[group]).await;
+    }
+
+    ui.take_hints().iter().try_for_each(|hint| ui.print_hint(hint))
 }
 
 fn progress(ui: &Ui, groups: usize) -> Progress {

@@ -94,7 +94,7 @@ fn check_inactive(ui: &mut Ui, resetter: &Resetter, described: &Described) -> Cl
                 group.group_id, group.state
             );
             print_error(ui, &text)?;
-            ui.advise(&ErrorCode::NON_EMPTY_GROUP.into())?;
+            ui.advise(&ErrorCode::NON_EMPTY_GROUP.into());
             Ok(false)
         }
         _ => Ok(true),

@@ -1,0 +1,174 @@
+//! Finds what an unknown option, verb or command is about, by searching names, descriptions and the manual's headings.
+//!
+//! A result must have every word that was typed, and a word that fits many things gives no result. So there is often no
+//! hint, but rarely a wrong one. To make a guess findable, put its word into a description or a heading.
+
+use clap::Arg;
+
+use super::search::{self, terms};
+use super::{parser, registry};
+
+/// With more results than this, the typed word is too general to tell what was meant.
+const MAX_RESULTS: usize = 3;
+
+/// These words are in many descriptions, and say nothing about the subject. They only break ties between names.
+const FILLERS: [&str; 12] = [
+    "all", "as", "at", "by", "from", "is", "no", "not", "on", "only", "this", "use",
+];
+
+/// A word of this length also matches the words that begin with it, as `time` matches `timestamp`.
+const MIN_PREFIX: usize = 4;
+
+/// The words of an unknown name.
+struct Query {
+    /// As they were typed.
+    words: Vec<String>,
+    /// The stems of the words that are no fillers.
+    terms: Vec<String>,
+}
+
+impl Query {
+    fn new(typed: &str) -> Self {
+        let words: Vec<_> = words_of(typed).map(str::to_lowercase).collect();
+        let meaningful = words.iter().filter(|word| !FILLERS.contains(&word.as_str()));
+
+        Self {
+            terms: meaningful.flat_map(|word| terms(word)).collect(),
+            words,
+        }
+    }
+
+    /// Counts the terms that occur in a text.
+    fn terms_in(&self, text: &str) -> usize {
+        let found: Vec<_> = terms(text).collect();
+        let occurs = |term: &&String| found.iter().any(|other| are_alike(term, other));
+
+        self.terms.iter().filter(occurs).count()
+    }
+
+    fn is_answered_by(&self, text: &str) -> bool {
+        !self.terms.is_empty() && self.terms_in(text) == self.terms.len()
+    }
+
+    /// The candidates that have all terms, and most of the typed words in their names. `texts` returns a candidate's
+    /// name and description.
+    fn best<T>(&self, candidates: impl Iterator<Item = T>, texts: impl Fn(&T) -> (&str, String)) -> Vec<T> {
+        let mut ranked = Vec::new();
+
+        for candidate in candidates {
+            let (name, description) = texts(&candidate);
+            if !self.is_answered_by(&format!("{name} {description}")) {
+                continue;
+            }
+
+            let same_words = words_of(name).filter(|word| self.words.iter().any(|typed| typed == word));
+            let rank = (self.terms_in(name), same_words.count());
+            ranked.push((rank, candidate));
+        }
+
+        let top = ranked.iter().map(|(rank, _)| *rank).max();
+        ranked.retain(|(rank, _)| Some(*rank) == top);
+        if ranked.len() > MAX_RESULTS {
+            return Vec::new();
+        }
+        ranked.into_iter().map(|(_, candidate)| candidate).collect()
+    }
+
+    /// Points to the first heading that has all terms. With `page`, only that page is searched.
+    fn in_manual(&self, page: Option<&str>) -> Option<String> {
+        let mut headings = search::headings().filter(|(name, _)| page.is_none_or(|page| page == *name));
+        let (page, heading) = headings.find(|(_, heading)| self.is_answered_by(heading))?;
+
+        Some(format!("See '{heading}' in 'kt help {page}'."))
+    }
+
+    fn in_page_of(&self, command: &str) -> Option<String> {
+        self.in_manual(Some(search::page_of(command)?))
+    }
+}
+
+fn words_of(name: &str) -> impl Iterator<Item = &str> {
+    name.split(|letter: char| !letter.is_alphanumeric())
+        .filter(|word| !word.is_empty())
+}
+
+fn are_alike(typed: &str, found: &str) -> bool {
+    typed == found || (found.len() >= MIN_PREFIX && typed.starts_with(found))
+}
+
+/// Hints for an option that the command `name` lacks. `typed` has its dashes.
+pub(super) fn option_hints(name: &str, command: &clap::Command, typed: &str) -> Vec<String> {
+    let Some(long) = typed.strip_prefix("--") else {
+        return Vec::new();
+    };
+    let query = Query::new(long);
+
+    let options = command
+        .get_arguments()
+        .filter(|arg| arg.get_long().is_some() && !arg.is_hide_set());
+    let found = query.best(options, |arg| (arg.get_long().unwrap_or_default(), description(arg)));
+    if !found.is_empty() {
+        return found.into_iter().map(describe_option).collect();
+    }
+
+    let hint = in_other_verb(name, long).or_else(|| query.in_page_of(name));
+    Vec::from_iter(hint)
+}
+
+fn description(arg: &Arg) -> String {
+    arg.get_help().map(ToString::to_string).unwrap_or_default()
+}
+
+/// `--config KEY=VALUE: A config, such as retention.ms=7d`
+fn describe_option(arg: &Arg) -> String {
+    let value_name = arg.get_value_names().and_then(<[_]>::first);
+    let value = match value_name {
+        Some(name) if arg.get_action().takes_values() => format!(" {name}"),
+        _ => String::new(),
+    };
+
+    format!("--{}{value}: {}", arg.get_long().unwrap_or_default(), description(arg))
+}
+
+fn in_other_verb(name: &str, long: &str) -> Option<String> {
+    let noun = registry::noun(name.split(' ').next()?)?;
+    let mut verbs = noun.verbs.iter();
+    let owner = verbs.find(|verb| parser::find_option(&parser::of(verb), long).is_some())?;
+
+    Some(format!("--{long} is an option of 'kt {}'.", owner.name))
+}
+
+/// Hints for a verb that `noun` lacks.
+pub(super) fn verb_hints(noun: &str, typed: &str) -> Vec<String> {
+    let query = Query::new(typed);
+
+    let verbs = registry::noun(noun).into_iter().flat_map(|noun| noun.verbs);
+    let found = query.best(verbs, |verb| (verb.last_word(), verb.summary().to_owned()));
+    if found.is_empty() {
+        return Vec::from_iter(query.in_page_of(noun));
+    }
+
+    found
+        .iter()
+        .map(|verb| format!("kt {}: {}", verb.name, verb.summary()))
+        .collect()
+}
+
+/// A hint for an unknown command.
+pub(super) fn command_hint(typed: &str) -> Option<String> {
+    Query::new(typed).in_manual(None)
+}
+
+/// The one command whose name has all typed words, as `topics create` has those of `create-topic`.
+pub(super) fn command_named(typed: &str) -> Option<&'static str> {
+    let query = Query::new(typed);
+    let only_match = |names: Vec<&'static str>| match query.best(names.into_iter(), |name| (name, String::new()))[..] {
+        [only] => Some(only),
+        _ => None,
+    };
+
+    let listed = registry::listed().into_iter().map(registry::Target::name);
+    let with_verbs = registry::commands().filter(|command| !command.is_hidden);
+
+    only_match(listed.collect()).or_else(|| only_match(with_verbs.map(|command| command.name).collect()))
+}
