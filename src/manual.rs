@@ -1,4 +1,6 @@
 //! The pages that `kt help` searches and prints. A test checks that none is missing.
+//!
+//! The tools' pages come first, because a hint names the first heading that matches.
 
 macro_rules! pages {
     ($($name:literal),* $(,)?) => {
@@ -7,6 +9,15 @@ macro_rules! pages {
 }
 
 pub const PAGES: &[(&str, &str)] = pages![
+    "tools/topics",
+    "tools/configs",
+    "tools/console-producer",
+    "tools/console-consumer",
+    "tools/consumer-groups",
+    "tools/reassign-partitions",
+    "tools/delete-records",
+    "tools/dump-log",
+    "tools/perf-test",
     "broker/broker",
     "broker/container",
     "broker/courses",
@@ -25,20 +36,16 @@ pub const PAGES: &[(&str, &str)] = pages![
     "operate/backups",
     "operate/console",
     "operate/copy",
-    "operate/groups",
     "operate/jmx",
     "operate/lag",
     "operate/status",
     "operate/on-call",
-    "operate/log-files",
     "operate/broker-does-not-start",
     "operate/migrate",
     "operate/mirror",
-    "operate/perf-tests",
     "operate/workloads",
-    "operate/reassign",
+    "operate/share-groups",
     "operate/team",
-    "operate/topics",
     "operate/undo",
     "operate/users",
     "pipelines/analyze",
@@ -48,9 +55,10 @@ pub const PAGES: &[(&str, &str)] = pages![
     "pipelines/datagen",
     "pipelines/dead-letters",
     "pipelines/expect",
+    "records/delivery",
     "records/files",
+    "records/filters",
     "records/protobuf",
-    "records/records",
     "records/schemas",
     "records/sql",
     "records/sql-functions",

@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+kt install-links ~/.local/bin
+kt topics create events

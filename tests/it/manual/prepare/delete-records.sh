@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+kt install-links ~/.local/bin
