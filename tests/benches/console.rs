@@ -1,11 +1,11 @@
-//! Records in and out: `kt`'s console tools beside kcat, kcl and Kafka's scripts, on Apache Kafka and on `kt broker`. `just bench`.
+//! Records in and out: `kt`'s console tools beside kcat, franz-go and Kafka's scripts, on Apache Kafka and on `kt broker`.
 //!
-//! Prints a table and writes it to target/bench-console.json. Needs Java and Maven. Peers that are not on `PATH` are left out:
-//! `kcat`, `kcl`, and franz-go's benchmark as `franz-bench`.
+//! `just bench` prints a table and writes it to target/bench-console.json. It needs Java and Maven. A peer is left out
+//! if `kcat` is not on `PATH`, or `go` for the program in the folder `franz-go`.
 //! `KT_BENCH_RECORDS` (3,000,000) is the number of lines.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader, BufWriter, Read, Write};
+use std::io::{BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{ChildStdout, Command, Stdio};
 
@@ -29,16 +29,32 @@ const PROTO: &str = r#"syntax = "proto3";
 enum Tool {
     Kt,
     Kcat,
-    Kcl,
+    FranzGo,
     Script,
 }
-use Tool::{Kcat, Kcl, Kt, Script};
+use Tool::{FranzGo, Kcat, Kt, Script};
 
 /// Command lines without the servers. Words are separated by spaces.
 type Lines<'a> = &'a [(Tool, &'a str)];
 
 fn is_installed(program: &str) -> bool {
     Command::new(program).arg("-h").output().is_ok()
+}
+
+fn franz_go() -> PathBuf {
+    Path::new(env!("CARGO_TARGET_TMPDIR")).join("franz-go")
+}
+
+/// Returns false if Go is not installed.
+fn build_franz_go() -> bool {
+    let mut build = Command::new("go");
+    build.arg("build").arg("-o").arg(franz_go());
+
+    let Ok(status) = build.current_dir(support::tests_dir("benches/franz-go")).status() else {
+        return false;
+    };
+    assert!(status.success(), "go build");
+    true
 }
 
 /// What a command has to do.
@@ -66,7 +82,7 @@ impl Bench {
         let (mut command, option) = match tool {
             Kt => (Command::new(support::kt()), "--bootstrap-server"),
             Kcat => (Command::new("kcat"), "-b"),
-            Kcl => (Command::new("kcl"), "-B"),
+            FranzGo => (Command::new(franz_go()), "-b"),
             Script => (kafka::command(), "--bootstrap-server"),
         };
         if tool == Script {
@@ -125,32 +141,6 @@ impl Bench {
         println!();
         self.rows.push(row);
     }
-
-    /// It reads no input and has no keys, and prints its rate each second. This takes the best of three.
-    fn measure_franz_go(&mut self) {
-        let mut command = Command::new("franz-bench");
-        command.args([
-            "-pprof=",
-            "-static-record",
-            "-topic",
-            "written",
-            "-brokers",
-            &self.servers,
-        ]);
-        let Ok(mut child) = command.stdout(Stdio::piped()).spawn() else {
-            return;
-        };
-        let lines = BufReader::new(child.stdout.take().expect("a pipe"))
-            .lines()
-            .map_while(Result::ok);
-        let thousands = |line: String| line.split_once("; ")?.1.split_once('k')?.0.parse::<f64>().ok();
-        let best = lines.take(3).filter_map(thousands).reduce(f64::max);
-        child.kill().and_then(|()| child.wait()).expect("a child");
-        let (what, rate) = ("franz-go's benchmark", 1000.0 * best.expect("a rate"));
-        println!("{:10} {what:38} | {rate:.0} records/s", self.broker);
-        self.rows
-            .push(json!({"what": what, "broker": self.broker, "records_per_second": rate}));
-    }
 }
 
 fn count_lines(mut out: ChildStdout) -> usize {
@@ -183,8 +173,13 @@ fn orders(count: usize) -> impl Iterator<Item = String> {
 fn write(bench: &mut Bench, what: &str, runs: usize, (topic, codec): (&str, &str), input: &Path) {
     let kt = format!("produce {topic} -K : -z {codec}");
     let kcat = format!("-P -t {topic} -K : -z {codec} -X enable.idempotence=true");
-    let kcl = format!(r"produce {topic} -f %k:%v\n -z {codec} --no-config-file");
-    bench.measure(what, runs, &[(Kt, &kt), (Kcat, &kcat), (Kcl, &kcl)], Job::Write(input));
+    let franz_go = format!("produce {topic} {codec}");
+    bench.measure(
+        what,
+        runs,
+        &[(Kt, &kt), (Kcat, &kcat), (FranzGo, &franz_go)],
+        Job::Write(input),
+    );
 }
 
 fn written(bench: &mut Bench, input: &Path, one_line: &Path) {
@@ -195,7 +190,7 @@ fn written(bench: &mut Bench, input: &Path, one_line: &Path) {
     let one = [
         (Kt, "produce written"),
         (Kcat, "-P -t written"),
-        (Kcl, "produce written --no-config-file"),
+        (FranzGo, "produce written none"),
         (Script, "kafka-console-producer.sh --topic written"),
     ];
     bench.measure("write one line", 9, &one, Job::Write(one_line));
@@ -210,7 +205,6 @@ fn written(bench: &mut Bench, input: &Path, one_line: &Path) {
         &[(Kt, &kt), (Script, &script)],
         Job::Write(input),
     );
-    bench.measure_franz_go();
 }
 
 fn read(bench: &mut Bench, count: usize, input: &Path) {
@@ -218,9 +212,9 @@ fn read(bench: &mut Bench, count: usize, input: &Path) {
         bench.create(codec, 6);
         bench.once(Kt, &format!("produce {codec} -K : -z {codec}"), Job::Write(input));
         let (kt, kcat) = (format!("consume {codec}"), format!("-C -t {codec} -e -q"));
-        let kcl = format!("consume {codec} -n {count} --no-config-file");
+        let franz_go = format!("consume {codec} {count}");
         let script = format!("kafka-console-consumer.sh --topic none --from-beginning --max-messages {count}");
-        let lines = [(Kt, &*kt), (Kcat, &kcat), (Kcl, &kcl), (Script, &script)];
+        let lines = [(Kt, &*kt), (Kcat, &kcat), (FranzGo, &franz_go), (Script, &script)];
         if codec == "none" {
             bench.measure("read as text", 3, &lines, Job::Read(count));
             bench.measure(
@@ -345,7 +339,7 @@ fn main() {
         rows: Vec::new(),
     };
     bench.tools.extend(is_installed("kcat").then_some(Kcat));
-    bench.tools.extend(is_installed("kcl").then_some(Kcl));
+    bench.tools.extend(build_franz_go().then_some(FranzGo));
     written(&mut bench, &input, &one_line);
     read(&mut bench, count, &input);
     decoded(&mut bench, count, &input);
