@@ -76,7 +76,8 @@ fn whatever_happens_in_between_a_plan_is_made_exactly_or_not_at_all() {
     let mut rng = StdRng::seed_from_u64(7);
     let mut disturb = |count: usize| (0..count).for_each(|_| drop(user.run(&format!("kt {}", any_change(&mut rng)))));
     let (mut made, mut refused) = (0, 0);
-    while made < 3 || refused < 3 {
+    let enough = if crate::support::is_nightly() { 10 } else { 2 };
+    while made < enough || refused < enough {
         disturb(5);
         let planned = user.succeed("kt apply wanted --prune --topics '.*' --users 'alice|CN=bob|no' --plan plan.json");
         disturb(3);

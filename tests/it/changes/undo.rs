@@ -60,7 +60,7 @@ pub fn any_change(rng: &mut StdRng) -> String {
 fn any_changes_undone_in_reverse_restore_the_cluster() {
     let (user, _broker) = User::with_broker("--nodes 2 --topic a:1:1 --topic b:2:2");
     user.succeed("seq 9 | kt produce a && kt consumer-groups reset-offsets g --topic a --to-latest --execute");
-    for seed in 0..3 {
+    for seed in 0..if crate::support::is_nightly() { 10 } else { 1 } {
         let mut rng = StdRng::seed_from_u64(seed);
         let mut states = Vec::new();
         let mut known = user.rows("kt log").len();

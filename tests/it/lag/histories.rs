@@ -236,7 +236,7 @@ impl World {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ok_is_never_a_guess_and_err_never_a_false_alarm() {
-    for seed in 0..if is_nightly() { 30 } else { 2 } {
+    for seed in 0..if is_nightly() { 30 } else { 1 } {
         let rights = "--override super.users= --override allow.everyone.if.no.acl.found=true";
         let (user, _broker) =
             User::with_broker(&format!("--nodes 3 {rights} --override offsets.topic.num.partitions=2"));
