@@ -163,7 +163,7 @@ fn a_dry_run_checks_broker_configs_without_sending_them() {
         ),
         (
             "hosted configs alter --broker-defaults --add-config num.io.threads=9 --dry-run",
-            "-> 9",
+            "of default broker: 9",
         ),
     ];
 

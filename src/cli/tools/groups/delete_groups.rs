@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use kt_client::ApiError;
 use kt_client::admin::{GroupListing, GroupState, Items, ListGroupsOptions};
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
 use kt_ops::plan::Plan;
@@ -39,12 +40,13 @@ pub(super) async fn of_consumers(ui: &mut Ui, service: &Service, request: &Delet
 }
 
 /// Fails if one of several groups does not exist. A single name needs no check, because its deletion reports that.
+#[boxed]
 pub(super) async fn check_names(service: &Service, names: &[String]) -> CliResult {
     if names.len() < 2 {
         return Ok(());
     }
 
-    let states = kt_ops::groups::state_of_each(&service.admin, service.kind, names).await;
+    let states = states_of(service, names).await;
     if states.iter().all(|(_, state)| is_alive(state)) {
         return Ok(());
     }
@@ -75,16 +77,27 @@ pub(super) async fn check_names(service: &Service, names: &[String]) -> CliResul
     }
 }
 
+/// The callers fall back on the list of all groups, so a cluster that is too old for this request is no failure.
+async fn states_of(service: &Service, names: &[String]) -> Items<String, GroupState> {
+    let states = kt_ops::groups::state_of_each(&service.admin, service.kind, names).await;
+
+    for error in states.iter().filter_map(|(_, state)| state.as_ref().err()) {
+        service.admin.tolerates(error);
+    }
+    states
+}
+
 fn is_alive(state: &Result<GroupState, ApiError>) -> bool {
     state.as_ref().is_ok_and(|state| *state != GroupState::Dead)
 }
 
 /// The groups with their states, for [`check`]. Kafka's script lists all groups, which needs every broker. kt asks only
 /// the coordinators of named groups, unless one of them cannot be described.
+#[boxed]
 pub(super) async fn listings(service: &Service, request: &DeleteGroups) -> CliResult<Vec<GroupListing>> {
     let names = request.groups.names();
     if request.checks_first && !names.is_empty() {
-        let states = kt_ops::groups::state_of_each(&service.admin, service.kind, &names).await;
+        let states = states_of(service, &names).await;
 
         if states.iter().all(|(_, state)| is_alive(state)) {
             let listings = states.into_iter().map(|(group_id, state)| GroupListing {
