@@ -32,6 +32,7 @@ use kt_client::admin::Admin;
 use kt_client::changes::Changes;
 use kt_client::props::Properties;
 use kt_client::{AdminError, Bootstrap, ConnectConfig};
+use kt_formats::boxed;
 use kt_ops::plan::Gate;
 use opened::Pool;
 
@@ -308,6 +309,7 @@ impl Target {
     ///
     /// # Errors
     /// The properties are invalid.
+    #[boxed]
     pub async fn admin_without_warnings(&self) -> Result<Admin, AdminError> {
         let mut admin = match &self.pool {
             Some(pool) => pool.admin(&self.connect).await?,

@@ -152,15 +152,12 @@ impl Page {
 
     /// Says that the command also takes the command line of Kafka's script, if there is one.
     fn kafkas_spelling(&self) -> Option<String> {
-        let noun = self.name.split(' ').next()?;
-        let first_verb = || registry::script(&format!("{} {}", self.name, registry::verbs_of(&self.name).next()?));
-        let tool = registry::script(&self.name)
-            .or_else(|| registry::script(noun))
-            .or_else(first_verb)?;
+        let of_first_verb = || registry::script(&format!("{} {}", self.name, registry::verbs_of(&self.name).next()?));
+        let tool = registry::script(&self.name).or_else(of_first_verb)?;
 
-        let action = tool.verbs.first().map(|verb| format!(", such as --{}", verb.name));
         let name = tool.names[0];
         let script = Some(tool.script).filter(|script| !script.is_empty())?;
+        let action = tool.verbs.first().map(|verb| format!(", such as --{}", verb.name));
 
         Some(format!(
             "Kafka's spelling works, too: 'kt {name}' takes the options of {script}.sh{}.",

@@ -7,6 +7,7 @@ use clap::Arg;
 
 use super::search::{self, terms};
 use super::{parser, registry};
+use crate::commands::definition::Command;
 
 /// With more results than this, the typed word is too general to tell what was meant.
 const MAX_RESULTS: usize = 3;
@@ -145,13 +146,22 @@ pub(super) fn verb_hints(noun: &str, typed: &str) -> Vec<String> {
     let verbs = registry::noun(noun).into_iter().flat_map(|noun| noun.verbs);
     let found = query.best(verbs, |verb| (verb.last_word(), verb.summary().to_owned()));
     if found.is_empty() {
-        return Vec::from_iter(query.in_page_of(noun));
+        let elsewhere = || Some(format!("{typed} is an action of 'kt {}'.", with_verb(typed)?.noun()));
+        return Vec::from_iter(query.in_page_of(noun).or_else(elsewhere));
     }
 
     found
         .iter()
         .map(|verb| format!("kt {}: {}", verb.name, verb.summary()))
         .collect()
+}
+
+/// The only command that has this verb.
+fn with_verb(verb: &str) -> Option<&'static Command> {
+    let mut owners = registry::commands().filter(|command| command.name == format!("{} {verb}", command.noun()));
+    let owner = owners.next()?;
+
+    owners.next().is_none().then_some(owner)
 }
 
 /// A hint for an unknown command.

@@ -4,6 +4,7 @@ use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::net::metadata::Prefetch;
 use kt_client::props::Properties;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_lines::format::{Formats, Setup, Unspecified};
 use kt_ops::records::{Filter, LeaderTimeouts, Selection, Times};
@@ -143,6 +144,7 @@ pub fn shown_in(bar: &Progress) -> impl Fn(u64, u64) + Sync {
 ///
 /// # Errors
 /// See above, or the cluster does not answer.
+#[boxed]
 pub async fn ensure_exists(props: &Properties, topic: &str, partition: Option<i32>) -> CliResult {
     props.observer().prefetch(Prefetch::Topic(topic.into()));
     let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;

@@ -2,6 +2,7 @@
 
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
+use kt_formats::boxed;
 use kt_formats::printable;
 use kt_ops::broker_load::{self, Load};
 use kt_ops::words::size;
@@ -46,6 +47,7 @@ const READABLE: [(&str, Cell); 8] = [
 ];
 
 /// Adds the load to a sheet with a row for each of these brokers. Does nothing without a JMX port.
+#[boxed]
 pub async fn add(ui: &mut Ui, admin: &Admin, props: &Properties, ids: &[i32], sheet: &mut Sheet) -> CliResult {
     if !broker_load::is_configured(props) {
         return Ok(());

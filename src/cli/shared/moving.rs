@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use kt_client::admin::{Admin, PartitionReassignment};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_ops::plan::Plan;
 use kt_ops::reassign::mover::{self, Event, Options, Pace, Progress, Stop};
 use kt_ops::reassign::planner::Move;
@@ -106,6 +107,7 @@ pub(crate) async fn start_at_once(admin: &Admin, moves: &[Move]) -> CliResult {
 }
 
 /// Makes the moves, with progress on stderr. Without any, it still cleans up after a run that has crashed.
+#[boxed]
 pub(crate) async fn reach(
     ui: &mut Ui,
     session: &Session,

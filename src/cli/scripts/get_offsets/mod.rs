@@ -164,6 +164,9 @@ fn print(ui: &mut Ui, items: Vec<(TopicPartition, Result<OffsetInfo, ApiError>)>
                 json!(info.leader_epoch),
             ]);
         }
+        if failed {
+            sheet.say_if_empty("No offset could be read.");
+        }
         sheet.print(ui)?;
     }
     if failed {

@@ -11,6 +11,7 @@ use kt_client::admin::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, Admin, Items, Principal, ResourcePattern,
 };
 use kt_client::wording::brief;
+use kt_formats::boxed;
 use kt_java::hash::hash_map_order;
 use kt_java::output::Older;
 use kt_ops::plan;
@@ -78,6 +79,7 @@ pub(crate) async fn list(ui: &mut Ui, admin: &Admin, request: ListAcls) -> CliRe
     render::print_list(ui, &found, &names)
 }
 
+#[boxed]
 pub(crate) async fn add(ui: &mut Ui, session: &Session, admin: &Admin, rules: Rules) -> CliResult {
     let mut changes = Vec::new();
 
@@ -120,6 +122,7 @@ pub(crate) async fn add(ui: &mut Ui, session: &Session, admin: &Admin, rules: Ru
     Ok(())
 }
 
+#[boxed(?Send)]
 pub(crate) async fn remove(ui: &mut Ui, session: &Session, admin: &Admin, request: RemoveRules) -> CliResult {
     if ui.dialect().has_safeguards() {
         principals::refuse_user_as_resource(ui, admin, &request.rules).await?;

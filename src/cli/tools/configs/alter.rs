@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, AlterConfigOp, QuotaAlteration, ScramMechanism};
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
 use kt_java::lang::parse_double;
@@ -56,6 +57,7 @@ struct Prepared {
     old: Old,
 }
 
+#[boxed(?Send)]
 pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut request: AlterEntities) -> CliResult {
     // ZooKeeper had a user's quotas and credentials in one node. The brokers have a request for each.
     if ui.has_removed_option("zookeeper")

@@ -1,5 +1,6 @@
 //! Prints configurations with their sources, quotas, and SCRAM credentials without their secrets.
 
+use kt_formats::boxed;
 use serde_json::Value;
 
 use super::entity::{Entity, EntityType};
@@ -170,6 +171,7 @@ fn heading(entity_type: EntityType, name: &str, all: bool) -> String {
 }
 
 /// Whether the entity exists or has configurations.
+#[boxed]
 pub(super) async fn exists(admin: &Admin, entity_type: EntityType, name: &str) -> CliResult<bool> {
     Ok(match entity_type {
         EntityType::Topics => {
@@ -214,6 +216,7 @@ fn is_absence(error: &ApiError) -> bool {
 }
 
 /// All entities of a type, in Kafka's order. An empty name means the defaults.
+#[boxed]
 pub(super) async fn all_entities(admin: &Admin, entity_type: EntityType) -> CliResult<Vec<String>> {
     Ok(match entity_type {
         EntityType::Topics => {

@@ -1,6 +1,7 @@
 //! Prints the values of single configurations.
 
 use kt_client::admin::{Admin, ConfigEntry};
+use kt_formats::boxed;
 use kt_formats::topic_name;
 
 use super::describe::{self, CONFIGS, DescribeEntities, entry_row};
@@ -16,6 +17,7 @@ pub(crate) struct GetConfigs {
     pub words: Vec<String>,
 }
 
+#[boxed(?Send)]
 pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: GetConfigs) -> CliResult {
     let GetConfigs {
         mut describe,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use kt_client::admin::{Admin, QuotaEntity};
+use kt_formats::boxed;
 use kt_java::output::Older;
 
 use super::entity::{Entity, EntityType};
@@ -35,6 +36,7 @@ pub(super) fn print_completion(ui: &mut Ui, entity: &Entity) -> CliResult {
 }
 
 /// Prints a line for each entity.
+#[boxed]
 pub(super) async fn describe(ui: &mut Ui, admin: &Admin, wanted: &Entity) -> CliResult {
     let mut found = if wanted.primary_type().has_quotas() {
         quotas_and_credentials(admin, wanted).await?

@@ -8,6 +8,7 @@ use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_client::consumer::{Assignment, Chunk, Start};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_ops::records::Span;
 
 use crate::{CliError, CliResult};
@@ -49,6 +50,7 @@ impl Backlog {
 
     /// Fails if the group has committed an offset that a log does not reach, as after a truncation. Such a partition
     /// would count as drained, although the group may have read none of its records.
+    #[boxed]
     pub async fn check_commits(&self, props: &Properties, assignments: &[Assignment]) -> CliResult {
         let mut commits = HashMap::new();
         for assigned in assignments {

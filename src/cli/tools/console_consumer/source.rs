@@ -8,6 +8,7 @@ use kt_client::produce::wait_on_metadata;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_java::regex::JavaRegex;
 use kt_ops::records::{LeaderTimeouts, Partitions, Pattern, Topics};
@@ -88,6 +89,7 @@ impl Source {
 
 /// Has the broker create the topic if the properties allow it, and returns the errors that stop Java's consumer but not
 /// librdkafka: a wrong password, an unauthorized or invalid topic.
+#[boxed]
 pub async fn refusal(props: &Properties, topic: &str) -> Option<ApiError> {
     let creates = props
         .get("allow.auto.create.topics")

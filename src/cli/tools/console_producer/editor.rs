@@ -7,6 +7,7 @@ use std::sync::mpsc;
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
+use kt_formats::boxed;
 use kt_formats::text::Block;
 use kt_formats::wire::ErrorCode;
 use kt_lines::producer::{Error, Input, Piece, Source};
@@ -33,6 +34,7 @@ struct TypedLines {
 }
 
 impl Dialogue {
+    #[boxed]
     pub async fn open(props: &Properties, topic: &str) -> CliResult<(Self, Input)> {
         let config = Config::builder().auto_add_history(true).build();
         let mut editor = Editor::with_history(config, MemHistory::new()).map_err(io::Error::other)?;

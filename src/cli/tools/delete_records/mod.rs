@@ -9,6 +9,7 @@ use std::time::Duration;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
 use kt_ops::identity::Identity;
@@ -67,6 +68,7 @@ pub(crate) enum Before {
     Time(i64),
 }
 
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, admin: &Admin, deletion: Deletion) -> CliResult {
     let is_dry_run = deletion.is_dry_run;
     let topics = deletion.offsets.topics();

@@ -2,6 +2,7 @@
 
 use kt_client::ApiError;
 use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
 use serde_json::json;
 
 use crate::ui::table::{self, Shape, Sheet};
@@ -40,6 +41,19 @@ impl PartitionOutcome {
     }
 }
 
+/// Kafka's texts for these errors do not say what is wrong.
+fn hint(error: &ApiError) -> Option<&'static str> {
+    match error.code {
+        ErrorCode::POLICY_VIOLATION => {
+            Some("Kafka deletes records only if the topic's cleanup.policy includes delete.")
+        }
+        ErrorCode::OFFSET_OUT_OF_RANGE => {
+            Some("The offset is beyond the end of the partition. -1 deletes all records.")
+        }
+        _ => None,
+    }
+}
+
 impl Outcome {
     /// Fails if any partition failed.
     pub fn print(&self, ui: &mut Ui) -> CliResult {
@@ -47,6 +61,12 @@ impl Outcome {
             Format::Kafka => self.print_as_kafka(ui),
             _ => self.sheet().print_changes(ui),
         };
+
+        let errors = self
+            .partitions
+            .iter()
+            .filter_map(|outcome| outcome.low_watermark.as_ref().err());
+        ui.add_hints(errors.filter_map(hint).map(str::to_owned));
 
         if let Some(summary) = self.summary(ui) {
             ui.note(&summary)?;

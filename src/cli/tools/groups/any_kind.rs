@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use kt_client::admin::{Admin, GroupListing, GroupState, GroupType, ListGroupsOptions};
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 use super::{DEFAULT_TIMEOUT, DescribeGroups, Groups, Kind, Service};
@@ -20,6 +21,7 @@ struct Batch {
 }
 
 /// Describes the groups kind by kind. A group that cannot be described does not hide those of other batches.
+#[boxed]
 pub(crate) async fn describe(ui: &mut Ui, session: &Session, admin: &Admin, request: &DescribeGroups) -> CliResult {
     let batches = find_batches(admin, &request.groups).await?;
 

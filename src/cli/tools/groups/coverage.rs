@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use kt_client::wording::list;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::check::Truth;
 use kt_ops::lag::Visibility;
 
@@ -13,6 +14,7 @@ use super::{Groups, Scenario, Topics};
 use crate::{CliError, CliResult, Ui};
 
 /// Fails if the reset had nothing to do, and ACLs may be the reason.
+#[boxed(?Send)]
 pub(super) async fn check(ui: &mut Ui, resetter: &Resetter, all: &[NewOffsets]) -> CliResult {
     let Resetter { service, request, .. } = resetter;
 

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 use std::io::{self, Write};
 
+use kt_formats::boxed;
 use serde_json::json;
 
 use super::{DeleteOffsets, Kind, Service, Topics, future_failed, or_dash, partitions, print_error, streams, widest};
@@ -90,6 +91,7 @@ impl Selection {
 }
 
 /// Deletes offsets of a consumer group or a streams group.
+#[boxed(?Send)]
 pub(super) async fn run(ui: &mut Ui, service: &Service, request: &DeleteOffsets) -> CliResult {
     let selection = match &request.topics {
         Topics::Named(topics) => Selection::of_arguments(&service.admin, topics.iter().map(String::as_str)).await?,

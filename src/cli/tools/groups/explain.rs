@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use kt_formats::boxed;
 use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, printable};
@@ -59,6 +60,7 @@ pub(crate) static CAUSES: Shape = Shape {
 const SHOWN_PER_CAUSE: usize = 5;
 const MAX_RECORD_CHARS: usize = 1000;
 
+#[boxed(?Send)]
 pub(crate) async fn run(ui: &mut Ui, choice: Choice, request: &ExplainGroup) -> CliResult {
     let group = request.group.as_str();
     let choice = choice.observing();

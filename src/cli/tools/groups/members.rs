@@ -5,6 +5,7 @@
 
 use kt_client::admin::{Admin, GroupDescription, MemberDescription};
 use kt_client::wording::brief;
+use kt_formats::boxed;
 use kt_ops::plan::Plans;
 use kt_ops::plan::actions::RemoveMember;
 use kt_ops::words::shell_word;
@@ -21,6 +22,7 @@ pub(crate) struct RemoveMembers {
     pub is_dry_run: bool,
 }
 
+#[boxed]
 pub(crate) async fn remove(ui: &mut Ui, session: &Session, admin: &Admin, request: &RemoveMembers) -> CliResult {
     let group = &request.group;
     let mut members = members_of(admin, group).await?;

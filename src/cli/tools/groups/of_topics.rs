@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use kt_client::admin::{Admin, GroupDescription, GroupListing, GroupState, Items, ListGroupsOptions};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 use super::Kind;
@@ -46,6 +47,7 @@ pub(crate) async fn print_readers(
 }
 
 /// The consumer groups whose members are assigned a part of these topics, as far as the cluster tells.
+#[boxed]
 pub(crate) async fn active_readers(admin: &Admin, topics: &[String]) -> Vec<String> {
     let mut groups = admin
         .list_groups(&ListGroupsOptions::default())

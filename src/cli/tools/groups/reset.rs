@@ -6,6 +6,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use kt_client::ApiError;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, join_all};
 use kt_ops::identity::Identity;
@@ -91,6 +92,7 @@ pub(crate) struct Resetter {
 }
 
 impl Resetter {
+    #[boxed]
     pub async fn new(service: Service, request: ResetOffsets) -> CliResult<Self> {
         let mut identity = None;
         if request.executes && request.checks_first {
@@ -167,6 +169,7 @@ impl Resetter {
     }
 
     /// Commits the offsets of one group if the request says so. As in Kafka's script, a failure ends the command.
+    #[boxed]
     pub async fn finish(&self, ui: &mut Ui, new: &mut NewOffsets, undo: Option<&mut UndoFile>) -> CliResult {
         if !self.prepare_commits(ui, &mut [&mut *new], undo).await? || new.offsets.is_empty() {
             return Ok(());
@@ -190,6 +193,7 @@ impl Resetter {
     }
 
     /// Like [`Self::finish`], for groups whose requests are in flight together. One that fails does not stop the others.
+    #[boxed]
     pub(super) async fn finish_together(
         &self,
         ui: &mut Ui,

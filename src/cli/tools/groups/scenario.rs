@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::IndexMap;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
 use kt_java::output::Output;
@@ -85,6 +86,7 @@ pub(super) fn position(ui: &mut Ui, resetter: &Resetter) -> CliResult<Position> 
     }))
 }
 
+#[boxed]
 pub(super) async fn look_up(service: &Service, scope: &Scope<'_>, position: Position) -> CliResult<Vec<NewOffset>> {
     let committed;
     let to = match position {

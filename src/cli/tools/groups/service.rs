@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use kt_client::AdminError;
 use kt_client::admin::{Admin, GroupListing, GroupState, GroupType};
+use kt_formats::boxed;
 use kt_java::hash::hash_map_order;
 use kt_ops::groups;
 
@@ -35,6 +36,7 @@ impl Service {
         }
     }
 
+    #[boxed(?Send)]
     pub async fn list(&self, ui: &mut Ui, request: &ListGroups) -> CliResult {
         let groups = if request.states.is_none() && request.types.is_none() {
             self.all_groups(&Groups::All).await?
@@ -68,6 +70,7 @@ impl Service {
         }
     }
 
+    #[boxed]
     pub async fn delete(&self, ui: &mut Ui, request: &DeleteGroups) -> CliResult {
         let names = request.groups.names();
         if request.checks_first

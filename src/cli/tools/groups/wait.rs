@@ -9,6 +9,7 @@ use crate::args::time::short_duration;
 use crate::ui::progress::Work;
 use crate::{CliError, CliResult, Ui};
 use kt_client::admin::{GroupDescription, GroupState};
+use kt_formats::boxed;
 use kt_ops::lag::standalone::{self, Evidence, Until};
 use kt_ops::plan::Gate;
 
@@ -20,6 +21,7 @@ impl Service {
     ///
     /// # Errors
     /// Groups are still active after the timeout.
+    #[boxed]
     pub async fn wait_until_inactive(&self, ui: &mut Ui, groups: &[String], limit: Option<Duration>) -> CliResult {
         let Some(limit) = limit else {
             return Ok(());

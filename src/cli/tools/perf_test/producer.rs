@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 
+use kt_formats::boxed;
 use kt_perf::payloads::Payload;
 use kt_perf::producer::{MAX_ERRORS_KEPT, Options, Outcome, Plan, ProducerTest, UNLIMITED};
 use kt_perf::records::KeyChoice;
@@ -76,6 +77,7 @@ pub(crate) struct Conduct {
     pub prints_exact_latencies: bool,
 }
 
+#[boxed(?Send)]
 pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult {
     let library = conduct.options.library;
     let settings = settings(&plan, &conduct.options);

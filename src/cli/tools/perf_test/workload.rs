@@ -6,6 +6,7 @@ use humantime::format_duration;
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_perf::display::{self, plural};
 use kt_perf::workload::files::Driver;
@@ -32,6 +33,7 @@ pub(crate) struct WorkloadRequest {
     pub omb_result: Option<String>,
 }
 
+#[boxed(?Send)]
 pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut request: WorkloadRequest) -> CliResult {
     let library = request.workload.library;
     let cluster = cluster.also_reading(|key| library.has_own_property(key));

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use kt_formats::boxed;
 use serde_json::{Value, json};
 
 use super::execute::{alter, current_replicas, lines, plural};
@@ -48,6 +49,7 @@ pub(crate) struct CancelPlan {
     pub checks_first: bool,
 }
 
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &CancelPlan) -> CliResult {
     let plan = match &request.moves {
         Selection::Plan(plan) => {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use kt_formats::boxed;
 use serde_json::json;
 
 use super::generate::assignment;
@@ -70,6 +71,7 @@ pub(crate) fn rollback_plan_in(output: &str) -> Option<&str> {
 }
 
 /// Starts the moves. Like `--generate`, prints Kafka's text even on a terminal, because it contains a rollback plan.
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &ExecutePlan) -> CliResult {
     let plan = &request.plan;
     plan.check()?;
@@ -124,6 +126,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &ExecutePlan) -> Cl
 }
 
 /// Makes the moves in phases, waits for their end, and restores the throttles.
+#[boxed]
 pub(crate) async fn run_in_phases(
     ui: &mut Ui,
     session: &Session,

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kt_formats::boxed;
 use serde_json::{Value, json};
 
 use super::operation_failed;
@@ -42,6 +43,7 @@ pub(super) fn assignment(tp: &TopicPartition, replicas: &[i32], dirs: &BTreeMap<
 }
 
 /// Proposes a plan. Prints Kafka's text even on a terminal, because it contains the plan as a file for `--execute`.
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &GeneratePlan) -> CliResult {
     let mut brokers = request.brokers.clone();
     let with_racks = request.is_rack_aware;

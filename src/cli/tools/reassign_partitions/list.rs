@@ -1,6 +1,7 @@
 //! Lists the partitions that are moving.
 
 use kt_client::admin::Admin;
+use kt_formats::boxed;
 
 use super::plan::joined;
 use crate::shared::moving;
@@ -21,6 +22,7 @@ pub(crate) static REASSIGNMENTS: Shape = Shape {
     ],
 };
 
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, admin: &Admin) -> CliResult {
     let mut current = admin.list_partition_reassignments(None).await?;
     current.sort_by(|a, b| a.0.cmp(&b.0));

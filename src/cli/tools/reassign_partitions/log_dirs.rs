@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::{Duration, Instant};
 
 use kt_client::admin::{Admin, TopicPartitionReplica};
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_ops::health::answer_limit;
 use kt_ops::plan::replicas::MoveToDir;
@@ -56,6 +57,7 @@ pub(super) async fn running(admin: &Admin) -> CliResult<BTreeMap<ReplicaKey, Str
 }
 
 /// Brings the replicas into the directories of the plan, once they are on their brokers.
+#[boxed]
 pub(super) async fn reach(
     ui: &mut Ui,
     session: &Session,
@@ -107,6 +109,7 @@ async fn unfinished(admin: &Admin, plan: &Plan) -> CliResult<BTreeMap<ReplicaKey
 }
 
 /// Asks brokers to move replicas between their directories. Retries while a replica does not exist yet.
+#[boxed]
 pub(super) async fn start(
     ui: &mut Ui,
     admin: &Admin,

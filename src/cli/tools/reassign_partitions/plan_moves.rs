@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use kt_client::admin::Admin;
 use kt_client::wording::list;
+use kt_formats::boxed;
 use kt_ops::reassign::mover::{self, Options, Pace};
 use kt_ops::reassign::planner::direct::{self, Replacement};
 use kt_ops::reassign::planner::{self, Goal, Move, Refusal};
@@ -72,6 +73,7 @@ pub(crate) enum Execution {
 }
 
 /// Plans for a live cluster.
+#[boxed]
 pub(crate) async fn run(
     ui: &mut Ui,
     session: &Session,

@@ -10,6 +10,7 @@ use crate::ui::count;
 use crate::{CliError, CliResult, Ui};
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_java::hash::hash_map_order;
 use kt_ops::plan::{Gate, throttles};
 use kt_ops::reassign::control;
@@ -43,6 +44,7 @@ pub(super) enum Brokers {
 }
 
 /// Kafka: `clearAllThrottles`. The partitions in `still_moving` keep theirs.
+#[boxed]
 pub(super) async fn clear(
     ui: &mut Ui,
     admin: &Admin,

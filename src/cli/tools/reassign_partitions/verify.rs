@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use kt_formats::boxed;
 use serde_json::{Value, json};
 
 use super::plan::{Plan, ReplicaKey, joined};
@@ -74,6 +75,7 @@ pub enum DirState {
 
 /// Reports the state of each partition, then of each replica whose directory the plan sets. Removes throttles if no
 /// reassignment or directory move is in progress.
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: &VerifyPlan) -> CliResult {
     let plan = &request.plan;
     let current = admin.list_partition_reassignments(None).await?;

@@ -1,6 +1,7 @@
 //! Changes the partition count, the configs or the replication factor of topics.
 
 use kt_client::admin::{Admin, ConfigResource, ResourceType};
+use kt_formats::boxed;
 use kt_ops::plan::configs::AlterConfigs;
 use kt_ops::plan::{Edit, Plan, Plans, Resource};
 use kt_ops::reassign::mover::{Options, Pace};
@@ -40,6 +41,7 @@ pub(crate) struct ConfigChanges {
     pub delete: Vec<String>,
 }
 
+#[boxed]
 pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: AlterTopics) -> CliResult {
     let selection = &request.selection;
     let mut names = selection.existing(ui, admin).await?;

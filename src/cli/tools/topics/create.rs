@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreatedTopic, Items, NewTopic, format_topic_id};
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_java::output::Older;
 use kt_ops::plan::topics::{definitions, is_being_deleted};
@@ -95,6 +96,7 @@ impl CreateTopics {
     }
 }
 
+#[boxed]
 pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut request: CreateTopics) -> CliResult {
     if let Some(template) = request.template.take() {
         request.fill_in_from(admin, template).await?;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use kt_client::admin::Admin;
 use kt_client::wording::list;
+use kt_formats::boxed;
 use kt_ops::identity::Identity;
 use kt_ops::plan::topics::DeleteTopic;
 use kt_ops::plan::{Plan, losses};
@@ -36,6 +37,7 @@ pub(crate) struct DeleteTopics {
     pub is_dry_run: bool,
 }
 
+#[boxed]
 pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: &DeleteTopics) -> CliResult {
     let selection = &request.selection;
     let mut names = selection.existing(ui, admin).await?;

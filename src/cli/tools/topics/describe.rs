@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 
+use kt_formats::boxed;
 use kt_ops::rows;
 use kt_ops::topics::{Topic, reassignments};
 
@@ -104,6 +105,7 @@ impl View {
     }
 }
 
+#[boxed]
 pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: DescribeTopics) -> CliResult {
     let descriptions = match request.topic_id.filter(|id| !id.is_nil()) {
         Some(id) => describe_by_id(ui, admin, id, &request.selection).await?,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use kt_client::admin::{Admin, Items, NewPartitions, TopicDescription};
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_ops::plan::topics::AddPartitions;
 use kt_ops::plan::{Change, Plan};
@@ -48,6 +49,7 @@ impl Growth {
     }
 }
 
+#[boxed]
 pub(super) async fn add_partitions(
     ui: &mut Ui,
     session: &Session,

@@ -1,6 +1,7 @@
 //! Prints the names of topics.
 
 use kt_client::admin::Admin;
+use kt_formats::boxed;
 
 use super::details;
 use super::selection::{Selection, Term, Topics};
@@ -17,6 +18,7 @@ pub(crate) struct ListTopics {
     pub selection: Selection,
 }
 
+#[boxed]
 pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: &ListTopics) -> CliResult {
     let names = request.selection.matching(admin).await?;
 

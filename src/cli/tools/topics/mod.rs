@@ -15,6 +15,7 @@ pub(crate) mod selection;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::net::metadata::Prefetch;
+use kt_formats::boxed;
 use serde_json::Value;
 
 use self::alter::AlterTopics;
@@ -69,6 +70,7 @@ pub(crate) async fn connect(ui: &mut Ui, target: &Target, lists_all_topics: bool
     target.admin(ui).await
 }
 
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, session: &Session, target: &Target, admin: &Admin, request: Request) -> CliResult {
     let end = match request {
         Request::List(request) => list::run(ui, admin, &request).await,

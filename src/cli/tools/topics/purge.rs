@@ -2,6 +2,7 @@
 
 use kt_client::admin::{Admin, ConfigResource, IsolationLevel, OffsetSpec, ResourceType};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::topic_name::is_internal;
 use kt_ops::plan::records::DeleteRecords;
 use kt_ops::plan::{Plans, losses};
@@ -20,6 +21,7 @@ pub(crate) struct PurgeTopics {
 }
 
 /// Deletes the records that the topics have now. Those that arrive during the question stay.
+#[boxed]
 pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: &PurgeTopics) -> CliResult {
     let names = request.selection.existing(ui, admin).await?;
     if let Some(internal) = names

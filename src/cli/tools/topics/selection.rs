@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use kt_client::admin::{Admin, Items};
 use kt_client::{ApiError, topic_name};
+use kt_formats::boxed;
 use kt_formats::topic_name::is_internal;
 use kt_formats::wire::ErrorCode;
 
@@ -106,6 +107,7 @@ impl Selection {
     }
 
     /// The topics that are meant, sorted. All names are checked before any is returned.
+    #[boxed]
     pub async fn existing(&self, ui: &mut Ui, admin: &Admin) -> CliResult<Vec<String>> {
         let pattern = match &self.topics {
             Topics::Terms(terms) | Topics::Alternatives(terms) => return self.resolve(ui, admin, terms).await,

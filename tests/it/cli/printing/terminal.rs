@@ -38,7 +38,7 @@ fn tables_fit_the_terminal_and_show_everything() {
             "topic: orders",
             "partitions: 2",
             "replication: 1",
-            "retention.ms=86400000",
+            "retention.ms=1d",
             "cleanup.policy=compact",
         ] {
             assert!(words.contains(value), "{width}: {value}:\n{seen}");

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use kt_formats::boxed;
 use serde_json::json;
 
 use super::{older, print};
@@ -105,6 +106,7 @@ fn assignment_text(partitions: &[TopicPartition]) -> String {
     topics.join(";")
 }
 
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, service: &Service, request: &DescribeGroups, names: Vec<String>) -> CliResult {
     let described = describe_groups(&service.admin, names.clone()).await;
 

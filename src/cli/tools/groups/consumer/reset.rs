@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use kt_client::admin::GroupState;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, join_all};
 use kt_java::hash::hash_map_order;
@@ -26,6 +27,7 @@ const GROUPS_AT_ONCE: usize = 200;
 /// The new offsets, by group.
 type LookedUp = HashMap<String, CliResult<Vec<NewOffset>>>;
 
+#[boxed(?Send)]
 pub(crate) async fn run(ui: &mut Ui, resetter: &Resetter) -> CliResult {
     let Resetter { service, request, .. } = resetter;
     let groups = service.groups(&request.groups).await?;

@@ -1,5 +1,6 @@
 //! `--delete`, `--reset-offsets` and `--delete-offsets`.
 
+use kt_formats::boxed;
 use serde_json::json;
 
 use super::print;
@@ -33,6 +34,7 @@ pub(crate) static DELETED_OFFSETS: Shape = Shape {
 };
 
 /// Deletes groups. If one cannot be deleted, still deletes the others.
+#[boxed]
 pub(crate) async fn delete_groups(ui: &mut Ui, service: &Service, request: &DeleteGroups) -> CliResult {
     // The list comes after the wait, because the checks below go by the states in it.
     if request.wait_inactive.is_some() {
@@ -54,6 +56,7 @@ pub(crate) async fn delete_groups(ui: &mut Ui, service: &Service, request: &Dele
 }
 
 /// Shows or sets new start offsets of a group without members. Creates the group if it does not exist.
+#[boxed(?Send)]
 pub(crate) async fn reset(ui: &mut Ui, resetter: &Resetter) -> CliResult {
     let Resetter { service, request, .. } = resetter;
     let Some(group) = request.groups.single().map(str::to_owned) else {
@@ -128,6 +131,7 @@ async fn start_offsets(service: &Service, group: &str) -> CliResult<Vec<(TopicPa
 }
 
 /// Deletes a group's offsets for whole topics.
+#[boxed(?Send)]
 pub(crate) async fn delete_offsets(ui: &mut Ui, service: &Service, request: &DeleteOffsets) -> CliResult {
     let group = &request.group;
     let mut topics = match &request.topics {

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use kt_formats::boxed;
 use serde_json::json;
 
 use super::internal_topics;
@@ -32,6 +33,7 @@ struct Deleted {
 
 /// Deletes groups, and their internal topics with `--delete-all-internal-topics`. If one group cannot be deleted, still
 /// deletes the others.
+#[boxed]
 pub(crate) async fn groups(ui: &mut Ui, service: &Service, request: &DeleteGroups) -> CliResult {
     let groups = service.groups(&request.groups).await?;
     service.wait_until_inactive(ui, &groups, request.wait_inactive).await?;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use kt_formats::boxed;
 use serde_json::{Value, json};
 
 use super::{consumed_topics, print};
@@ -76,6 +77,7 @@ pub(super) struct Row {
     member_id: Option<String>,
 }
 
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, service: &Service, request: &DescribeGroups, names: &[String]) -> CliResult {
     let mut sheet = Sheet::new(match request.view {
         View::Offsets => &OFFSETS,

@@ -10,6 +10,7 @@ use crate::{CliError, CliResult, Ui};
 use kt_client::AdminError;
 use kt_client::admin::{GroupState, StreamsGroupDescription};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
 
@@ -23,6 +24,7 @@ struct Planned {
     description: Option<StreamsGroupDescription>,
 }
 
+#[boxed(?Send)]
 pub(crate) async fn run(ui: &mut Ui, resetter: &Resetter) -> CliResult {
     let Resetter { service, request, .. } = resetter;
     let groups = service.groups(&request.groups).await?;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use kt_client::admin::DescribedTopology;
+use kt_formats::boxed;
 use kt_formats::wire::messages::streams_group_describe_response::{TopologyDescription, TopologyDescriptionNode};
 use serde_json::json;
 
@@ -38,6 +39,7 @@ struct Part<'a> {
     nodes: Vec<&'a TopologyDescriptionNode>,
 }
 
+#[boxed]
 pub(crate) async fn run(ui: &mut Ui, service: &Service, groups: &Groups) -> CliResult {
     let asked = service.groups(groups).await?;
     let mut sheet = Sheet::new(&NODES);
