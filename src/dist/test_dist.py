@@ -104,7 +104,8 @@ class Packages(unittest.TestCase):
         self.try_out(binary)
         if os.getuid() == 0 and not binary.read_bytes().startswith(b"#!"):
             (binary.parent / "tmp").mkdir()
-            output("chroot", binary.parent, "/kt", "dev", "--", "/kt", "topics", "--list")
+            inside = os.environ | {"TMPDIR": "/tmp"}
+            output("chroot", binary.parent, "/kt", "dev", "--", "/kt", "topics", "--list", env=inside)
 
     def test_the_archive_for_arm_runs_in_an_emulator(self):
         need("qemu-aarch64-static")
