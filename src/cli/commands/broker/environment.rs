@@ -9,10 +9,11 @@ use std::path::{Path, PathBuf};
 
 use kt_formats::files::{ScratchDir, write_atomically};
 
-use crate::cluster::changes::JOURNAL_VARIABLE;
+use crate::cluster::changes::{JOURNAL_VARIABLE, journal};
 use crate::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
 use crate::commands::broker_ctl::CONTROL_VARIABLE;
 use crate::server::Started;
+use crate::ui::progress;
 
 /// A name, and its value or `None` to remove it.
 pub type Variable = (&'static str, Option<String>);
@@ -101,6 +102,7 @@ pub struct Environment {
     dir: ScratchDir,
     /// Whether the cluster's data outlives this run, so that a later run may undo its changes.
     keeps_data: bool,
+    newest_change_at_start: Option<u64>,
 }
 
 impl Environment {
@@ -108,6 +110,7 @@ impl Environment {
         Ok(Self {
             dir: ScratchDir::new("client")?,
             keeps_data,
+            newest_change_at_start: keeps_data.then(newest_change).flatten(),
         })
     }
 
@@ -169,11 +172,21 @@ impl Environment {
                 );
             }
         }
+    }
+}
 
-        if self.keeps_data && std::env::var_os(JOURNAL_VARIABLE).is_none_or(|dir| dir != "off") {
-            tracing::warn!("this cluster keeps its data, so its changes are recorded in your usual journal");
+impl Drop for Environment {
+    /// A run that has changed nothing adds no line to the output of its command.
+    fn drop(&mut self) {
+        if self.keeps_data && newest_change() != self.newest_change_at_start {
+            progress::tell("this cluster keeps its data, so its changes were recorded in your usual journal");
         }
     }
+}
+
+/// The number of the newest entry in the user's own journal.
+fn newest_change() -> Option<u64> {
+    journal().ok()??.ids().ok()?.into_iter().max()
 }
 
 fn path_variable(name: &'static str, path: &Path) -> Variable {

@@ -73,3 +73,11 @@ fn mistakes_fail_and_keep_the_users_files() {
     );
     assert_eq!(user.succeed("cat .env; find . -name a -o -name a.kt.log"), "SECRET=1\n");
 }
+
+#[test]
+fn the_personal_journal_is_named_only_if_it_has_got_an_entry() {
+    let user = User::of("");
+
+    user.warn("kt dev --data-dir data -- kt topics create t", "your usual journal");
+    assert_eq!(user.succeed("kt dev --data-dir data -- kt topics list 2>&1"), "t\n");
+}
