@@ -161,10 +161,10 @@ impl Batch {
     /// Notes that the batch will be sent under another producer id. No earlier request has used that id, so a numbered
     /// draft no longer has a lost attempt. Its next `stamp` replaces the numbers.
     pub fn forget_numbers(&mut self) {
-        if let Content::Draft(draft) = &mut self.content {
-            if draft.sequence.is_some() {
-                draft.has_lost_attempt = false;
-            }
+        if let Content::Draft(draft) = &mut self.content
+            && draft.sequence.is_some()
+        {
+            draft.has_lost_attempt = false;
         }
     }
 

@@ -224,7 +224,8 @@ impl Producer {
         .boxed()
     }
 
-    /// Whether a part has failed because its topic was created again, and should be written to the new topic.
+    /// Whether a part, which is a batch or a piece of a split one, has failed because its topic was created again. It
+    /// is then written to the new topic. A partition can only vanish in that way, so `NoPartition` counts, too.
     fn needs_repartitioning(&self, outcome: &Outcome) -> bool {
         let can_resend = match outcome.result {
             Err(Error::TopicRecreated(_)) => self.may_resend_to_new_topic(outcome),

@@ -83,12 +83,13 @@ fn records_read(alignment: &Alignment, source_start: i64, source_commit: i64, ta
     // or which the compared range excludes. The group may still have some of them ahead of it on each side.
     let common_start = alignment.first_equal.unwrap_or(source_start);
     let older_unread_in_source = u64::try_from(common_start - source_commit).unwrap_or(0);
+    // `leading_from` counts, for each committed offset, the target's older records at or after it.
     let older_unread_in_target = alignment.leading_from[&target_commit];
 
     let older_repeated = older_unread_in_target.saturating_sub(older_unread_in_source);
 
     // `older_unread_in_source` counts offsets, not records. It only proves that records would be skipped if the target
-    // has a record for each of the older offsets.
+    // has a record for each of the older offsets, from 0 up to the first common one.
     let has_all_older = alignment.leading.count == common_start.unsigned_abs();
     let older_skipped = if has_all_older {
         older_unread_in_source.saturating_sub(older_unread_in_target)
@@ -96,8 +97,8 @@ fn records_read(alignment: &Alignment, source_start: i64, source_commit: i64, ta
         0
     };
 
-    // An older record that the group would repeat counts as read only in the source. One that it would skip counts as
-    // read only in the target.
+    // An older record that the group would repeat is added to the source's count. One that it would skip is added to
+    // the target's.
     [
         alignment.equal_before(SOURCE, source_commit) + older_repeated,
         alignment.equal_before(TARGET, target_commit) + older_skipped,

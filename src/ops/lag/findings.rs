@@ -24,7 +24,7 @@ pub struct Findings {
     pub causes: BTreeMap<TopicPartition, Cause>,
     /// How many offsets were deleted before the group had read them.
     pub lost: BTreeMap<TopicPartition, i64>,
-    /// The length of a recent standstill, for each partition in which the present standstill is not much longer.
+    /// For each partition that stands still, the length of a similar earlier pause. It suggests that this one is normal.
     pub earlier_standstills_ms: BTreeMap<TopicPartition, i64>,
     /// The timestamp of the first record, for each partition in which the group has not committed.
     pub first_record_times_ms: BTreeMap<TopicPartition, i64>,

@@ -21,6 +21,7 @@ pub(crate) const UNLIKELY_NAME: &str = "-.asked.by.kt.-";
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Visibility {
     pub lacks_topics: bool,
+    /// The user lacks Describe on the cluster, so a list of groups has only those that the user may describe.
     pub lacks_groups: bool,
 }
 

@@ -1,7 +1,8 @@
 //! Checks whether a kustomization makes it unsafe to apply the files as they are.
 //!
 //! `kt` does not run Kustomize. A kustomization that patches or renames Kafka resources is therefore a fault, and one
-//! that adds resources which `kt` has not read is a doubt. Any other kustomization is harmless.
+//! that adds resources which `kt` has not read is a doubt. A fault stops the apply, and a doubt prevents deletions.
+//! Any other kustomization is harmless.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -3,13 +3,16 @@
 //! `kt status`, the monitor and the console apply them to the history of every group's commits. `kt groups explain`
 //! adds an [`Observation`] of one group, with which the same rules find more, and sooner.
 //!
+//! Some causes stop a whole group (`holds_back_everything`). Beside such a cause, others are only its symptoms, and are
+//! not reported.
+//!
 //! Read the files in this order:
 //!
 //! - `evidence` and `progress` are the input, for the group and for one partition. `cause` is the output.
 //! - `partition` finds the cause in one partition, and `pace` why an advancing group is too slow.
 //! - `members`, `rebalances` and `eviction` find problems with the members.
 //! - `acls`, `quotas` and `other_causes` look outside the group.
-//! - `schedule`, `undecided` and `skip` hold back conclusions that may be premature, and `doubts` lists what is open.
+//! - `schedule`, `undecided` and `skip` delay conclusions that may be premature, and `doubts` lists what is open.
 //! - `description` and `remedy` word the causes, and `verdicts` applies the rules to the verdicts of `kt lag`.
 
 mod acls;
