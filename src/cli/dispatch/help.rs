@@ -239,12 +239,13 @@ fn global_options(command: &Command) -> String {
     options.sort_by_key(|option| option.get_display_order());
 
     let spellings: IndexSet<_> = options.into_iter().map(shortest_spelling).collect();
-    let lines: Vec<_> = Vec::from_iter(spellings)
-        .chunks(7)
-        .map(|chunk| chunk.join(", "))
-        .collect();
+    let text = format!(
+        "{}: {}; see 'kt --help'",
+        tree::HEADING,
+        Vec::from_iter(spellings).join(", ")
+    );
 
-    format!("{}: (see 'kt --help')\n  {}", tree::HEADING, lines.join(",\n  "))
+    layout::wrap(&text, SHORT_WIDTH, SHORT_WIDTH - 2).join("\n  ")
 }
 
 fn as_script(command: Command, name: &str, tool: &Tool) -> Command {

@@ -80,6 +80,9 @@ fn explain(ui: &Ui, words: &[String], refusal: Refusal) -> End {
         return Err(CliError::usage(refusal.to_string())).into();
     };
 
+    if let Mistake::NoVerb(_) = &mistake {
+        ui.add_hints(related::missing_verb_hints(command, words));
+    }
     if let Mistake::UnknownVerb { word, .. } = &mistake {
         let hints = related::verb_hints(command, word);
         let as_name = guesses::with_verb_as_name(words).filter(|_| hints.is_empty());

@@ -5,6 +5,7 @@
 
 use clap::Arg;
 
+use super::compat::vocabulary;
 use super::search::{self, terms};
 use super::{parser, registry};
 use crate::commands::definition::Command;
@@ -150,10 +151,42 @@ pub(super) fn verb_hints(noun: &str, typed: &str) -> Vec<String> {
         return Vec::from_iter(query.in_page_of(noun).or_else(elsewhere));
     }
 
-    found
+    found.into_iter().map(|verb| describe_verb(verb)).collect()
+}
+
+/// Hints for a command line without a verb: the verbs that take all of its options, or else those that an unknown
+/// option is about.
+pub(super) fn missing_verb_hints(noun: &str, words: &[String]) -> Vec<String> {
+    let verbs = registry::noun(noun).map_or(&[][..], |noun| noun.verbs);
+    let has_option = |verb: &Command, long: &str| parser::find_option(&parser::of(verb), long).is_some();
+
+    let options = words
         .iter()
-        .map(|verb| format!("kt {}: {}", verb.name, verb.summary()))
-        .collect()
+        .filter_map(|word| word.strip_prefix("--")?.split('=').next());
+    let options: Vec<_> = options
+        .filter(|long| !vocabulary::is_global(&format!("--{long}")))
+        .collect();
+
+    if let Some(unknown) = options
+        .iter()
+        .find(|long| verbs.iter().all(|verb| !has_option(verb, long)))
+    {
+        return verb_hints(noun, unknown);
+    }
+
+    let fitting = verbs
+        .iter()
+        .filter(|verb| options.iter().all(|long| has_option(verb, long)));
+    let hints: Vec<_> = fitting.map(|verb| describe_verb(verb)).collect();
+    if hints.len() > MAX_RESULTS || options.is_empty() {
+        Vec::new()
+    } else {
+        hints
+    }
+}
+
+fn describe_verb(verb: &Command) -> String {
+    format!("kt {}: {}", verb.name, verb.summary())
 }
 
 /// The only command that has this verb.

@@ -98,7 +98,8 @@ impl ProducingArgs {
             key: self.key,
             partition: self.partition,
             headers: self.header,
-            forgives_blank_lines: false,
+            // With Kafka's `parse.key=true`, a blank line stays an error.
+            forgives_blank_lines: self.key_separator.is_some(),
         };
         Ok(syntax)
     }

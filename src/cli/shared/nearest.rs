@@ -1,4 +1,4 @@
-//! Hints that name the existing topic, group or config that a user has probably meant.
+//! Hints that name the existing topic or group that a user has probably meant.
 //!
 //! The lists that they need are read only after a failure, and only for a short time.
 
@@ -40,7 +40,7 @@ pub(crate) async fn hint_at_groups(ui: &mut Ui, admin: &Admin, names: &[impl AsR
 }
 
 /// Adds a hint for each of `names` that is not among `existing`, but is close to one of them.
-pub(crate) fn add_hints(ui: &Ui, kind: &str, names: &[impl AsRef<str>], existing: &[&str]) {
+fn add_hints(ui: &Ui, kind: &str, names: &[impl AsRef<str>], existing: &[&str]) {
     for name in names.iter().map(AsRef::as_ref) {
         if !existing.contains(&name)
             && let Some(nearest) = closest(name, existing.iter().copied())

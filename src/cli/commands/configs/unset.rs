@@ -77,7 +77,7 @@ impl Verb for Args {
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
-        get::check_keys(&admin, &request.alter.entities, &request.alter.changes.deleted).await?;
+        get::check_keys(ui, &admin, &request.alter.entities, &request.alter.changes.deleted).await?;
         alter::run(ui, session, &admin, request.alter).await
     }
 }

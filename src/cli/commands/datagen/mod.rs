@@ -91,7 +91,7 @@ impl Verb for Args {
 
     const JQ_FORMAT: Format = Format::Jsonl;
 
-    fn request(self, __: &Ui) -> CliResult<Request> {
+    fn request(self, _: &Ui) -> CliResult<Request> {
         self.into_request()
     }
 

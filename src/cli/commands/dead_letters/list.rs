@@ -53,7 +53,7 @@ struct Args {
 impl Verb for Args {
     type Request = Query;
 
-    fn request(self, __: &Ui) -> CliResult<Query> {
+    fn request(self, _: &Ui) -> CliResult<Query> {
         self.letters.query(false)
     }
 

@@ -59,7 +59,7 @@ struct Request {
 impl Verb for Args {
     type Request = Request;
 
-    fn request(self, __: &Ui) -> CliResult<Request> {
+    fn request(self, _: &Ui) -> CliResult<Request> {
         Ok(Request {
             query: self.letters.query(true)?,
             is_dry_run: self.dry_run,

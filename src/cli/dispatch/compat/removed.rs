@@ -198,7 +198,7 @@ fn address_in(property: &str) -> Option<&str> {
 
 fn look_up_brokers(line: &mut Line, option: &str, address: &str) -> Vec<Token> {
     line.warn(format!(
-        "Kafka no longer has --{option}; kt looks the brokers up in ZooKeeper, and works through them"
+        "Kafka has replaced --{option} with --bootstrap-server; kt looks the brokers up in ZooKeeper"
     ));
 
     let servers = format!("{}{address}", zookeeper::SCHEME);

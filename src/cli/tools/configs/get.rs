@@ -3,6 +3,7 @@
 use kt_client::admin::{Admin, ConfigEntry};
 use kt_formats::boxed;
 use kt_formats::topic_name;
+use kt_formats::wire::ErrorCode;
 
 use super::describe::{self, CONFIGS, DescribeEntities, entry_row};
 use super::entity::{Entity, EntityType};
@@ -39,14 +40,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: GetConfigs) -> CliR
 
     let mut found = Vec::new();
     for entity in &describe.entities {
-        let entries = match entries_of(admin, entity).await {
-            Err(e) if entity_type == EntityType::Topics => {
-                nearest::hint_at_topics(ui, admin, &entity.names).await;
-                return Err(e);
-            }
-            entries => entries?,
-        };
-
+        let entries = entries_of(ui, admin, entity).await?;
         for key in &keys {
             let entry = find(entity, &entries, key)?;
             if entry.value.is_none()
@@ -122,14 +116,14 @@ async fn take_topics(admin: &Admin, words: &mut Vec<String>) -> Vec<Entity> {
 }
 
 /// Kafka accepts the deletion of a key that does not exist, so a typo would leave the override in place.
-pub(crate) async fn check_keys(admin: &Admin, entities: &[Entity], keys: &[String]) -> CliResult {
+pub(crate) async fn check_keys(ui: &mut Ui, admin: &Admin, entities: &[Entity], keys: &[String]) -> CliResult {
     // Brokers also take the keys of their plugins and listeners, which they do not list.
     let checked = entities
         .iter()
         .filter(|entity| entity.has(EntityType::Topics) || entity.has(EntityType::Groups));
 
     for entity in checked {
-        let entries = entries_of(admin, entity).await?;
+        let entries = entries_of(ui, admin, entity).await?;
         for key in keys {
             find(entity, &entries, key)?;
         }
@@ -137,7 +131,7 @@ pub(crate) async fn check_keys(admin: &Admin, entities: &[Entity], keys: &[Strin
     Ok(())
 }
 
-async fn entries_of(admin: &Admin, entity: &Entity) -> CliResult<Vec<ConfigEntry>> {
+async fn entries_of(ui: &mut Ui, admin: &Admin, entity: &Entity) -> CliResult<Vec<ConfigEntry>> {
     let entity_type = entity.primary_type();
     let name = &entity.names[0];
 
@@ -148,6 +142,13 @@ async fn entries_of(admin: &Admin, entity: &Entity) -> CliResult<Vec<ConfigEntry
     }
 
     match describe::entries(admin, entity_type, name, true).await {
+        Err(CliError::Request(e)) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {
+            nearest::hint_at_topics(ui, admin, &entity.names).await;
+            Err(CliError::failed(format!(
+                "cannot describe {}: it does not exist",
+                entity.in_words()
+            )))
+        }
         Err(CliError::Request(e)) => Err(e.about(format!("cannot describe {}", entity.in_words())).into()),
         entries => entries,
     }

@@ -2,7 +2,7 @@
 
 use super::EntityType;
 use crate::Ui;
-use crate::shared::nearest;
+use crate::args::spelling::corrected;
 
 /// The names for entities of a type. There are none for `broker-loggers`, whose names are those of Java classes.
 pub fn names_for(entity_type: EntityType) -> impl Iterator<Item = &'static str> {
@@ -14,9 +14,37 @@ pub fn names_for(entity_type: EntityType) -> impl Iterator<Item = &'static str> 
 /// Prepares a hint for each key that Apache Kafka does not know. Only the cluster can refuse such a key, because hosted
 /// services and newer releases have more.
 pub(crate) fn hint_at_topic_configs<'a>(ui: &Ui, keys: impl Iterator<Item = &'a str>) {
-    let known: Vec<_> = names_for(EntityType::Topics).collect();
+    for key in keys.filter(|key| names_for(EntityType::Topics).all(|known| known != *key)) {
+        let Some(nearest) = nearest_topic_config(key) else {
+            continue;
+        };
 
-    nearest::add_hints(ui, "topic config", &Vec::from_iter(keys), &known);
+        // Whoever typed `retention.hours=1` must not go on with `retention.ms=1`.
+        let unit = if nearest.ends_with(".ms") {
+            " Give its value a unit, as in 12h."
+        } else {
+            ""
+        };
+        ui.add_hints([format!("The nearest topic config to '{key}' is '{nearest}'.{unit}")]);
+    }
+}
+
+/// The config that `key` is a typo of, or else the shortest that has all its words. Similar spelling is not enough:
+/// `log.retention.ms` is the brokers' name for `retention.ms`, and not a typo of `local.retention.ms`.
+fn nearest_topic_config(key: &str) -> Option<&'static str> {
+    let key = key.strip_prefix("log.").unwrap_or(key);
+    let in_milliseconds = |word| match word {
+        "days" | "hours" | "minutes" | "seconds" => "ms",
+        other => other,
+    };
+    let words: Vec<_> = key.split(['.', '-', '_']).map(in_milliseconds).collect();
+    let has_all_words = |name: &&str| words.iter().all(|word| name.split('.').any(|part| part == *word));
+
+    corrected(key, names_for(EntityType::Topics)).or_else(|| {
+        names_for(EntityType::Topics)
+            .filter(has_all_words)
+            .min_by_key(|name| name.len())
+    })
 }
 
 /// The help of `--add-config`.
@@ -72,3 +100,19 @@ share.heartbeat.interval.ms, share.isolation.level, share.partition.max.record.l
 share.record.lock.duration.ms, share.renew.acknowledge.enable, share.session.timeout.ms, \
 streams.assignment.interval.ms, streams.heartbeat.interval.ms, streams.initial.rebalance.delay.ms, \
 streams.num.standby.replicas, streams.session.timeout.ms";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_brokers_name_or_another_unit_leads_to_the_topic_config() {
+        for key in ["log.retention.ms", "log.retention.hours", "retention", "retention.sm"] {
+            assert_eq!(nearest_topic_config(key), Some("retention.ms"), "{key}");
+        }
+
+        assert_eq!(nearest_topic_config("log.retention.bytes"), Some("retention.bytes"));
+        assert_eq!(nearest_topic_config("message.max.bytes"), Some("max.message.bytes"));
+        assert_eq!(nearest_topic_config("message.format.version"), None);
+    }
+}

@@ -343,7 +343,7 @@ impl Session<'_> {
             }
             Ok(())
         } else if self.has_failures() && self.is_atomic() {
-            ui.print_err("the transaction was aborted, so no record was sent")
+            ui.print_err("the transaction was aborted, so no record was committed")
         } else if self.has_failures() && accounts && !self.is_sync {
             report::print_summary(ui, &self.sender)
         } else {
@@ -433,7 +433,9 @@ impl Session<'_> {
             (Delivery::Independent, _) if self.has_failures() => {
                 format!("{message}; the rest of the input was not read")
             }
-            (Delivery::Atomic, _) | (_, 0) => format!("{message}; no record was sent"),
+            (_, 0) => format!("{message}; no record was sent"),
+            // Consumers with `read_uncommitted` still get the aborted records.
+            (Delivery::Atomic, _) => format!("{message}; no record was committed"),
             (_, 1) => format!("{message}; the record before it was sent"),
             (_, sent) => format!("{message}; the {sent} records before it were sent"),
         };

@@ -34,23 +34,21 @@ pub(super) struct PartitionOutcome {
 }
 
 impl PartitionOutcome {
+    /// Kafka's texts for these errors do not say what is wrong.
+    fn hint(&self) -> Option<&'static str> {
+        match self.low_watermark.as_ref().err()?.code {
+            ErrorCode::POLICY_VIOLATION => Some("Kafka deletes records only if cleanup.policy includes delete."),
+            ErrorCode::OFFSET_OUT_OF_RANGE => {
+                Some("Each partition has its own offsets, and that one is past the end; see 'kt topics describe'.")
+            }
+            _ => None,
+        }
+    }
+
     fn deleted_records(&self) -> Option<usize> {
         let low_watermark = self.low_watermark.as_ref().ok()?;
 
         usize::try_from(low_watermark.checked_sub(self.old_start?)?).ok()
-    }
-}
-
-/// Kafka's texts for these errors do not say what is wrong.
-fn hint(error: &ApiError) -> Option<&'static str> {
-    match error.code {
-        ErrorCode::POLICY_VIOLATION => {
-            Some("Kafka deletes records only if the topic's cleanup.policy includes delete.")
-        }
-        ErrorCode::OFFSET_OUT_OF_RANGE => {
-            Some("The offset is beyond the end of the partition. -1 deletes all records.")
-        }
-        _ => None,
     }
 }
 
@@ -62,11 +60,12 @@ impl Outcome {
             _ => self.sheet().print_changes(ui),
         };
 
-        let errors = self
-            .partitions
-            .iter()
-            .filter_map(|outcome| outcome.low_watermark.as_ref().err());
-        ui.add_hints(errors.filter_map(hint).map(str::to_owned));
+        ui.add_hints(
+            self.partitions
+                .iter()
+                .filter_map(PartitionOutcome::hint)
+                .map(str::to_owned),
+        );
 
         if let Some(summary) = self.summary(ui) {
             ui.note(&summary)?;

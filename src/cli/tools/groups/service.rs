@@ -10,7 +10,7 @@ use kt_java::hash::hash_map_order;
 use kt_ops::groups;
 
 use super::reset::Resetter;
-use super::{DeleteGroups, DeleteOffsets, DescribeGroups, Groups, Kind, ListGroups, ResetOffsets};
+use super::{DeleteGroups, DeleteOffsets, DescribeGroups, Groups, Kind, ListGroups, ResetOffsets, Topics};
 use super::{consumer, delete_groups, delete_offsets, list, listing_failed, of_topics, share, streams};
 use crate::cluster::Session;
 use crate::shared::nearest;
@@ -110,11 +110,17 @@ impl Service {
     pub async fn reset(&self, ui: &mut Ui, request: ResetOffsets) -> CliResult {
         let resetter = Resetter::new(self.clone(), request).await?;
 
-        match self.kind {
-            Kind::Consumer => consumer::reset::run(ui, &resetter).await?,
-            Kind::Share => share::changes::reset(ui, &resetter).await?,
-            Kind::Streams => streams::reset::run(ui, &resetter).await?,
+        let end = match self.kind {
+            Kind::Consumer => consumer::reset::run(ui, &resetter).await,
+            Kind::Share => share::changes::reset(ui, &resetter).await,
+            Kind::Streams => streams::reset::run(ui, &resetter).await,
+        };
+
+        if let (Err(_), Topics::Named(topics)) = (&end, &resetter.request.topics) {
+            let names: Vec<_> = topics.iter().filter_map(|topic| topic.split(':').next()).collect();
+            nearest::hint_at_topics(ui, &self.admin, &names).await;
         }
+        end?;
 
         resetter.note_if_unchanged(ui)
     }

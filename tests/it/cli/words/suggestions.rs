@@ -61,6 +61,16 @@ fn an_unknown_word_gets_what_describes_it_and_nothing_that_only_looks_similar() 
         ("topics delete-config t", "no action 'delete-config'", "Did you mean"),
         ("topics rename a b", "kt help tools/topics", "Did you mean"),
         ("topics list --partitoins 3", "no option --partitoins", "Did you mean"),
+        (
+            "consumer-groups --lag --group g",
+            "kt consumer-groups describe",
+            "delete:",
+        ),
+        (
+            "perf-test --topic t --record-size 10",
+            "kt perf-test producer",
+            "perf-test consumer",
+        ),
         ("delete-topic t", "kt topics delete t", "delete-records"),
     ] {
         let stderr = user.fail(&format!("kt {line}"), hint);
