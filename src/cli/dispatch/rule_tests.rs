@@ -360,7 +360,8 @@ fn no_duration_lacks_a_unit() {
         };
 
         let has_unit = option.ends_with("-ms") || DEFINED_BY_KAFKA.contains(&option.as_str());
-        if accepts("90min") && !accepts("90xyz") && !accepts("now") && !has_unit {
+        let number_is_count = option.ends_with("-records");
+        if accepts("90min") && !accepts("90xyz") && !accepts("now") && !has_unit && !number_is_count {
             lines.push(format!("{name} {option}"));
         }
     });
@@ -378,6 +379,7 @@ fn no_duration_lacks_a_unit() {
     assert_eq!(fate("groups reset g --by-duration 60000", &[]), Fate::Warned);
     assert_eq!(fate("consumer-groups list --timeout 500", &[]), Fate::Accepted);
     assert_eq!(fate("consume t --last 5", &[]), Fate::Accepted);
+    assert_eq!(fate("perf-test producer t --warmup-records 5", &[]), Fate::Accepted);
 }
 
 #[test]
