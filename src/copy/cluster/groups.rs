@@ -4,7 +4,7 @@
 //! A group never moves backwards in the target, and never past a record that it has read on neither side. Groups that
 //! are active in the target are not changed.
 //!
-//! The translation uses the offset mappings that copies have recorded. A mapping (`Run`) says, for example, that the
+//! The translation uses the offset mappings that copies have recorded. A mapping says, for example, that the
 //! source's offsets 100..150 became the target's 20..70. A group that has committed 110 then resumes at 30.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +18,7 @@ use kt_ops::plan::Plan;
 use kt_ops::plan::groups::SetOffsets;
 
 use super::history::History;
-use super::ledger::Run;
+use super::ledger::OffsetMapping;
 use crate::accounting::ranges::Ranges;
 use crate::error::Result;
 use crate::inventory::{Topic, TopicDetails};
@@ -37,6 +37,23 @@ pub(crate) struct Remarks {
     pub moves: Vec<(String, Vec<(TopicPartition, i64)>)>,
 }
 
+impl Remarks {
+    /// Adds a message that names the groups which get new offsets, if there are any.
+    fn announce_moved_groups(&mut self) {
+        let mut moved = Vec::new();
+        for (group, offsets) in &self.moves {
+            if !offsets.is_empty() {
+                moved.push(group);
+            }
+        }
+
+        if !moved.is_empty() {
+            let groups = wording::list("group", &moved);
+            self.warnings.push(format!("copying the offsets of {groups}"));
+        }
+    }
+}
+
 /// A group's committed offset in a partition of the source.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Commit<'a> {
@@ -47,18 +64,18 @@ pub(crate) struct Commit<'a> {
 }
 
 /// Returns the commits of all consumer groups and share groups in a partition. There are none unless groups are copied.
-pub(crate) fn commits<'a>(topic: &'a Topic, facts: &'a TopicDetails, partition: i32) -> Vec<Commit<'a>> {
+pub(crate) fn commits<'a>(topic: &'a Topic, details: &'a TopicDetails, partition: i32) -> Vec<Commit<'a>> {
     let Some(consumer_groups) = &topic.groups else {
         return Vec::new();
     };
 
     let mut commits = Vec::new();
-    for (kind, groups) in [(Kind::Consumer, consumer_groups), (Kind::Share, &facts.share_groups)] {
+    for (kind, groups) in [(Kind::Consumer, consumer_groups), (Kind::Share, &details.share_groups)] {
         for (group, offsets) in groups {
             let Some(offset) = offsets.get(&partition).copied().filter(|offset| *offset >= 0) else {
                 continue;
             };
-            let metadata = facts
+            let metadata = details
                 .offset_metadata
                 .get(group)
                 .and_then(|metadata| metadata.get(&partition));
@@ -76,79 +93,98 @@ pub(crate) fn commits<'a>(topic: &'a Topic, facts: &'a TopicDetails, partition: 
 /// A partition of the target, with what the offset mappings say about it. Its offsets are those of the target.
 struct TargetPartition<'a> {
     partition: TopicPartition,
-    /// The log start offset.
-    first: i64,
+    log_start: i64,
     /// The offset after the last record that the source has too.
-    end: i64,
+    copied_end: i64,
     /// The offsets that copies account for. All other records were written by the target's own producers, so no group
     /// has read them in the source.
     copied: Ranges,
-    /// Each commit, with the target offset of the first copied record that its group has not read. That offset is
-    /// `None` if the group has read all copied records.
-    commits: Vec<(Commit<'a>, Option<i64>)>,
+    commits: Vec<TranslatedCommit<'a>>,
+}
+
+/// A commit in the source, and where its group stands in the target.
+struct TranslatedCommit<'a> {
+    commit: Commit<'a>,
+    /// The target offset of the first copied record that the group has not read. `None` if it has read them all.
+    first_unread: Option<i64>,
 }
 
 impl TargetPartition<'_> {
     /// Returns the translated offset. A group that has read all copied records resumes after the last of them.
     fn resume_at(&self, first_unread: Option<i64>) -> i64 {
-        first_unread.unwrap_or(self.end).max(self.first)
+        first_unread.unwrap_or(self.copied_end).max(self.log_start)
     }
 }
 
 /// Translates the source's commits into offsets of the target, one offset mapping at a time.
-pub(super) struct Translation<'a>(BTreeMap<SourcePartition, TargetPartition<'a>>);
+pub(super) struct Translation<'a> {
+    /// The partitions in which any group has committed an offset.
+    partitions: BTreeMap<SourcePartition, TargetPartition<'a>>,
+}
 
 impl<'a> Translation<'a> {
     /// Collects the commits in `partitions`, and translates them through all mappings in `history`.
     pub fn new(
         history: &mut History,
         topics: &'a [Topic],
-        facts: &'a [TopicDetails],
+        details: &'a [TopicDetails],
         partitions: impl Iterator<Item = SourcePartition>,
     ) -> Result<Self> {
-        let mut translation = Self(BTreeMap::new());
+        let mut translation = Self {
+            partitions: BTreeMap::new(),
+        };
         for partition in partitions {
-            let commits = commits(&topics[partition.topic], &facts[partition.topic], partition.number);
+            let commits = commits(&topics[partition.topic], &details[partition.topic], partition.number);
             if commits.is_empty() {
                 continue;
             }
 
-            let first = partition.offsets(&history.copies).start;
+            let log_start = partition.offsets(&history.target_topics).start;
             let target = TargetPartition {
-                partition: partition.named(&history.copies),
-                first,
-                end: first,
+                partition: partition.named(&history.target_topics),
+                log_start,
+                copied_end: log_start,
                 copied: Ranges::default(),
-                commits: commits.into_iter().map(|commit| (commit, None)).collect(),
+                commits: commits
+                    .into_iter()
+                    .map(|commit| TranslatedCommit {
+                        commit,
+                        first_unread: None,
+                    })
+                    .collect(),
             };
-            translation.0.insert(partition, target);
+            translation.partitions.insert(partition, target);
         }
 
-        if !translation.0.is_empty() {
-            history.runs(&mut |partition, _, run| translation.add(partition, &run))?;
+        if !translation.partitions.is_empty() {
+            history.for_each_mapping(&mut |partition, _, mapping| translation.add(partition, &mapping))?;
         }
         Ok(translation)
     }
 
     /// Takes one more offset mapping into account.
-    pub fn add(&mut self, partition: SourcePartition, run: &Run) {
-        let Some(target) = self.0.get_mut(&partition) else {
+    pub fn add(&mut self, partition: SourcePartition, mapping: &OffsetMapping) {
+        let Some(target) = self.partitions.get_mut(&partition) else {
             return;
         };
 
         // An outdated mapping, such as one from before the source was truncated, translates no offset. It still shows
         // that these records are not the target's own.
-        target.copied.insert(run.in_target());
-        if run.is_outdated {
+        target.copied.insert(mapping.in_target());
+        if mapping.is_outdated {
             return;
         }
-        target.end = target.end.max(run.in_target().end);
+        target.copied_end = target.copied_end.max(mapping.in_target().end);
 
-        for (commit, first_unread) in &mut target.commits {
-            if commit.offset < run.source.end {
-                let records_read = (commit.offset - run.source.start).max(0);
-                let unread = run.target + records_read;
-                *first_unread = Some(first_unread.map_or(unread, |other| other.min(unread)));
+        for TranslatedCommit { commit, first_unread } in &mut target.commits {
+            if commit.offset < mapping.source.end {
+                let records_read = (commit.offset - mapping.source.start).max(0);
+                let unread = mapping.target + records_read;
+
+                // Mappings come in no particular order, so the lowest unread offset wins.
+                if first_unread.is_none_or(|lowest| unread < lowest) {
+                    *first_unread = Some(unread);
+                }
             }
         }
     }
@@ -159,13 +195,17 @@ impl<'a> Translation<'a> {
 
         // Fetching a group's offsets would make a new cluster create `__consumer_offsets`. A dry run must change
         // nothing, so it fetches only those of the groups that the cluster lists.
-        let mut existing = None;
-        if is_dry_run && !self.0.is_empty() {
+        let mut listed_groups = None;
+        if is_dry_run && !self.partitions.is_empty() {
             let groups = admin.list_groups(&ListGroupsOptions::default()).await?.all()?;
             let ids: BTreeSet<_> = groups.into_iter().map(|group| group.group_id).collect();
-            existing = Some(ids);
+            listed_groups = Some(ids);
         }
-        let may_exist = |group: &&String| existing.as_ref().is_none_or(|existing| existing.contains(*group));
+        let may_exist = |group: &&String| {
+            listed_groups
+                .as_ref()
+                .is_none_or(|listed_groups| listed_groups.contains(*group))
+        };
 
         for kind in [Kind::Consumer, Kind::Share] {
             let desired = self.desired_offsets(kind);
@@ -186,18 +226,7 @@ impl<'a> Translation<'a> {
             remarks.gaps.extend(set(admin, kind, moves, is_dry_run).await?);
         }
 
-        let moved: Vec<_> = remarks
-            .moves
-            .iter()
-            .filter(|(_, offsets)| !offsets.is_empty())
-            .map(|(group, _)| group)
-            .collect();
-        if !moved.is_empty() {
-            remarks.warnings.push(format!(
-                "copying the offsets of {}",
-                kt_client::wording::list("group", &moved)
-            ));
-        }
+        remarks.announce_moved_groups();
 
         if !is_dry_run {
             self.copy_metadata(admin, &mut remarks).await;
@@ -208,8 +237,8 @@ impl<'a> Translation<'a> {
     /// Returns the translated offsets of all groups of one kind.
     fn desired_offsets(&self, kind: Kind) -> BTreeMap<String, Vec<(&TargetPartition<'a>, i64)>> {
         let mut desired = BTreeMap::<_, Vec<_>>::new();
-        for target in self.0.values() {
-            for (commit, first_unread) in &target.commits {
+        for target in self.partitions.values() {
+            for TranslatedCommit { commit, first_unread } in &target.commits {
                 if commit.kind == kind {
                     let offsets = desired.entry(commit.group.to_owned()).or_default();
                     offsets.push((target, target.resume_at(*first_unread)));
@@ -222,8 +251,8 @@ impl<'a> Translation<'a> {
     /// Copies the metadata of each commit, if the group is at exactly the translated offset in the target.
     async fn copy_metadata(&self, admin: &Admin, remarks: &mut Remarks) {
         let mut desired = BTreeMap::<&str, BTreeMap<&TopicPartition, OffsetAndMetadata>>::new();
-        for target in self.0.values() {
-            for (commit, first_unread) in &target.commits {
+        for target in self.partitions.values() {
+            for TranslatedCommit { commit, first_unread } in &target.commits {
                 if let Some(metadata) = commit.metadata.cloned() {
                     let offset = OffsetAndMetadata {
                         metadata,
@@ -269,7 +298,8 @@ async fn update_metadata(
 ) -> Result<(), ApiError> {
     let mut outdated = Vec::new();
     for (partition, committed) in committed? {
-        if let Some((committed, desired)) = committed.zip(desired.get(&partition))
+        if let Some(committed) = committed
+            && let Some(desired) = desired.get(&partition)
             && committed.offset == desired.offset
             && committed.metadata != desired.metadata
         {
@@ -285,6 +315,9 @@ async fn update_metadata(
 }
 
 /// Returns the offsets that a group can safely move to, and adds remarks where those are not the desired ones.
+///
+/// For example, the target has copies at 0..50 and 60..100, and its own producers have written 50..60. A group whose
+/// desired offset is 80 only moves to 50, because it has read 50..60 on neither side.
 fn safe_moves(
     group: &str,
     desired: &[(&TargetPartition<'_>, i64)],
@@ -292,47 +325,49 @@ fn safe_moves(
     remarks: &mut Remarks,
 ) -> Vec<(TopicPartition, i64)> {
     let mut moves = Vec::new();
-    let mut ahead = Vec::new();
-    let mut held = Vec::new();
+    let mut ahead_in_target = Vec::new();
+    let mut stopped_early = Vec::new();
 
     for &(target, offset) in desired {
         let partition = &target.partition;
         let current = committed.get(partition).copied();
 
         // The group has read only copied records in the source, so it must stop at the first record that is not a copy.
-        let next_to_read = current.unwrap_or(0).max(target.first);
+        let next_to_read = current.unwrap_or(0).max(target.log_start);
         let reachable = offset.min(target.copied.first_absent(next_to_read));
 
         // A group that has read all copied records in the source may have read on in the target. That needs no warning.
-        if current.is_some_and(|current| current > offset) && offset < target.end {
-            ahead.push(partition);
+        let is_ahead_in_target = current.is_some_and(|current| current > offset);
+        let has_read_all_copies = offset >= target.copied_end;
+        if is_ahead_in_target && !has_read_all_copies {
+            ahead_in_target.push(partition);
         }
         if reachable < offset {
-            held.push(partition);
+            stopped_early.push(partition);
         }
         if current.is_none_or(|current| current < reachable) {
             moves.push((partition.clone(), reachable));
         }
     }
 
-    if !ahead.is_empty() {
+    if !ahead_in_target.is_empty() {
         remarks.warnings.push(format!(
             "warning: group '{group}' is further ahead in {} of the target than in the source, and keeps its \
              offsets; if it should read those records again, delete its offsets in the target, and run this again",
-            wording::list("partition", &ahead)
+            wording::list("partition", &ahead_in_target)
         ));
     }
-    if !held.is_empty() {
+    if !stopped_early.is_empty() {
         remarks.gaps.push(format!(
             "group '{group}' has not read the target's own records in {}, so it stays before them, and will read \
              copies again that it has read in the source",
-            wording::list("partition", &held)
+            wording::list("partition", &stopped_early)
         ));
     }
     moves
 }
 
-fn not_set(group: &str, why: &str) -> String {
+fn not_set_message(group: &str, why: &str) -> String {
     format!("the offsets of group '{group}' were not set: {why}")
 }
 
@@ -372,7 +407,7 @@ async fn committed_offsets(
     let mut committed = BTreeMap::new();
     for (group, response) in responses {
         match response {
-            Err(e) if e.code != ErrorCode::GROUP_ID_NOT_FOUND => problems.push(not_set(&group, e.text())),
+            Err(e) if e.code != ErrorCode::GROUP_ID_NOT_FOUND => problems.push(not_set_message(&group, e.text())),
             response => {
                 committed.insert(group, response.unwrap_or_default());
             }
@@ -388,8 +423,9 @@ pub(crate) async fn set(admin: &Admin, kind: Kind, mut moves: Offsets, is_dry_ru
 
     let groups: Vec<_> = moves.keys().cloned().collect();
     for (group, state) in states(admin, kind, &groups).await? {
-        if !matches!(state, None | Some(GroupState::Empty | GroupState::Dead)) {
-            problems.push(not_set(&group, "it is active in the target"));
+        let is_active = !matches!(state, None | Some(GroupState::Empty | GroupState::Dead));
+        if is_active {
+            problems.push(not_set_message(&group, "it is active in the target"));
             moves.remove(&group);
         }
     }
@@ -404,7 +440,7 @@ pub(crate) async fn set(admin: &Admin, kind: Kind, mut moves: Offsets, is_dry_ru
     for (change, response) in plan.apply(admin).await {
         let result = response.and_then(|partitions| partitions.into_iter().try_for_each(|(_, result)| result));
         if let Err(e) = result {
-            problems.push(not_set(&change.group, e.text()));
+            problems.push(not_set_message(&change.group, e.text()));
         }
     }
     Ok(problems)

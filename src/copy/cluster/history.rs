@@ -1,22 +1,26 @@
-//! What a target cluster already has from earlier copies.
+//! Works out what a target cluster already has from earlier copies, so that no record is copied twice.
 //!
-//! A [`History`] combines the ledger of this copy with the ledgers of its [relatives](super::relatives), which are
-//! other copies between the same topics. Its core is [`History::runs`], which yields the offset mappings of all those
-//! ledgers. Both the records to skip and the translated offsets of groups follow from these mappings.
+//! Every copy keeps a *ledger*, a local file of offset mappings such as "the source's offsets 100..150 became the
+//! target's 20..70". A [`History`] combines this copy's ledger with those of *related copies*, which are other copies
+//! between the same topics, for example with another filter or in the opposite direction. The planner uses it to decide
+//! where to resume and which records to skip, and `groups` uses it to translate committed offsets. Nearly all of that
+//! derives from [`History::for_each_mapping`].
 //!
-//! Throughout this folder, `topics` are the topics of the source, and `copies` are their counterparts in the target, in
-//! the same order. A [`Run`] is an offset mapping, while "a run" in prose is one execution of the copy.
-//!
-//! A mapping is *outdated* if it no longer holds, because the source was truncated or the copy has started over. A
-//! *pair* is a ledger's numbered entry for one topic of the source and its copy.
+//! - A *run* is one execution of a copy.
+//! - A mapping is *outdated* if it no longer holds, because the source was truncated or the copy has started over.
+//! - A *pair* is a ledger's numbered entry for one topic of the source and its counterpart in the target.
+//! - The source's and the target's topics are two lists in the same order. `SourcePartition::topic` indexes both.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 
 use kt_client::wording;
 
-use super::ledger::{Entry, Key, Ledger, NO_PRODUCER, Names, Pair, Position, Run};
-use super::relatives::{Direction, Relative};
+use super::ledger::{
+    Entry, Ledger, NO_PRODUCER, OffsetMapping, PairNumber, PartitionKey, Position, TopicNames, TopicPair,
+};
+use super::recover::TargetEnd;
+use super::relatives::{Direction, RelatedCopy};
 use super::{ledgers, recover};
 use crate::accounting::account::Account;
 use crate::accounting::lineage::{self, Lineage};
@@ -32,39 +36,46 @@ use crate::transfer::source::{Cluster, Kind, Source};
 /// The source and the target of the copy, with their topics as they are now.
 pub(super) struct Sides<'a> {
     pub source: &'a Source,
-    pub topics: &'a [Topic],
+    pub source_topics: &'a [Topic],
     pub target: &'a Source,
-    pub copies: &'a [Topic],
+    pub target_topics: &'a [Topic],
 }
 
-/// How this run relates to the earlier runs for one topic. The numbers are those of pairs in the ledger.
+/// How this run relates to the earlier runs for one topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Past {
+enum ResumeState {
     /// No earlier run has written to this topic of the target.
-    None,
+    FirstRun,
     /// This run continues where the last one stopped.
-    Resumed(u32),
+    Resumed(PairNumber),
     /// Earlier runs wrote to another topic with the same name, and the present topic has had records.
-    Replaced,
+    TargetReplaced,
     /// This run starts over, so everything that was copied before is outdated.
-    Restarted(Option<u32>),
+    Restarted(Option<PairNumber>),
 }
 
-impl Past {
+impl ResumeState {
     fn is_restarted(self) -> bool {
         matches!(self, Self::Restarted(_))
     }
 }
 
-/// The topics, by index, for which the offset mappings show something to report.
+/// Whose ledger an offset mapping comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RecordedBy {
+    ThisCopy,
+    RelatedCopy(Direction),
+}
+
+/// What the offset mappings show about the target. Each set holds indexes of topics.
 #[derive(Default)]
-struct Contents {
-    /// A relative has transferred records of the topic.
-    related: BTreeSet<usize>,
+struct TargetContents {
+    /// A related copy has transferred records of the topic.
+    with_related_copy: BTreeSet<usize>,
     /// The target has deleted copies of records that the source still has.
-    deleted: BTreeSet<usize>,
+    with_deleted_copies: BTreeSet<usize>,
     /// The target still has copies of records that the source still has.
-    kept: BTreeSet<usize>,
+    with_remaining_copies: BTreeSet<usize>,
 }
 
 #[derive(Debug)]
@@ -74,10 +85,10 @@ pub(crate) struct History {
     /// Whether the target is the cluster that the records originally came from.
     is_origin: bool,
     /// The topics of the target, with the offsets that they had before this run.
-    pub(super) copies: Vec<Topic>,
+    pub(super) target_topics: Vec<Topic>,
     /// One entry for each topic.
-    pasts: Vec<Past>,
-    relatives: Vec<Relative>,
+    resume_states: Vec<ResumeState>,
+    related_copies: Vec<RelatedCopy>,
 }
 
 /// Opens and locks the ledger of a copy. Read the offsets of the target only after this, when no other run can move
@@ -88,24 +99,28 @@ pub(super) async fn open_ledger(
     job: &JobOptions,
     dir: &Path,
 ) -> Result<Ledger> {
-    let copy = format!(
-        "{} to {} {}",
-        inventory.origin,
-        cluster_id(target).await?,
-        job.options.settings
-    );
+    let target_id = cluster_id(target).await?;
+    let description = format!("{} to {target_id} {}", inventory.origin, job.options.settings);
 
-    let names = |(topic, target): (&Topic, &String)| Names {
-        source: topic.name.clone(),
-        target: target.clone(),
-    };
-    let topics = inventory.topics.iter().zip(&job.options.names).map(names).collect();
+    let mut source_topics = BTreeSet::new();
+    for (topic, target_name) in inventory.topics.iter().zip(&job.options.names) {
+        source_topics.insert(TopicNames {
+            source: topic.name.clone(),
+            target: target_name.clone(),
+        });
+    }
 
     if job.options.is_dry_run {
-        ledgers::preview(dir, &copy, topics)
+        ledgers::preview(dir, &description, source_topics)
     } else {
-        ledgers::claim(dir, &copy, topics)
+        ledgers::claim(dir, &description, source_topics)
     }
+}
+
+/// Whether a ledger with this description belongs to a copy from the cluster `from_id` to the cluster `to_id`.
+/// [`open_ledger`] builds the description as `SOURCE to TARGET_CLUSTER_ID SETTINGS`.
+fn is_between_clusters(description: &str, from_id: &str, to_id: &str) -> bool {
+    Inventory::cluster_of(description) == from_id && description.contains(&format!(" to {to_id} "))
 }
 
 async fn cluster_id(cluster: &Cluster) -> Result<String> {
@@ -113,78 +128,78 @@ async fn cluster_id(cluster: &Cluster) -> Result<String> {
 }
 
 impl History {
-    /// Checks `ledger` against the target, and finds the relatives among the other ledgers in `dir`.
+    /// Checks `ledger` against the target, and finds related copies among the other ledgers in `dir`.
     pub(super) async fn read(
         ledger: Ledger,
         dir: &Path,
         (source, inventory): (&Source, &Inventory),
-        (target, copies): (&Cluster, Vec<Topic>),
+        (target, target_topics): (&Cluster, Vec<Topic>),
         job: &JobOptions,
-        tell: &dyn Fn(&str),
+        notify: &dyn Fn(&str),
     ) -> Result<Self> {
-        let topics = &inventory.topics;
+        let source_topics = &inventory.topics;
         let origin_id = Inventory::cluster_of(&inventory.origin);
         let target_id = cluster_id(target).await?;
 
-        let pasts = topics
+        let resume_states = source_topics
             .iter()
-            .zip(&copies)
-            .map(|(topic, copy)| past(&ledger, topic, copy, job))
+            .zip(&target_topics)
+            .map(|(topic, target_topic)| resume_state(&ledger, topic, target_topic, job))
             .collect();
         let mut history = Self {
-            pasts,
+            resume_states,
             ledger,
             target: Source::cluster(target.clone()),
             is_origin: target_id == origin_id,
-            copies,
-            relatives: Vec::new(),
+            target_topics,
+            related_copies: Vec::new(),
         };
-        history.check_target(target, tell).await?;
+        history.check_target(target, notify).await?;
 
         let sides = Sides {
             source,
-            topics,
+            source_topics,
             target: &history.target,
-            copies: &history.copies,
+            target_topics: &history.target_topics,
         };
         let directions = [
             (Direction::Same, origin_id, target_id.as_str()),
-            (Direction::Back, target_id.as_str(), origin_id),
+            (Direction::Opposite, target_id.as_str(), origin_id),
         ];
-        for (direction, from, to) in directions {
-            // `copy` is the description in a ledger's header, `SOURCE to TARGET_CLUSTER_ID SETTINGS`. See
-            // `open_ledger`.
-            let connects = |copy: &str| Inventory::cluster_of(copy) == from && copy.contains(&format!(" to {to} "));
+        for (direction, from_id, to_id) in directions {
+            // Other ledgers with this copy's own description are for other topics, so they are not related.
+            let may_be_related = |description: &str| {
+                is_between_clusters(description, from_id, to_id) && description != history.ledger.header.description
+            };
 
-            // Other ledgers with this copy's own description are for other topics, so they are not relatives.
-            for other in ledgers::list(dir, |copy| connects(copy) && copy != history.ledger.header.copy)? {
-                let relative = Relative::of(other, direction, &sides, &job.options, tell).await?;
-                history.relatives.extend(relative);
+            for other in ledgers::list(dir, may_be_related)? {
+                let related_copy = RelatedCopy::load(other, direction, &sides, &job.options, notify).await?;
+                history.related_copies.extend(related_copy);
             }
         }
 
         // `handover` is set if this job takes over from another job, which has already shown these notes.
-        let tell = if job.handover.is_none() { tell } else { &|_: &str| {} };
-        history.check_contents(topics, tell)?;
+        let notify = if job.handover.is_none() { notify } else { &|_: &str| {} };
+        history.check_contents(source_topics, notify)?;
         Ok(history)
     }
 
     /// Returns the partition's key in the ledger, if its topic is resumed. After [`History::begin`], all topics are.
-    pub(super) fn key(&self, partition: SourcePartition) -> Option<Key> {
-        match self.pasts[partition.topic] {
-            Past::Resumed(number) => Some((number, partition.number)),
-            Past::None | Past::Replaced | Past::Restarted(_) => None,
+    pub(super) fn ledger_key(&self, partition: SourcePartition) -> Option<PartitionKey> {
+        match self.resume_states[partition.topic] {
+            ResumeState::Resumed(number) => Some((number, partition.number)),
+            ResumeState::FirstRun | ResumeState::TargetReplaced | ResumeState::Restarted(_) => None,
         }
     }
 
     fn position(&self, partition: SourcePartition) -> Option<&Position> {
-        self.ledger.state.positions.get(&self.key(partition)?)
+        self.ledger.state.positions.get(&self.ledger_key(partition)?)
     }
 
     /// Returns how far earlier runs of this copy have come in a partition.
     pub fn earlier(&self, partition: SourcePartition) -> Option<ResumePoint> {
         let position = self.position(partition)?;
-        let (pair, _) = self.key(partition)?;
+        let (pair, _) = self.ledger_key(partition)?;
 
         Some(ResumePoint {
             topic_id: self.ledger.state.pairs[&pair].source_id,
@@ -195,13 +210,15 @@ impl History {
 
     /// Moves a partition back to the offset at which the source was truncated.
     pub fn rewind(&mut self, partition: SourcePartition, offset: i64) -> Result {
-        self.key(partition)
-            .map_or(Ok(()), |key| self.ledger.rewind(key, offset))
+        match self.ledger_key(partition) {
+            Some(key) => self.ledger.rewind(key, offset),
+            None => Ok(()),
+        }
     }
 
     /// Refuses a target that has lost what was copied, and finds the last batches of a run that was killed.
-    async fn check_target(&mut self, target: &Cluster, tell: &dyn Fn(&str)) -> Result {
-        let resumed: Vec<_> = SourcePartition::all(&self.copies)
+    async fn check_target(&mut self, target: &Cluster, notify: &dyn Fn(&str)) -> Result {
+        let resumed: Vec<_> = SourcePartition::all(&self.target_topics)
             .filter_map(|partition| Some((partition, self.position(partition)?)))
             .collect();
 
@@ -211,49 +228,53 @@ impl History {
             .iter()
             .map(|(partition, position)| (*partition, Account::of_mark(position.target_mark)))
             .collect();
-        let lineages = lineage::trace(&self.target, &self.copies, &marks).await?;
+        let lineages = lineage::trace(&self.target, &self.target_topics, &marks).await?;
 
         let mut ends = HashMap::new();
         for (partition, position) in resumed {
-            let name = partition.named(&self.copies);
-            let end = partition.offsets(&self.copies).end;
+            let name = partition.named(&self.target_topics);
+            let end = partition.offsets(&self.target_topics).end;
 
-            if position.target_next > end || lineages[&partition] == Lineage::Other {
+            let ends_before_last_write = end < position.target_next;
+            let has_other_records = lineages[&partition] == Lineage::Other;
+            if ends_before_last_write || has_other_records {
                 return Err(refused(format!(
                     "partition {name} of the target has lost records of an earlier run: it was truncated, or \
                      created again; --verify reports which, and --rename copies everything to a new topic"
                 )));
             }
-            if let Some(key) = self.key(partition) {
-                ends.insert(name, (key, end));
+            if let Some(key) = self.ledger_key(partition) {
+                ends.insert(name, TargetEnd { key, end_offset: end });
             }
         }
 
-        recover::recover(target, &mut self.ledger, &ends, tell).await
+        recover::recover(target, &mut self.ledger, &ends, notify).await
     }
 
-    fn contents(&mut self, topics: &[Topic]) -> Result<Contents> {
-        let copies = self.copies.clone();
-        let mut contents = Contents::default();
+    /// Compares the offset mappings with the log start offsets of both sides.
+    fn target_contents(&mut self, source_topics: &[Topic]) -> Result<TargetContents> {
+        let target_topics = self.target_topics.clone();
+        let mut contents = TargetContents::default();
 
-        self.runs(&mut |partition, relative, run| {
-            if run.is_outdated {
+        self.for_each_mapping(&mut |partition, recorded_by, mapping| {
+            if mapping.is_outdated {
                 return;
             }
-            if relative.is_some() {
-                contents.related.insert(partition.topic);
+            if recorded_by != RecordedBy::ThisCopy {
+                contents.with_related_copy.insert(partition.topic);
                 return;
             }
 
-            let (_, still_in_source) = run.split(partition.offsets(topics).start);
-            let Some(run) = still_in_source else { return };
+            let source_start = partition.offsets(source_topics).start;
+            let (_deleted_in_source, still_in_source) = mapping.split(source_start);
+            let Some(mapping) = still_in_source else { return };
 
-            let target_start = partition.offsets(&copies).start;
-            if run.target < target_start {
-                contents.deleted.insert(partition.topic);
+            let target_start = partition.offsets(&target_topics).start;
+            if mapping.target < target_start {
+                contents.with_deleted_copies.insert(partition.topic);
             }
-            if run.in_target().end > target_start {
-                contents.kept.insert(partition.topic);
+            if mapping.in_target().end > target_start {
+                contents.with_remaining_copies.insert(partition.topic);
             }
         })?;
         Ok(contents)
@@ -261,31 +282,39 @@ impl History {
 
     /// Reports records in the target that the user may not expect, and copied records that the target has deleted.
     /// Refuses to append to a topic that was replaced, or that belongs to a schema registry.
-    fn check_contents(&mut self, topics: &[Topic], tell: &dyn Fn(&str)) -> Result {
-        let Contents { related, deleted, kept } = self.contents(topics)?;
+    fn check_contents(&mut self, source_topics: &[Topic], notify: &dyn Fn(&str)) -> Result {
+        let TargetContents {
+            with_related_copy,
+            with_deleted_copies,
+            with_remaining_copies,
+        } = self.target_contents(source_topics)?;
 
-        for (index, copy) in self.copies.iter().enumerate().filter(|(_, copy)| !copy.is_unused()) {
-            let name = &copy.name;
-            if deleted.contains(&index) {
-                let advice = if kept.contains(&index) {
+        for (index, target_topic) in self.target_topics.iter().enumerate() {
+            if target_topic.is_unused() {
+                continue;
+            }
+
+            let name = &target_topic.name;
+            if with_deleted_copies.contains(&index) {
+                let advice = if with_remaining_copies.contains(&index) {
                     "--rename copies everything to a new topic".to_owned()
                 } else {
-                    restart_advice(&topics[index].name)
+                    restart_advice(&source_topics[index].name)
                 };
-                tell(&format!(
+                notify(&format!(
                     "warning: topic {name} of the target has deleted records that an earlier run has copied; {advice}"
                 ));
             }
 
             // The remaining checks are for a topic whose records no ledger explains.
-            if matches!(self.pasts[index], Past::Resumed(_)) || related.contains(&index) {
+            if matches!(self.resume_states[index], ResumeState::Resumed(_)) || with_related_copy.contains(&index) {
                 continue;
             }
-            if self.pasts[index] == Past::Replaced {
+            if self.resume_states[index] == ResumeState::TargetReplaced {
                 return Err(refused(format!(
                     "topic {name} of the target has records, but is not the one that the last run wrote to: it was \
                      created again, or this is another cluster with the same id; {}",
-                    restart_advice(&topics[index].name)
+                    restart_advice(&source_topics[index].name)
                 )));
             }
             if name == crate::SCHEMAS_TOPIC {
@@ -295,15 +324,18 @@ impl History {
                      their topics"
                 )));
             }
-            tell(&format!(
+            notify(&format!(
                 "topic {name} of the target has had records before; the copies are appended after them"
             ));
         }
 
-        if !related.is_empty() {
-            let names: Vec<_> = related.iter().map(|index| &self.copies[*index].name).collect();
+        if !with_related_copy.is_empty() {
+            let names: Vec<_> = with_related_copy
+                .iter()
+                .map(|index| &self.target_topics[*index].name)
+                .collect();
             let names = wording::list("topic", &names);
-            tell(&format!(
+            notify(&format!(
                 "skipping the records of {names} that another copy has brought to the target, or taken from it"
             ));
         }
@@ -316,21 +348,25 @@ impl History {
             return Ok(());
         };
 
+        // A suspect is a partition of the target that may be the original, and still has offsets that would be
+        // restored.
         let mut suspects = Vec::new();
         for range in &read_plan.to_read.ranges {
             let partition = range.partition;
             let topic = &read_plan.topics[partition.topic];
-            if !self.may_be_original(topic, &self.copies[partition.topic]) {
+            if !self.may_be_original(topic, &self.target_topics[partition.topic]) {
                 continue;
             }
 
             // Without topic ids, a topic that a known copy has written to is taken for that copy.
-            let is_known_copy = self.key(partition).is_some() || read_plan.to_read.present.contains_key(&partition);
+            let is_known_copy =
+                self.ledger_key(partition).is_some() || read_plan.to_read.present.contains_key(&partition);
             if topic.id.is_nil() && is_known_copy {
                 continue;
             }
 
-            if !overlap(&range.offsets, &partition.offsets(&self.copies)).is_empty() {
+            let offsets_in_both = overlap(&range.offsets, &partition.offsets(&self.target_topics));
+            if !offsets_in_both.is_empty() {
                 let mark = backup.account(partition.named(&read_plan.topics)).mark;
                 suspects.push((partition, Account::of_mark(mark)));
             }
@@ -338,95 +374,119 @@ impl History {
 
         // A suspect with a topic id is the original, because `may_be_original` has compared the ids. A suspect without
         // an id counts as the original too, unless it has another record than the backup at the marked offset.
-        let lineages = lineage::trace(&self.target, &self.copies, &suspects).await?;
-        let original = suspects
-            .iter()
-            .map(|(partition, _)| partition)
-            .find(|partition| !read_plan.topics[partition.topic].id.is_nil() || lineages[*partition] != Lineage::Other);
-
-        match original {
-            Some(partition) => Err(refused(format!(
-                "topic {} of the target is the one that was backed up, and still has its records, so they would be \
-                 there twice; restore it under another name with --rename, or only its groups with --groups-only",
-                self.copies[partition.topic].name
-            ))),
-            None => Ok(()),
+        let lineages = lineage::trace(&self.target, &self.target_topics, &suspects).await?;
+        for (partition, _) in &suspects {
+            let has_topic_id = !read_plan.topics[partition.topic].id.is_nil();
+            if has_topic_id || lineages[partition] != Lineage::Other {
+                return Err(refused(format!(
+                    "topic {} of the target is the one that was backed up, and still has its records, so they would \
+                     be there twice; restore it under another name with --rename, or only its groups with \
+                     --groups-only",
+                    self.target_topics[partition.topic].name
+                )));
+            }
         }
+        Ok(())
     }
 
-    /// Calls `on_run` with the offset mappings of all records that copies have brought to the target, or taken from it.
-    /// The direction is `None` for this copy's own mappings, and `Some` for those of a relative.
-    pub(super) fn runs(&mut self, on_run: &mut dyn FnMut(SourcePartition, Option<Direction>, Run)) -> Result {
+    /// Calls `on_mapping` with the offset mappings of all records that copies have brought to the target, or taken from
+    /// it.
+    pub(super) fn for_each_mapping(
+        &mut self,
+        on_mapping: &mut dyn FnMut(SourcePartition, RecordedBy, OffsetMapping),
+    ) -> Result {
+        // This copy's ledger comes first, because it knows which offsets of the target are outdated.
+        let outdated = self.replay_this_copy(on_mapping)?;
+        self.replay_related_copies(&outdated, on_mapping)
+    }
+
+    /// Calls `on_mapping` with the mappings in this copy's ledger. Returns the target offsets of those that are
+    /// outdated.
+    fn replay_this_copy(
+        &mut self,
+        on_mapping: &mut dyn FnMut(SourcePartition, RecordedBy, OffsetMapping),
+    ) -> Result<HashMap<SourcePartition, Ranges>> {
         let mut topics_by_pair = HashMap::new();
-        for (index, past) in self.pasts.iter().enumerate() {
-            if let Past::Resumed(pair) | Past::Restarted(Some(pair)) = past {
+        for (index, state) in self.resume_states.iter().enumerate() {
+            if let ResumeState::Resumed(pair) | ResumeState::Restarted(Some(pair)) = state {
                 topics_by_pair.insert(*pair, index);
             }
         }
 
-        // This copy's own ledger comes first, because it knows which offsets of the target are outdated.
         let mut outdated = HashMap::<SourcePartition, Ranges>::new();
-        self.ledger.replay(&mut |(pair, number), mut run| {
+        self.ledger.replay(&mut |(pair, number), mut mapping| {
             let Some(&topic) = topics_by_pair.get(&pair) else {
                 return;
             };
             let partition = SourcePartition { topic, number };
 
-            run.is_outdated |= self.pasts[topic].is_restarted();
-            if run.is_outdated {
-                outdated.entry(partition).or_default().insert(run.in_target());
+            mapping.is_outdated |= self.resume_states[topic].is_restarted();
+            if mapping.is_outdated {
+                outdated.entry(partition).or_default().insert(mapping.in_target());
             }
-            on_run(partition, None, run);
+            on_mapping(partition, RecordedBy::ThisCopy, mapping);
         })?;
+        Ok(outdated)
+    }
 
-        for relative in &mut self.relatives {
-            relative.runs(&mut |partition, direction, run| {
-                // The start of a relative's mapping does not count where this copy's ledger has outdated it, or where
-                // the target has deleted the copies.
+    /// Calls `on_mapping` with the mappings of related copies.
+    ///
+    /// The start of such a mapping no longer holds where its target offsets are in `outdated`, or where the target has
+    /// deleted the records. If 100..150 became 20..70, and the target's log now starts at 30, then 100..110 is passed
+    /// on as outdated, and 110..150 as valid.
+    fn replay_related_copies(
+        &mut self,
+        outdated: &HashMap<SourcePartition, Ranges>,
+        on_mapping: &mut dyn FnMut(SourcePartition, RecordedBy, OffsetMapping),
+    ) -> Result {
+        for related_copy in &mut self.related_copies {
+            related_copy.for_each_mapping(&mut |partition, direction, mapping| {
                 let mut first_valid_in_target = match outdated.get(&partition) {
-                    Some(outdated) => outdated.first_absent(run.target),
-                    None => run.target,
+                    Some(outdated) => outdated.first_absent(mapping.target),
+                    None => mapping.target,
                 };
                 if direction == Direction::Same {
-                    first_valid_in_target = first_valid_in_target.max(partition.offsets(&self.copies).start);
+                    first_valid_in_target = first_valid_in_target.max(partition.offsets(&self.target_topics).start);
                 }
 
-                let first_valid_in_source = if self.pasts[partition.topic].is_restarted() {
-                    run.source.end
+                let first_valid_in_source = if self.resume_states[partition.topic].is_restarted() {
+                    mapping.source.end
                 } else {
-                    run.source.start + (first_valid_in_target - run.target)
+                    mapping.source.start + (first_valid_in_target - mapping.target)
                 };
 
-                let (invalid, valid) = run.split(first_valid_in_source);
+                let (invalid, valid) = mapping.split(first_valid_in_source);
                 if let Some(part) = invalid {
-                    on_run(partition, Some(direction), part.outdated());
+                    on_mapping(partition, RecordedBy::RelatedCopy(direction), part.outdated());
                 }
                 if let Some(part) = valid {
-                    on_run(partition, Some(direction), part);
+                    on_mapping(partition, RecordedBy::RelatedCopy(direction), part);
                 }
             })?;
         }
         Ok(())
     }
 
-    /// Returns the records that the target has through relatives. This copy skips them.
+    /// Returns the records that the target has through related copies. This copy skips them.
     pub fn present(&mut self) -> Result<HashMap<SourcePartition, Present>> {
         let mut by_partition = HashMap::<_, Present>::new();
-        self.runs(&mut |partition, relative, run| {
-            let Some(direction) = relative else { return };
-            if run.is_outdated {
+        self.for_each_mapping(&mut |partition, recorded_by, mapping| {
+            let RecordedBy::RelatedCopy(direction) = recorded_by else {
+                return;
+            };
+            if mapping.is_outdated {
                 return;
             }
 
             let present = by_partition.entry(partition).or_default();
             if direction == Direction::Same {
-                present.copied_end = present.copied_end.max(run.source.end);
+                present.copied_end = present.copied_end.max(mapping.source.end);
             }
-            present.offsets.insert(run.source);
+            present.offsets.insert(mapping.source);
         })?;
 
-        for (partition, end) in self.relatives.iter().flat_map(Relative::read_ends) {
-            if !self.pasts[partition.topic].is_restarted() {
+        for (partition, end) in self.related_copies.iter().flat_map(RelatedCopy::read_ends) {
+            if !self.resume_states[partition.topic].is_restarted() {
                 let present = by_partition.entry(partition).or_default();
                 present.read_end = present.read_end.max(Some(end));
             }
@@ -436,67 +496,78 @@ impl History {
 
     /// The target, and its topics as they were before this run.
     pub fn target(&self) -> (&Source, &[Topic]) {
-        (&self.target, &self.copies)
+        (&self.target, &self.target_topics)
     }
 
-    /// The offsets of the target that no known copy accounts for.
+    /// Returns the offsets of the target that no ledger accounts for, such as those written by the target's producers.
     pub fn foreign_offsets(&mut self) -> Result<HashMap<SourcePartition, Ranges>> {
         let mut copied = HashMap::<_, Ranges>::new();
-        self.runs(&mut |partition, _, run| copied.entry(partition).or_default().insert(run.in_target()))?;
+        self.for_each_mapping(&mut |partition, _, mapping| {
+            copied.entry(partition).or_default().insert(mapping.in_target())
+        })?;
 
         // After a restart, earlier copies count as foreign too, because this run may write older records after them.
-        copied.retain(|partition, _| !self.pasts[partition.topic].is_restarted());
+        copied.retain(|partition, _| !self.resume_states[partition.topic].is_restarted());
 
         let mut foreign = HashMap::new();
-        for partition in SourcePartition::all(&self.copies) {
+        for partition in SourcePartition::all(&self.target_topics) {
             let copied = copied.remove(&partition).unwrap_or_default();
-            foreign.insert(partition, copied.absent(&partition.offsets(&self.copies)));
+            foreign.insert(partition, copied.absent(&partition.offsets(&self.target_topics)));
         }
         Ok(foreign)
     }
 
     /// For each partition, the lowest offset of the source that a known copy has brought to the target.
     pub fn first_copied(&mut self) -> Result<HashMap<SourcePartition, i64>> {
-        let mut firsts = HashMap::new();
-        self.runs(&mut |partition, _, run| {
-            if !run.is_outdated {
-                let first = firsts.entry(partition).or_insert(i64::MAX);
-                *first = run.source.start.min(*first);
+        let mut first_offsets = HashMap::new();
+        self.for_each_mapping(&mut |partition, _, mapping| {
+            if !mapping.is_outdated {
+                let first = first_offsets.entry(partition).or_insert(i64::MAX);
+                *first = mapping.source.start.min(*first);
             }
         })?;
-        Ok(firsts)
+        Ok(first_offsets)
     }
 
-    /// Whether `copy` in the target may be the same topic as `topic`, which may come from a backup.
-    pub(super) fn may_be_original(&self, topic: &Topic, copy: &Topic) -> bool {
+    /// Whether `target_topic` in the target may be the same topic as `topic`, which may come from a backup.
+    pub(super) fn may_be_original(&self, topic: &Topic, target_topic: &Topic) -> bool {
         if topic.id.is_nil() {
-            self.is_origin && topic.name == copy.name
+            self.is_origin && topic.name == target_topic.name
         } else {
-            topic.id == copy.id
+            topic.id == target_topic.id
         }
     }
 
-    /// Records in the ledger what this run sets out to copy. `copies` are the target's topics, now that all of them
-    /// exist.
-    pub(super) fn begin(&mut self, topics: &[Topic], copies: Vec<Topic>, to_read: &OffsetsToRead) -> Result {
+    /// Records in the ledger what this run sets out to copy. `target_topics` are the target's topics, now that all of
+    /// them exist.
+    pub(super) fn begin(
+        &mut self,
+        source_topics: &[Topic],
+        target_topics: Vec<Topic>,
+        to_read: &OffsetsToRead,
+    ) -> Result {
         let outdated = self.offsets_outdated_by_restart()?;
-        self.add_pairs(topics, &copies)?;
+        self.add_pairs(source_topics, &target_topics)?;
 
         for range in &to_read.ranges {
             let partition = range.partition;
-            let Some(key) = self.key(partition) else { continue };
+            let Some(key) = self.ledger_key(partition) else {
+                continue;
+            };
 
             // A restarted topic has a new pair, which must still know the target offsets that earlier copies wrote. The
-            // source offsets of an outdated run do not matter.
-            for offsets in outdated.get(&partition).into_iter().flat_map(Ranges::iter) {
-                let run = Run::new(offsets.clone(), offsets.start).outdated();
-                self.ledger.note(Entry::Run(key, run))?;
+            // source offsets of an outdated mapping do not matter.
+            if let Some(outdated_offsets) = outdated.get(&partition) {
+                for offsets in outdated_offsets.iter() {
+                    let mapping = OffsetMapping::new(offsets.clone(), offsets.start).outdated();
+                    self.ledger.append(Entry::Mapping(key, mapping))?;
+                }
             }
 
             let mut position = match self.position(partition) {
                 Some(position) => position.clone(),
                 None => Position {
-                    target_next: partition.offsets(&copies).end,
+                    target_next: partition.offsets(&target_topics).end,
                     producer: NO_PRODUCER,
                     ..Position::default()
                 },
@@ -504,89 +575,96 @@ impl History {
             position.next = range.offsets.start;
             position.goal = range.offsets.end;
             position.account = to_read.accounts[&partition].clone();
-            self.ledger.note(Entry::At(key, Box::new(position)))?;
+            self.ledger.append(Entry::SetPosition(key, Box::new(position)))?;
         }
 
-        self.copies = copies;
+        self.target_topics = target_topics;
         self.ledger.sync()
     }
 
     /// Returns the target offsets of all earlier copies in the topics that this run restarts.
     fn offsets_outdated_by_restart(&mut self) -> Result<BTreeMap<SourcePartition, Ranges>> {
-        let pasts = self.pasts.clone();
+        let resume_states = self.resume_states.clone();
         let mut outdated = BTreeMap::<SourcePartition, Ranges>::new();
 
-        self.runs(&mut |partition, _, run| {
-            if pasts[partition.topic].is_restarted() {
-                outdated.entry(partition).or_default().insert(run.in_target());
+        self.for_each_mapping(&mut |partition, _, mapping| {
+            if resume_states[partition.topic].is_restarted() {
+                outdated.entry(partition).or_default().insert(mapping.in_target());
             }
         })?;
         Ok(outdated)
     }
 
     /// Adds a pair to the ledger for each topic that is not resumed. From then on, the topic counts as resumed.
-    fn add_pairs(&mut self, topics: &[Topic], copies: &[Topic]) -> Result {
-        for ((topic, copy), past) in topics.iter().zip(copies).zip(&mut self.pasts) {
-            if matches!(past, Past::Resumed(_)) {
+    fn add_pairs(&mut self, source_topics: &[Topic], target_topics: &[Topic]) -> Result {
+        for ((topic, target_topic), state) in source_topics.iter().zip(target_topics).zip(&mut self.resume_states) {
+            if matches!(state, ResumeState::Resumed(_)) {
                 continue;
             }
 
-            let number = self.ledger.state.pairs.keys().next_back().map_or(0, |last| last + 1);
-            let pair = Pair {
+            let highest_number = self.ledger.state.pairs.keys().next_back();
+            let number = highest_number.map_or(0, |highest| highest + 1);
+            let pair = TopicPair {
                 source: topic.name.clone(),
                 source_id: topic.id,
-                target: copy.name.clone(),
-                target_id: copy.id,
+                target: target_topic.name.clone(),
+                target_id: target_topic.id,
             };
-            self.ledger.note(Entry::Pair(number, pair))?;
-            *past = Past::Resumed(number);
+            self.ledger.append(Entry::Pair(number, pair))?;
+            *state = ResumeState::Resumed(number);
         }
         Ok(())
     }
 }
 
-/// Decides how this run relates to the earlier runs from `topic` to `copy`.
-fn past(ledger: &Ledger, topic: &Topic, copy: &Topic, job: &JobOptions) -> Past {
-    let namesakes: Vec<_> = ledger
-        .state
-        .pairs
-        .iter()
-        .filter(|(_, pair)| pair.source == topic.name && pair.target == copy.name)
-        .collect();
-    let current = namesakes
-        .iter()
-        .find(|(number, pair)| has_same_target(ledger, **number, pair, copy));
+/// Decides how this run relates to the earlier runs from `topic` to `target_topic`.
+fn resume_state(ledger: &Ledger, topic: &Topic, target_topic: &Topic, job: &JobOptions) -> ResumeState {
+    // Several pairs can have these names, if the target's topic was recreated. `current` is the pair for the topic that
+    // exists now.
+    let mut has_pair_with_names = false;
+    let mut current: Option<(PairNumber, &TopicPair)> = None;
+    for (&number, pair) in &ledger.state.pairs {
+        if pair.source == topic.name && pair.target == target_topic.name {
+            has_pair_with_names = true;
+            if has_same_target(ledger, number, pair, target_topic) {
+                current = Some((number, pair));
+                break;
+            }
+        }
+    }
 
     // A job that takes over from another job ignores `--restart`. It starts over only if the source's topic was
     // recreated.
     let restarts = match &job.handover {
         Some(handover) => {
-            handover.is_recreated(&topic.name) || current.is_some_and(|(_, pair)| topic.differs_from(pair.source_id))
+            let has_new_source_id = current.is_some_and(|(_, pair)| topic.differs_from(pair.source_id));
+            handover.is_recreated(&topic.name) || has_new_source_id
         }
         None => job.options.restarts,
     };
 
-    let pair_number = current.map(|(number, _)| **number);
+    let pair_number = current.map(|(number, _)| number);
     if restarts {
-        return Past::Restarted(pair_number);
+        return ResumeState::Restarted(pair_number);
     }
     match pair_number {
-        Some(number) => Past::Resumed(number),
-        None if namesakes.is_empty() || copy.is_unused() => Past::None,
-        None => Past::Replaced,
+        Some(number) => ResumeState::Resumed(number),
+        None if !has_pair_with_names || target_topic.is_unused() => ResumeState::FirstRun,
+        None => ResumeState::TargetReplaced,
     }
 }
 
-/// Whether `copy` is the topic that a pair was written to, rather than a missing or recreated topic of that name.
-fn has_same_target(ledger: &Ledger, number: u32, pair: &Pair, copy: &Topic) -> bool {
-    let exists = !copy.partitions.is_empty();
-    if !exists || pair.target_id != copy.id {
+/// Whether `target_topic` is the topic that a pair was written to, rather than a missing or recreated topic of that
+/// name.
+fn has_same_target(ledger: &Ledger, number: PairNumber, pair: &TopicPair, target_topic: &Topic) -> bool {
+    let exists = !target_topic.partitions.is_empty();
+    if !exists || pair.target_id != target_topic.id {
         return false;
     }
 
     // Topics have no ids before Kafka 2.8. There, a recreated topic shows only by being unused although it was written
     // to.
     let mut positions = ledger.state.positions.range((number, 0)..(number + 1, 0));
-    let was_recreated = copy.is_unused() && positions.any(|(_, position)| position.target_next > 0);
+    let was_recreated = target_topic.is_unused() && positions.any(|(_, position)| position.target_next > 0);
     !was_recreated
 }

@@ -1,14 +1,17 @@
 //! The ledger: a local file that records which offset of the source became which offset of the target.
 //!
 //! Every batch is recorded before it is sent, and again once the target has acknowledged it. So after a kill, the next
-//! run knows which batches may have been in flight, and can look for them in the target.
+//! run of the copy knows which batches may have been in flight, and can look for them in the target.
 //!
-//! The file is an append-only log with one line of JSON for each [`Entry`]. Replaying the entries gives the [`State`].
-//! The offset mappings ([`Run`]) are not part of that state: they stay on disk, and are streamed to whoever needs them.
-//! When the file has grown enough, it is compacted and replaced atomically.
+//! The file is an append-only log with one line of JSON for each [`Entry`]. For example, one batch leaves two entries:
 //!
-//! The word "run" has two meanings here. "The next run" and "the last run" are executions of the copy. A `Run`, and a
-//! run that is split, joined or outdated, is a range of consecutive offsets.
+//! 1. `Sent`: the source's offsets 100..150 are about to be sent.
+//! 2. `Acknowledged`: the target has stored 50 records at offset 20. So 100..150 maps to 20..70.
+//!
+//! Replaying the entries gives the [`State`]. The offset mappings are not part of that state: they stay on disk, and
+//! are streamed to whoever needs them. When the file has grown enough, it is compacted and replaced atomically.
+//!
+//! The serde names in this file are a stored format.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -24,24 +27,27 @@ use crate::accounting::account::{Account, Mark};
 use crate::error::{Result, about, refused};
 use crate::transfer::shape::count;
 
-/// Version 1 has no accounts, marks and outdated runs. Version 2 has only one batch per partition in flight. Up to
+/// Version 1 has no accounts, marks and outdated mappings. Version 2 has only one batch per partition in flight. Up to
 /// version 3, all topics of a copy share one file, which does not list them.
 const VERSION: u32 = 4;
 /// How many target topics with the same name but different ids a ledger remembers. One ledger can serve several
 /// targets, because clusters that were set up alike have the same cluster id.
-const MAX_NAMESAKES: usize = 8;
+const MAX_PAIRS_WITH_SAME_NAMES: usize = 8;
 /// The file is rewritten when it has doubled, and grown by this much.
 const GROWTH_BYTES: u64 = 4 << 20;
 
 /// Stands for the id and the epoch of a producer that is not idempotent, or has sent nothing yet.
 pub(super) const NO_PRODUCER: (i64, i16) = (-1, -1);
 
-/// Identifies a partition in a ledger: the number of its [`Pair`], and the partition number.
-pub(super) type Key = (u32, i32);
+/// Identifies a [`TopicPair`] within one ledger, so that entries need not repeat the topic names.
+pub(super) type PairNumber = u32;
+
+/// Identifies a partition in a ledger: the number of its [`TopicPair`], and the partition number.
+pub(super) type PartitionKey = (PairNumber, i32);
 
 /// A topic of the source and its copy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Pair {
+pub(super) struct TopicPair {
     pub source: String,
     pub source_id: Uuid,
     pub target: String,
@@ -50,14 +56,14 @@ pub(super) struct Pair {
 
 /// The names of a topic in the source and in the target.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Names {
+pub(super) struct TopicNames {
     pub source: String,
     pub target: String,
 }
 
-impl Pair {
-    pub fn names(&self) -> Names {
-        Names {
+impl TopicPair {
+    pub fn names(&self) -> TopicNames {
+        TopicNames {
             source: self.source.clone(),
             target: self.target.clone(),
         }
@@ -69,17 +75,18 @@ impl Pair {
 pub(super) struct Header {
     version: u32,
     /// Describes the copy: its source, its target cluster, and the options that select the records.
-    pub copy: String,
+    #[serde(rename = "copy")]
+    pub description: String,
     /// The topics that belong to this ledger, even if it has no pairs for them yet. `None` up to version 3.
     #[serde(default)]
-    pub topics: Option<BTreeSet<Names>>,
+    pub topics: Option<BTreeSet<TopicNames>>,
 }
 
 impl Header {
-    pub fn new(copy: &str, topics: BTreeSet<Names>) -> Self {
+    pub fn new(description: &str, topics: BTreeSet<TopicNames>) -> Self {
         Self {
             version: VERSION,
-            copy: copy.to_owned(),
+            description: description.to_owned(),
             topics: Some(topics),
         }
     }
@@ -100,45 +107,50 @@ pub(super) struct Position {
     pub sequence: i32,
     /// The batches that were sent with `sequence` or a later number, and are not acknowledged. The broker stores at
     /// most one batch for each sequence number.
-    pub unconfirmed: Vec<Sent>,
+    pub unconfirmed: Vec<SentBatch>,
     /// The offsets of the source that were lost, and the evidence by which a later run recognizes the source's log.
     #[serde(default)]
     pub account: Account,
-    /// One of the last records that were written. A later run recognizes the log of the target by it.
+    /// The fingerprint of one of the last records that were written. A later run recognizes the log of the target by
+    /// it.
     pub target_mark: Option<Mark>,
 }
 
 /// A batch that is about to be sent, or is in flight.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Sent {
+pub(super) struct SentBatch {
     /// The offsets that its records have in the source.
-    pub runs: Vec<Range<i64>>,
+    #[serde(rename = "runs")]
+    pub source_ranges: Vec<Range<i64>>,
     /// The next offset of the source to copy once this batch is acknowledged.
     pub next: i64,
     /// How many records lie between the position's sequence number and that of this batch. If two batches of 10
     /// records are in flight, it is 0 for the first and 10 for the second.
-    #[serde(default)]
-    pub ahead: i64,
+    #[serde(default, rename = "ahead")]
+    pub records_ahead: i64,
 }
 
 impl Position {
     /// Finds the latest batch that was sent with the current sequence number and has this many records.
-    pub fn find_sent(&self, records: i64) -> Option<&Sent> {
+    pub fn find_sent(&self, records: i64) -> Option<&SentBatch> {
         self.unconfirmed
             .iter()
-            .rfind(|sent| sent.ahead == 0 && count(&sent.runs) == records)
+            .rfind(|sent| sent.records_ahead == 0 && count(&sent.source_ranges) == records)
     }
 
     /// How many sequence numbers the unconfirmed batches span.
     pub fn unconfirmed_records(&self) -> usize {
-        let ends = self.unconfirmed.iter().map(|sent| sent.ahead + count(&sent.runs));
+        let ends = self
+            .unconfirmed
+            .iter()
+            .map(|sent| sent.records_ahead + count(&sent.source_ranges));
         usize::try_from(ends.max().unwrap_or(0)).unwrap_or(0)
     }
 }
 
 /// An offset mapping for records that are consecutive in both the source and the target.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Run {
+pub(super) struct OffsetMapping {
     pub source: Range<i64>,
     /// The offset of the first record in the target.
     pub target: i64,
@@ -148,7 +160,7 @@ pub(super) struct Run {
     pub is_outdated: bool,
 }
 
-impl Run {
+impl OffsetMapping {
     pub fn new(source: Range<i64>, target: i64) -> Self {
         Self {
             source,
@@ -174,7 +186,7 @@ impl Run {
             && self.in_target().end == next.target
     }
 
-    /// Splits the run into the parts before and from an offset of the source. An empty part is `None`.
+    /// Splits the mapping into the parts before and from an offset of the source. An empty part is `None`.
     pub fn split(self, offset: i64) -> (Option<Self>, Option<Self>) {
         let middle = offset.clamp(self.source.start, self.source.end);
         (self.part(self.source.start..middle), self.part(middle..self.source.end))
@@ -192,7 +204,7 @@ impl Run {
         })
     }
 
-    /// Splits the run at an offset of the source, and marks the second part as outdated.
+    /// Splits the mapping at an offset of the source, and marks the second part as outdated.
     pub fn outdated_from(self, offset: i64) -> impl Iterator<Item = Self> {
         let (valid, rest) = self.split(offset);
         valid.into_iter().chain(rest.map(Self::outdated))
@@ -205,19 +217,27 @@ impl Run {
 pub(super) enum Entry {
     Start(Header),
     /// Introduces a pair with its number. It replaces an earlier pair with the same names and the same target id.
-    Pair(u32, Pair),
+    Pair(PairNumber, TopicPair),
     /// Sets the whole position of a partition.
-    At(Key, Box<Position>),
-    Account(Key, Account),
+    #[serde(rename = "at")]
+    SetPosition(PartitionKey, Box<Position>),
+    /// Sets [`Position::account`].
+    #[serde(rename = "account")]
+    SetAccount(PartitionKey, Account),
     /// Sets [`Position::target_mark`].
-    Marked(Key, Mark),
-    /// An offset mapping. Compacting the file turns `Sent` and `Arrived` entries into these.
-    Run(Key, Run),
-    Sent(Key, Sent),
+    #[serde(rename = "marked")]
+    SetTargetMark(PartitionKey, Mark),
+    /// An offset mapping. Compacting the file turns `Sent` and `Acknowledged` entries into these.
+    #[serde(rename = "run")]
+    Mapping(PartitionKey, OffsetMapping),
+    /// A batch is about to be sent.
+    Sent(PartitionKey, SentBatch),
     /// The target has stored a batch. The numbers are its record count, and the target offset of its first record.
-    Arrived(Key, i64, i64),
+    #[serde(rename = "arrived")]
+    Acknowledged(PartitionKey, i64, i64),
     /// The source has nothing to copy before this offset.
-    Passed(Key, i64),
+    #[serde(rename = "passed")]
+    SkippedTo(PartitionKey, i64),
     /// The copy has ended with no batch in flight, so the next one has nothing to recover.
     Closed,
 }
@@ -225,37 +245,37 @@ pub(super) enum Entry {
 /// The result of replaying a ledger.
 #[derive(Debug, Default)]
 pub(super) struct State {
-    pub pairs: BTreeMap<u32, Pair>,
-    pub positions: BTreeMap<Key, Position>,
+    pub pairs: BTreeMap<PairNumber, TopicPair>,
+    pub positions: BTreeMap<PartitionKey, Position>,
     /// Whether the last entry is [`Entry::Closed`].
     pub is_closed: bool,
 }
 
 impl State {
-    /// Applies an entry, and calls `on_run` with the offset mappings that it establishes.
-    fn apply(&mut self, entry: Entry, on_run: &mut dyn FnMut(Key, Run)) {
+    /// Applies an entry, and calls `on_mapping` with the offset mappings that it establishes.
+    fn apply(&mut self, entry: Entry, on_mapping: &mut dyn FnMut(PartitionKey, OffsetMapping)) {
         self.is_closed = matches!(entry, Entry::Closed);
 
         match entry {
             Entry::Start(_) | Entry::Closed => {}
             Entry::Pair(number, pair) => self.add_pair(number, pair),
-            Entry::At(key, position) => {
+            Entry::SetPosition(key, position) => {
                 self.positions.insert(key, *position);
             }
-            Entry::Account(key, account) => self.position_mut(key).account = account,
-            Entry::Marked(key, mark) => self.position_mut(key).target_mark = Some(mark),
-            Entry::Run(key, run) => on_run(key, run),
+            Entry::SetAccount(key, account) => self.position_mut(key).account = account,
+            Entry::SetTargetMark(key, mark) => self.position_mut(key).target_mark = Some(mark),
+            Entry::Mapping(key, mapping) => on_mapping(key, mapping),
             Entry::Sent(key, sent) => self.position_mut(key).unconfirmed.push(sent),
-            Entry::Passed(key, next) => self.position_mut(key).next = next,
-            Entry::Arrived(key, records, base_offset) => self.confirm_batch(key, records, base_offset, on_run),
+            Entry::SkippedTo(key, next) => self.position_mut(key).next = next,
+            Entry::Acknowledged(key, records, base_offset) => self.confirm_batch(key, records, base_offset, on_mapping),
         }
     }
 
-    fn position_mut(&mut self, key: Key) -> &mut Position {
+    fn position_mut(&mut self, key: PartitionKey) -> &mut Position {
         self.positions.entry(key).or_default()
     }
 
-    fn add_pair(&mut self, number: u32, pair: Pair) {
+    fn add_pair(&mut self, number: PairNumber, pair: TopicPair) {
         if let Some(replaced) = self.pair_replaced_by(&pair) {
             self.pairs.remove(&replaced);
             self.positions.retain(|(number, _), _| *number != replaced);
@@ -265,39 +285,46 @@ impl State {
 
     /// Among the pairs with the same names, finds the one with the same target id, or else the oldest if there are too
     /// many.
-    fn pair_replaced_by(&self, new: &Pair) -> Option<u32> {
-        let namesakes: Vec<_> = self
+    fn pair_replaced_by(&self, new: &TopicPair) -> Option<PairNumber> {
+        let with_same_names: Vec<_> = self
             .pairs
             .iter()
             .filter(|(_, old)| old.source == new.source && old.target == new.target)
             .collect();
 
-        if let Some((number, _)) = namesakes.iter().find(|(_, old)| old.target_id == new.target_id) {
+        if let Some((number, _)) = with_same_names.iter().find(|(_, old)| old.target_id == new.target_id) {
             return Some(**number);
         }
-        if namesakes.len() >= MAX_NAMESAKES {
-            let (oldest, _) = namesakes[0];
+        if with_same_names.len() >= MAX_PAIRS_WITH_SAME_NAMES {
+            let (oldest, _) = with_same_names[0];
             return Some(*oldest);
         }
         None
     }
 
     /// Moves a position past a batch that the target has stored at `base_offset`.
-    fn confirm_batch(&mut self, key: Key, records: i64, base_offset: i64, on_run: &mut dyn FnMut(Key, Run)) {
+    fn confirm_batch(
+        &mut self,
+        key: PartitionKey,
+        records: i64,
+        base_offset: i64,
+        on_mapping: &mut dyn FnMut(PartitionKey, OffsetMapping),
+    ) {
         let position = self.position_mut(key);
-        let arrived = position.find_sent(records).cloned();
+        let acknowledged = position.find_sent(records).cloned();
 
-        // The sequence numbers of this batch are used up, so no other batch that starts with one of them can arrive.
+        // The position's sequence number advances by `records`, so the batches behind this one move up. A batch that
+        // starts with one of the used sequence numbers can no longer be stored, and is dropped from the list.
         position.unconfirmed.retain_mut(|sent| {
-            sent.ahead -= records;
-            sent.ahead >= 0
+            sent.records_ahead -= records;
+            sent.records_ahead >= 0
         });
 
-        let Some(sent) = arrived else { return };
+        let Some(sent) = acknowledged else { return };
         let mut target_next = base_offset;
-        for source in sent.runs {
+        for source in sent.source_ranges {
             let length = source.end - source.start;
-            on_run(key, Run::new(source, target_next));
+            on_mapping(key, OffsetMapping::new(source, target_next));
             target_next += length;
         }
 
@@ -318,20 +345,20 @@ pub(super) struct Ledger {
     file: Option<BufWriter<File>>,
     /// The entries that were added while `file` was `None`.
     unwritten: Vec<Entry>,
-    /// The offsets at which the source was found truncated. Replaying marks the runs from there on as outdated, until a
-    /// rewrite stores them that way.
-    rewound: BTreeMap<Key, i64>,
+    /// The offsets at which the source was found truncated. Replaying marks the mappings from there on as outdated,
+    /// until a rewrite stores them that way.
+    truncation_offsets: BTreeMap<PartitionKey, i64>,
     /// The file size at which [`Ledger::sync`] compacts the file.
-    rewrite_at: u64,
+    rewrite_at_bytes: u64,
     _guard: Option<Guard>,
 }
 
-/// What has to live as long as a ledger.
+/// A resource that is released when the ledger is dropped.
 #[derive(Debug)]
 pub(super) enum Guard {
     /// Keeps other runs from using its topics.
     Lock { _file: File },
-    /// Holds the copy that a dry run reads.
+    /// Keeps the temporary ledger file that a dry run reads.
     Scratch { _dir: tempfile::TempDir },
 }
 
@@ -346,7 +373,7 @@ pub(super) struct Replacement {
     draft: PathBuf,
     file: BufWriter<File>,
     /// The first write error, which [`Replacement::finish`] reports.
-    written: std::io::Result<()>,
+    write_result: std::io::Result<()>,
 }
 
 impl Replacement {
@@ -359,26 +386,26 @@ impl Replacement {
             ..header.clone()
         };
         Ok(Self {
-            written: write_line(&mut file, &Entry::Start(header)),
+            write_result: write_line(&mut file, &Entry::Start(header)),
             path: path.to_owned(),
             draft,
             file,
         })
     }
 
-    fn put(&mut self, entry: &Entry) {
-        if self.written.is_ok() {
-            self.written = write_line(&mut self.file, entry);
+    fn write_entry(&mut self, entry: &Entry) {
+        if self.write_result.is_ok() {
+            self.write_result = write_line(&mut self.file, entry);
         }
     }
 
     /// Syncs the draft and renames it to the ledger. Returns the open file, so that more entries can be appended.
     pub fn finish(mut self, is_closed: bool) -> Result<BufWriter<File>> {
         if is_closed {
-            self.put(&Entry::Closed);
+            self.write_entry(&Entry::Closed);
         }
 
-        let replaced = self.written.and_then(|()| {
+        let replaced = self.write_result.and_then(|()| {
             self.file.flush()?;
             self.file.get_ref().sync_data()?;
             fs::rename(&self.draft, &self.path)
@@ -397,14 +424,14 @@ impl Ledger {
             header,
             file: None,
             unwritten: Vec::new(),
-            rewound: BTreeMap::new(),
-            rewrite_at: 0,
+            truncation_offsets: BTreeMap::new(),
+            rewrite_at_bytes: 0,
             _guard: guard,
         }
     }
 
     /// Reads only the header. Returns `None` if the file is gone, or is not a ledger.
-    pub fn peek(path: PathBuf) -> Result<Option<Self>> {
+    pub fn read_header(path: PathBuf) -> Result<Option<Self>> {
         let file = match File::open(&path) {
             Err(e) if e.kind() == ErrorKind::NotFound => return Ok(None),
             file => file.map_err(about(&path))?,
@@ -418,7 +445,7 @@ impl Ledger {
     }
 
     /// Fails if a running copy holds the lock of this ledger.
-    pub fn check_idle(&self) -> Result {
+    pub fn check_unlocked(&self) -> Result {
         let lock = self.path.with_extension("lock");
         if lock.exists() {
             crate::lock(&lock).map(drop)
@@ -429,14 +456,14 @@ impl Ledger {
 
     /// Moves a position back to the offset at which the source was truncated. Call this only before
     /// [`Ledger::rewrite`].
-    pub fn rewind(&mut self, key: Key, offset: i64) -> Result {
+    pub fn rewind(&mut self, key: PartitionKey, offset: i64) -> Result {
         let mut position = self.state.positions[&key].clone();
         position.next = offset;
         position.unconfirmed = Vec::new();
         position.account.rewind(offset);
 
-        self.rewound.insert(key, offset);
-        self.note(Entry::At(key, Box::new(position)))
+        self.truncation_offsets.insert(key, offset);
+        self.append(Entry::SetPosition(key, Box::new(position)))
     }
 
     pub fn load(&mut self) -> Result {
@@ -444,25 +471,26 @@ impl Ledger {
         Ok(())
     }
 
-    /// Replays the file and the unwritten entries. Calls `on_run` with every run, in order within each partition.
-    pub fn replay(&mut self, on_run: &mut dyn FnMut(Key, Run)) -> Result<State> {
+    /// Replays the file and the unwritten entries. Calls `on_mapping` with every mapping, in order within each
+    /// partition.
+    pub fn replay(&mut self, on_mapping: &mut dyn FnMut(PartitionKey, OffsetMapping)) -> Result<State> {
         self.flush()?;
 
-        let mut on_run = |key, run: Run| {
-            let rewound = self.rewound.get(&key).copied().unwrap_or(i64::MAX);
-            for part in run.outdated_from(rewound) {
-                on_run(key, part);
+        let mut on_mapping = |key, mapping: OffsetMapping| {
+            let valid_end = self.truncation_offsets.get(&key).copied().unwrap_or(i64::MAX);
+            for part in mapping.outdated_from(valid_end) {
+                on_mapping(key, part);
             }
         };
 
-        let mut state = self.replay_file(&mut on_run)?;
+        let mut state = self.replay_file(&mut on_mapping)?;
         for entry in &self.unwritten {
-            state.apply(entry.clone(), &mut on_run);
+            state.apply(entry.clone(), &mut on_mapping);
         }
         Ok(state)
     }
 
-    fn replay_file(&self, on_run: &mut dyn FnMut(Key, Run)) -> Result<State> {
+    fn replay_file(&self, on_mapping: &mut dyn FnMut(PartitionKey, OffsetMapping)) -> Result<State> {
         let mut state = State::default();
         let mut file = match File::open(&self.path) {
             Ok(file) => BufReader::new(file),
@@ -479,7 +507,7 @@ impl Ledger {
             if !line.ends_with(b"\n") {
                 return Ok(state);
             }
-            state.apply(self.parse_line(&line)?, on_run);
+            state.apply(self.parse_line(&line)?, on_mapping);
         }
     }
 
@@ -487,7 +515,7 @@ impl Ledger {
         let why = match serde_json::from_slice(line) {
             Err(_) => "is damaged",
             Ok(Entry::Start(header)) if header.version > VERSION => "needs a newer kt",
-            Ok(Entry::Start(header)) if header.copy != self.header.copy => "belongs to another copy",
+            Ok(Entry::Start(header)) if header.description != self.header.description => "belongs to another copy",
             Ok(entry) => return Ok(entry),
         };
 
@@ -498,7 +526,7 @@ impl Ledger {
     }
 
     /// Appends an entry, and applies it to the state. The entry is buffered until [`Ledger::flush`].
-    pub fn note(&mut self, entry: Entry) -> Result {
+    pub fn append(&mut self, entry: Entry) -> Result {
         match &mut self.file {
             Some(file) => write_line(file, &entry).map_err(about(&self.path))?,
             None => self.unwritten.push(entry.clone()),
@@ -524,57 +552,62 @@ impl Ledger {
         file.sync_data().map_err(about(&self.path))?;
 
         let size = file.metadata().map_err(about(&self.path))?.len();
-        if size >= self.rewrite_at {
+        if size >= self.rewrite_at_bytes {
             self.rewrite()?;
         }
         Ok(())
     }
 
-    /// Compacts the file by joining adjacent runs, and keeps it open for appending.
+    /// Compacts the file by joining adjacent mappings, and keeps it open for appending.
     pub fn rewrite(&mut self) -> Result {
         // All pairs are kept, under the same numbers.
-        let numbers = self.state.pairs.keys().map(|number| (*number, *number)).collect();
+        let renumbering = self.state.pairs.keys().map(|number| (*number, *number)).collect();
 
         let mut replacement = Replacement::begin(&self.path, &self.header)?;
-        self.copy_pairs(&numbers, &mut replacement)?;
+        self.copy_pairs(&renumbering, &mut replacement)?;
         let file = replacement.finish(self.state.is_closed)?;
 
         let size = file.get_ref().metadata().map_err(about(&self.path))?.len();
-        self.rewrite_at = size * 2 + GROWTH_BYTES;
+        self.rewrite_at_bytes = size * 2 + GROWTH_BYTES;
         self.file = Some(file);
         self.unwritten.clear();
-        self.rewound.clear();
+        self.truncation_offsets.clear();
         Ok(())
     }
 
-    /// Writes the runs, pairs and positions of some pairs to another file. `numbers` selects the pairs, and maps their
-    /// numbers here to their numbers there.
-    pub fn copy_pairs(&mut self, numbers: &BTreeMap<u32, u32>, to: &mut Replacement) -> Result {
-        let renumbered = |(pair, partition): Key| Some((*numbers.get(&pair)?, partition));
+    /// Writes the mappings, pairs and positions of some pairs to another file. `renumbering` selects the pairs, and
+    /// maps their numbers here to their numbers there.
+    pub fn copy_pairs(&mut self, renumbering: &BTreeMap<PairNumber, PairNumber>, to: &mut Replacement) -> Result {
+        let renumbered = |(pair, partition): PartitionKey| Some((*renumbering.get(&pair)?, partition));
 
-        // The last run of each partition is held back, because the next run may extend it.
-        let mut last_runs = BTreeMap::<Key, Run>::new();
-        let state = self.replay(&mut |key, run| {
+        // The last mapping of each partition is not written yet, because the next mapping may extend it.
+        let mut last_mappings = BTreeMap::<PartitionKey, OffsetMapping>::new();
+        let state = self.replay(&mut |key, mapping| {
             let Some(key) = renumbered(key) else { return };
 
-            if let Some(last) = last_runs.get_mut(&key).filter(|last| last.is_continued_by(&run)) {
-                last.source.end = run.source.end;
-            } else if let Some(last) = last_runs.insert(key, run) {
-                to.put(&Entry::Run(key, last));
+            if let Some(last) = last_mappings.get_mut(&key)
+                && last.is_continued_by(&mapping)
+            {
+                last.source.end = mapping.source.end;
+                return;
+            }
+
+            if let Some(finished) = last_mappings.insert(key, mapping) {
+                to.write_entry(&Entry::Mapping(key, finished));
             }
         })?;
-        for (key, run) in last_runs {
-            to.put(&Entry::Run(key, run));
+        for (key, mapping) in last_mappings {
+            to.write_entry(&Entry::Mapping(key, mapping));
         }
 
         for (number, pair) in state.pairs {
-            if let Some(number) = numbers.get(&number) {
-                to.put(&Entry::Pair(*number, pair));
+            if let Some(number) = renumbering.get(&number) {
+                to.write_entry(&Entry::Pair(*number, pair));
             }
         }
         for (key, position) in state.positions {
             if let Some(key) = renumbered(key) {
-                to.put(&Entry::At(key, Box::new(position)));
+                to.write_entry(&Entry::SetPosition(key, Box::new(position)));
             }
         }
         Ok(())

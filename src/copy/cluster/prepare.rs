@@ -2,6 +2,10 @@
 //!
 //! [`Prepared::new`] only reads, and validates the planned changes with a dry run. The target first changes in
 //! [`Prepared::start`].
+//!
+//! Throughout this file, a [`Topic`] named `topic` is one of the source, and all lists of topics are in the same order.
+//! The *ledger* is the local file that records what earlier runs have copied, and a [`History`] combines it with the
+//! ledgers of other copies between the same topics.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -24,7 +28,7 @@ use tokio::time::Instant;
 use super::Writer;
 use super::groups::{Remarks, Translation};
 use super::history::{self, History};
-use super::ledger::{Ledger, Run};
+use super::ledger::{Ledger, OffsetMapping};
 use super::survey::{self, setting};
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Inventory, Topic};
@@ -60,7 +64,9 @@ pub(crate) struct Prepared {
     cluster: Cluster,
     /// The names of the topics in the target.
     names: Vec<String>,
+    /// The changes to the target, which [`Prepared::start`] applies.
     plans: Plans,
+    /// Whether the copy keeps running at the end of the source (`--follow`).
     follows: bool,
     pub history: History,
     /// The `max.message.bytes`.
@@ -82,20 +88,20 @@ pub(super) fn replaced_timestamps(topic: &str) -> Error {
 }
 
 /// Checks that a topic of the target has enough partitions, and that the user is authorized to write to it.
-fn check_existing_topic(topic: &Topic, target: &TopicDescription, may_grow: bool, tell: &dyn Fn(&str)) -> Result {
+fn check_existing_topic(topic: &Topic, target: &TopicDescription, may_grow: bool, notify: &dyn Fn(&str)) -> Result {
     let name = &target.name;
-    let has = target.partitions.len();
-    let needs = topic.partitions.len();
+    let actual = target.partitions.len();
+    let required = topic.partitions.len();
 
-    if has < needs && !may_grow {
+    if actual < required && !may_grow {
         return Err(refused(format!(
-            "topic {name} has {has} of {needs} partitions in the target; add them there: \
-             kt topics alter {name} --partitions {needs} --context TARGET"
+            "topic {name} has {actual} of {required} partitions in the target; add them there: \
+             kt topics alter {name} --partitions {required} --context TARGET"
         )));
     }
-    if has > needs {
-        tell(&format!(
-            "topic {name} has {has} partitions in the target, not {needs}, \
+    if actual > required {
+        notify(&format!(
+            "topic {name} has {actual} partitions in the target, not {required}, \
              so producers there assign keys to different partitions"
         ));
     }
@@ -125,15 +131,15 @@ fn fail_on_rejection(outcomes: &[Outcome]) -> Result {
 
 /// Returns the configs that a new topic would have, derived from those of one broker. If the broker does not describe
 /// its configs, the result is empty, and Kafka's defaults are assumed.
-async fn defaults(admin: &Admin) -> Result<Vec<ConfigEntry>> {
+async fn default_topic_configs(admin: &Admin) -> Result<Vec<ConfigEntry>> {
     let first_broker = admin.cluster().await?.nodes.keys().next().map(i32::to_string);
     let brokers: Vec<_> = first_broker.into_iter().collect();
     let with_short_timeout = admin.with_timeout(Duration::from_secs(2));
-    let mut configs = survey::configs(&with_short_timeout, ResourceType::Broker, &brokers)
-        .await
-        .pop()
-        .and_then(Result::ok)
-        .unwrap_or_default();
+
+    let mut responses = survey::configs(&with_short_timeout, ResourceType::Broker, &brokers).await;
+    let Some(Ok(mut configs)) = responses.pop() else {
+        return Ok(Vec::new());
+    };
 
     // Rename the broker's configs to their topic equivalents, such as `log.retention.ms` to `retention.ms`.
     let hours = setting(&configs, "log.retention.hours").and_then(|hours| hours.parse::<i64>().ok());
@@ -151,33 +157,36 @@ async fn defaults(admin: &Admin) -> Result<Vec<ConfigEntry>> {
 }
 
 /// Describes each topic in the target, and checks it. A topic that does not exist there is `None`.
-async fn find_targets(
+async fn describe_target_topics(
     admin: &Admin,
     topics: &[Topic],
     ledger: &Ledger,
     job: &JobOptions,
-    tell: &dyn Fn(&str),
+    notify: &dyn Fn(&str),
 ) -> Result<Vec<Option<TopicDescription>>> {
-    let described = admin.describe_topics(&job.options.names, true).await;
+    let with_authorized_operations = true;
+    let described = admin
+        .describe_topics(&job.options.names, with_authorized_operations)
+        .await;
 
-    let mut found = Vec::new();
+    let mut existing_topics = Vec::new();
     for (topic, (_, target)) in topics.iter().zip(described) {
         match target {
             Ok(target) => {
                 let mut pairs = ledger.state.pairs.values();
                 let was_copied_before = pairs.any(|pair| pair.source == topic.name && pair.target == target.name);
 
-                // Only a copy that follows its source adds partitions, to keep up with a topic that has grown. `handover`
-                // is set if this job takes over from one that has seen the source change.
+                // Only a copy that follows its source adds partitions, to keep up with a topic that has grown.
+                // `handover` is set if this job takes over from one that has seen the source change.
                 let may_grow = job.handover.is_some() || (job.options.follows && was_copied_before);
-                check_existing_topic(topic, &target, may_grow, tell)?;
-                found.push(Some(target));
+                check_existing_topic(topic, &target, may_grow, notify)?;
+                existing_topics.push(Some(target));
             }
-            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => found.push(None),
+            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => existing_topics.push(None),
             Err(e) => return Err(e.into()),
         }
     }
-    Ok(found)
+    Ok(existing_topics)
 }
 
 /// The changes that the target needs, collected topic by topic.
@@ -306,27 +315,39 @@ fn max_message_bytes(configs: &[ConfigEntry]) -> usize {
 }
 
 impl Prepared {
-    /// Locks the ledger in the directory `state`, checks the target, and plans its changes.
+    /// Locks the ledger in the directory `ledger_dir`, checks the target, and plans its changes.
     pub async fn new(
         cluster: Cluster,
         source: &Source,
         inventory: &Inventory,
         job: &JobOptions,
-        state: &Path,
-        tell: &dyn Fn(&str),
+        ledger_dir: &Path,
+        notify: &dyn Fn(&str),
     ) -> Result<Self> {
         let names = &job.options.names;
-        let ledger = history::open_ledger(&cluster, inventory, job, state).await?;
-        let found = find_targets(&cluster.admin, &inventory.topics, &ledger, job, tell).await?;
+        let ledger = history::open_ledger(&cluster, inventory, job, ledger_dir).await?;
+        let existing_topics = describe_target_topics(&cluster.admin, &inventory.topics, &ledger, job, notify).await?;
 
-        let existing: Vec<_> = found.iter().flatten().map(|topic| topic.name.clone()).collect();
-        let (copies, configs) = tokio::join!(
-            survey::copies(&cluster.admin, names, &found),
-            survey::configs(&cluster.admin, ResourceType::Topic, &existing)
+        let existing_names: Vec<_> = existing_topics
+            .iter()
+            .flatten()
+            .map(|topic| topic.name.clone())
+            .collect();
+        let (target_topics, configs) = tokio::join!(
+            survey::copies(&cluster.admin, names, &existing_topics),
+            survey::configs(&cluster.admin, ResourceType::Topic, &existing_names)
         );
 
         let mut prepared = Self {
-            history: History::read(ledger, state, (source, inventory), (&cluster, copies?), job, tell).await?,
+            history: History::read(
+                ledger,
+                ledger_dir,
+                (source, inventory),
+                (&cluster, target_topics?),
+                job,
+                notify,
+            )
+            .await?,
             cluster,
             names: names.clone(),
             plans: Plans::default(),
@@ -337,7 +358,9 @@ impl Prepared {
             are_compacted: Vec::new(),
             are_configs_hidden: Vec::new(),
         };
-        prepared.plan(&inventory.topics, &found, configs, tell).await?;
+        prepared
+            .plan(&inventory.topics, &existing_topics, configs, notify)
+            .await?;
         Ok(prepared)
     }
 
@@ -346,15 +369,15 @@ impl Prepared {
     async fn plan(
         &mut self,
         topics: &[Topic],
-        found: &[Option<TopicDescription>],
+        existing_topics: &[Option<TopicDescription>],
         configs: Vec<Result<Vec<ConfigEntry>, ApiError>>,
-        tell: &dyn Fn(&str),
+        notify: &dyn Fn(&str),
     ) -> Result {
         // These requests are needed only if a topic has to be created.
         let mut default_configs = Vec::new();
         let mut known_configs = None;
-        if let Some(first_missing) = found.iter().position(Option::is_none) {
-            default_configs = defaults(&self.cluster.admin).await?;
+        if let Some(first_missing) = existing_topics.iter().position(Option::is_none) {
+            default_configs = default_topic_configs(&self.cluster.admin).await?;
 
             let has_configs = topics
                 .iter()
@@ -367,15 +390,16 @@ impl Prepared {
 
         let mut changes = Changes::default();
         let mut configs = configs.into_iter();
-        for ((topic, name), found) in topics.iter().zip(self.names.clone()).zip(found) {
-            if let Some(target) = found {
+        for ((topic, name), existing) in topics.iter().zip(self.names.clone()).zip(existing_topics) {
+            if let Some(target) = existing {
                 let current = configs.next().and_then(Result::ok).unwrap_or_default();
                 let desired = changes.update_topic(topic, &name, target, &current)?;
                 let are_hidden = current.is_empty();
-                self.push_limits(&desired, &current, are_hidden);
+                self.record_effective_configs(&desired, &current, are_hidden);
             } else {
                 let desired = changes.create_topic(topic, &name, &default_configs, known_configs.as_ref());
-                self.push_limits(&desired, &default_configs, false);
+                let are_hidden = false;
+                self.record_effective_configs(&desired, &default_configs, are_hidden);
             }
             changes.add_acls(topic, &name);
         }
@@ -388,7 +412,7 @@ impl Prepared {
         if !changes.unknown_configs.is_empty() {
             let keys: Vec<_> = changes.unknown_configs.into_iter().collect();
             let keys = wording::list("config", &keys);
-            tell(&format!("skipping the {keys}, which the target does not know"));
+            notify(&format!("skipping the {keys}, which the target does not know"));
         }
 
         self.plans.push(changes.new_topics);
@@ -400,7 +424,12 @@ impl Prepared {
     }
 
     /// Appends the limits that the next topic will have, once `desired` is applied on top of its `current` configs.
-    fn push_limits(&mut self, desired: &BTreeMap<String, String>, current: &[ConfigEntry], are_hidden: bool) {
+    fn record_effective_configs(
+        &mut self,
+        desired: &BTreeMap<String, String>,
+        current: &[ConfigEntry],
+        are_hidden: bool,
+    ) {
         let effective = |key: &str| desired.get(key).map(String::as_str).or(setting(current, key));
         self.are_configs_hidden.push(are_hidden);
 
@@ -444,14 +473,16 @@ impl Prepared {
         let mut translation = Translation::new(&mut self.history, &read_plan.topics, &read_plan.facts, partitions)?;
 
         for range in ranges.iter().filter(|range| !range.offsets.is_empty()) {
-            let end = range.partition.offsets(&self.history.copies).end;
-            translation.add(range.partition, &Run::new(range.offsets.clone(), end));
+            let end = range.partition.offsets(&self.history.target_topics).end;
+            translation.add(range.partition, &OffsetMapping::new(range.offsets.clone(), end));
         }
-        translation.apply(&self.cluster.admin, true).await
+
+        let is_dry_run = true;
+        translation.apply(&self.cluster.admin, is_dry_run).await
     }
 
     /// Waits until the brokers know the topics and partitions that were just created.
-    async fn describe(&self, topics: &[Topic]) -> Result<Vec<TopicDescription>> {
+    async fn wait_for_partitions(&self, topics: &[Topic]) -> Result<Vec<TopicDescription>> {
         let admin = &self.cluster.admin;
         let deadline = Instant::now() + admin.timeout();
         let mut backoff = admin.backoff().for_polling();
@@ -468,9 +499,9 @@ impl Prepared {
     }
 
     /// Applies the plans, and returns the topics of the target as they are then.
-    async fn set_up(&mut self, topics: &[Topic]) -> Result<Vec<Topic>> {
+    async fn apply_plans(&mut self, topics: &[Topic]) -> Result<Vec<Topic>> {
         let is_complete = |(topic, copy): (&Topic, &Topic)| copy.partitions.len() >= topic.partitions.len();
-        let had_all_partitions = topics.iter().zip(&self.history.copies).all(is_complete);
+        let had_all_partitions = topics.iter().zip(&self.history.target_topics).all(is_complete);
 
         fail_on_rejection(&self.plans.apply(&self.cluster.admin).await)?;
 
@@ -480,12 +511,13 @@ impl Prepared {
         *admin = admin.clone().with_unknown_topic_limit(admin.timeout());
 
         if had_all_partitions {
-            return Ok(self.history.copies.clone());
+            return Ok(self.history.target_topics.clone());
         }
 
-        let described = self.describe(topics).await?;
+        let described = self.wait_for_partitions(topics).await?;
         for (topic, target) in topics.iter().zip(&described) {
-            check_existing_topic(topic, target, false, &|_| {})?;
+            let may_grow = false;
+            check_existing_topic(topic, target, may_grow, &|_| {})?;
         }
 
         let described: Vec<_> = described.into_iter().map(Some).collect();
@@ -495,12 +527,13 @@ impl Prepared {
     /// Changes the target as planned, records the start of the run in the ledger, and starts the producer.
     pub async fn start(mut self, topics: &[Topic], to_read: &OffsetsToRead) -> Result<Writer> {
         self.history.ledger.rewrite()?;
-        let copies = self.set_up(topics).await?;
-        self.history.begin(topics, copies, to_read)?;
+        let target_topics = self.apply_plans(topics).await?;
+        self.history.begin(topics, target_topics, to_read)?;
 
         let producer = Producer::start(self.cluster.admin.clone(), producer::Options::default()).await?;
 
-        // A copy that follows its source commits offsets at every checkpoint, which would fill the journal.
+        // A copy that follows its source commits offsets at every checkpoint, which would fill the journal of
+        // `kt undo`. The `Gate` writes that journal, so it is bypassed.
         let admin = if self.follows {
             Gate::bypass(&self.cluster.admin)
         } else {

@@ -1,7 +1,8 @@
 //! Finds out which in-flight batches of an interrupted copy have reached the target.
 //!
-//! The ledger records the producer id and the sequence number of each batch before it is sent. So the batches can be
-//! recognized among the records that the target has gained since the last acknowledgement.
+//! A copy keeps a local file, the ledger, in which it records the producer id and the sequence number of each batch
+//! before sending it. So before the next run resumes, it can recognize those batches among the records that the target
+//! has gained since the last acknowledgement, and need not send them again.
 
 use std::collections::HashMap;
 
@@ -9,29 +10,35 @@ use kt_formats::TopicPartition;
 use kt_formats::record::Batch;
 use kt_ops::records::{Cause, Gap, Span};
 
-use super::ledger::{Entry, Key, Ledger, NO_PRODUCER};
+use super::ledger::{Entry, Ledger, NO_PRODUCER, PartitionKey};
 use crate::error::{Result, refused};
 use crate::transfer::source::{Cluster, FetchedBatches, Step};
 
-/// Adds the batches that have arrived to the ledger. `ends` has the ledger key and the end offset of each partition of
-/// the target.
+/// A partition of the target: its key in the ledger, and its current end offset.
+pub(super) struct TargetEnd {
+    pub key: PartitionKey,
+    pub end_offset: i64,
+}
+
+/// Searches the partitions in `ends` for batches that were in flight, and records those that it finds in the ledger.
 pub(super) async fn recover(
     target: &Cluster,
     ledger: &mut Ledger,
-    ends: &HashMap<TopicPartition, (Key, i64)>,
-    tell: &dyn Fn(&str),
+    ends: &HashMap<TopicPartition, TargetEnd>,
+    notify: &dyn Fn(&str),
 ) -> Result {
+    // A closed ledger has no batches in flight.
     if ledger.state.is_closed {
         return Ok(());
     }
 
-    let spans = spans_to_search(ledger, ends, tell);
+    let spans = spans_to_search(ledger, ends, notify);
     let mut stream = target.read(spans, &[], None, "read_uncommitted")?;
     loop {
         match stream.next().await? {
-            Step::FetchedBatches(load) => {
-                let (key, _) = ends[&load.partition];
-                confirm_batches(ledger, key, &load)?;
+            Step::FetchedBatches(fetched) => {
+                let key = ends[&fetched.partition].key;
+                confirm_batches(ledger, key, &fetched)?;
             }
             // A batch that retention has deleted is sent again, and is then still there only once.
             Step::Missing(Gap::Offsets {
@@ -46,15 +53,15 @@ pub(super) async fn recover(
 
 /// Returns the offsets that the target has gained since the last acknowledged batch. Warns about the partitions in
 /// which the batches cannot be recognized, because they had no producer id.
-fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, (Key, i64)>, tell: &dyn Fn(&str)) -> Vec<Span> {
+fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, TargetEnd>, notify: &dyn Fn(&str)) -> Vec<Span> {
     let mut spans = Vec::new();
     let mut unrecognizable = Vec::new();
 
-    for (partition, (key, end)) in ends {
+    for (partition, TargetEnd { key, end_offset }) in ends {
         let Some(position) = ledger.state.positions.get(key) else {
             continue;
         };
-        if position.target_next >= *end {
+        if position.target_next >= *end_offset {
             continue;
         }
 
@@ -62,7 +69,7 @@ fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, (Key, i64)>, 
             spans.push(Span {
                 partition: partition.clone(),
                 start: position.target_next,
-                end: Some(*end),
+                end: Some(*end_offset),
             });
         } else if !position.unconfirmed.is_empty() {
             unrecognizable.push(partition);
@@ -72,7 +79,7 @@ fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, (Key, i64)>, 
     if !unrecognizable.is_empty() {
         unrecognizable.sort();
         let partitions = kt_client::wording::list("partition", &unrecognizable);
-        tell(&format!(
+        notify(&format!(
             "warning: the last run had enable.idempotence=false, so its last records in {partitions} may be copied \
              twice"
         ));
@@ -82,10 +89,10 @@ fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, (Key, i64)>, 
     spans
 }
 
-/// Records the arrival of each batch in `load` that has the ledger's producer id.
-fn confirm_batches(ledger: &mut Ledger, key: Key, load: &FetchedBatches) -> Result {
+/// Records the arrival of each batch in `fetched` that has the ledger's producer id.
+fn confirm_batches(ledger: &mut Ledger, key: PartitionKey, fetched: &FetchedBatches) -> Result {
     let (producer_id, _) = ledger.state.positions[&key].producer;
-    let headers = load
+    let headers = fetched
         .batches
         .iter()
         .filter_map(|bytes| Some(Batch::parse(bytes).ok()??.header));
@@ -96,14 +103,14 @@ fn confirm_batches(ledger: &mut Ledger, key: Key, load: &FetchedBatches) -> Resu
 
         let is_expected = position.find_sent(records).is_some() && header.base_sequence == position.sequence;
         if !is_expected {
-            let partition = &load.partition;
+            let partition = &fetched.partition;
             let offset = header.base_offset;
             return Err(refused(format!(
                 "from offset {offset} on, partition {partition} of the target has records of this copy that are \
                  missing from the ledger; delete the topic there, and run the copy again"
             )));
         }
-        ledger.note(Entry::Arrived(key, records, header.base_offset))?;
+        ledger.append(Entry::Acknowledged(key, records, header.base_offset))?;
     }
     Ok(())
 }

@@ -1,16 +1,21 @@
 //! Finds what other copies have transferred between the same two topics.
 //!
-//! Such a copy is called a relative. It has its own ledger, because it used another range or filter, went through a
-//! backup, or ran in the opposite direction. The current copy skips the records that a relative has transferred, and
-//! uses the relative's offset mappings to translate groups.
+//! Every copy records its offset mappings in a local file, its ledger. A *related copy* has a ledger of its own,
+//! because it used another range or filter, went through a backup, or ran in the opposite direction. The current copy
+//! skips the records that a related copy has transferred, and uses its mappings to translate the offsets of groups.
+//!
+//! For example, a copy from A to B has mapped 100..150 to 20..70. After a failover, the current copy goes from B to A.
+//! It reverses that mapping, and so does not copy B's offsets 20..70 back to A.
+//!
+//! In this file, `from` and `to` are the source and the target of the related copy.
 
 use std::collections::HashMap;
 
 use uuid::Uuid;
 
 use super::history::Sides;
-use super::ledger::{Key, Ledger, Run};
-use super::recover;
+use super::ledger::{Ledger, OffsetMapping, PartitionKey};
+use super::recover::{self, TargetEnd};
 use crate::accounting::account::Account;
 use crate::accounting::lineage::{self, Lineage};
 use crate::error::{Result, refused};
@@ -20,30 +25,31 @@ use crate::transfer::sink::SourcePartition;
 use crate::transfer::source::{Kind, Source};
 
 #[derive(Debug)]
-pub(super) struct Relative {
+pub(super) struct RelatedCopy {
     ledger: Ledger,
     direction: Direction,
     /// The partitions of its ledger that matter to the current copy.
-    links: HashMap<Key, Link>,
+    links: HashMap<PartitionKey, PartitionLink>,
 }
 
-/// Connects a partition in the ledger of a relative to a partition of the current copy.
+/// Connects a partition in the ledger of a related copy to a partition of the current copy.
 #[derive(Debug)]
-struct Link {
+struct PartitionLink {
     partition: SourcePartition,
-    /// The relative's source was truncated at this offset, so its runs from here on are outdated.
+    /// The related copy's source was truncated at this offset, so its mappings from here on are outdated. This is
+    /// `i64::MAX` if no truncation is known.
     valid_end: i64,
 }
 
-/// The direction of a relative, compared with the current copy.
+/// The direction of a related copy, compared with the current copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Direction {
     Same,
-    /// The relative has copied from the current copy's target to its source.
-    Back,
+    /// The related copy has copied from the current copy's target to its source.
+    Opposite,
 }
 
-/// The source or the target of a relative.
+/// The source or the target of a related copy.
 #[derive(Clone, Copy)]
 struct Endpoint<'a> {
     source: &'a Source,
@@ -51,7 +57,8 @@ struct Endpoint<'a> {
 }
 
 impl Endpoint<'_> {
-    /// Returns the offset before which the log is the one that the relative knew, or `None` if it may be another log.
+    /// Returns the offset before which the log is the one that the related copy knew, or `None` if it may be another
+    /// log.
     fn unchanged_before(self, partition: SourcePartition, lineage: Lineage) -> Option<i64> {
         let has_id = !self.topics[partition.topic].id.is_nil();
         match lineage {
@@ -69,10 +76,10 @@ fn identity(name: &str, id: Uuid) -> (&str, Uuid) {
     (if id.is_nil() { name } else { "" }, id)
 }
 
-/// Decides whether this copy may start while a relative is copying the topic `name`. That is allowed only in the same
-/// direction, and only if this copy selects records by a filter or an end time.
-fn check_concurrent_copy(name: &str, direction: Direction, options: &Options, tell: &dyn Fn(&str)) -> Result {
-    if direction == Direction::Back {
+/// Decides whether this copy may start while a related copy is copying the topic `name`. That is allowed only in the
+/// same direction, and only if this copy selects records by a filter or an end time.
+fn check_concurrent_copy(name: &str, direction: Direction, options: &Options, notify: &dyn Fn(&str)) -> Result {
+    if direction == Direction::Opposite {
         return Err(refused(format!(
             "a copy of topic {name} in the other direction is running, so records would be copied in a loop; \
              stop it first"
@@ -84,63 +91,66 @@ fn check_concurrent_copy(name: &str, direction: Direction, options: &Options, te
         )));
     }
 
-    tell(&format!(
+    notify(&format!(
         "warning: a copy of topic {name} with other options is running; \
          records that both select are copied twice"
     ));
     Ok(())
 }
 
-impl Relative {
+impl RelatedCopy {
     /// Loads another copy's ledger. Returns `None` if that ledger has no valid mappings between the current topics.
-    pub async fn of(
+    pub async fn load(
         mut ledger: Ledger,
         direction: Direction,
         sides: &Sides<'_>,
         options: &Options,
-        tell: &dyn Fn(&str),
+        notify: &dyn Fn(&str),
     ) -> Result<Option<Self>> {
         let source = Endpoint {
             source: sides.source,
-            topics: sides.topics,
+            topics: sides.source_topics,
         };
         let target = Endpoint {
             source: sides.target,
-            topics: sides.copies,
+            topics: sides.target_topics,
         };
         let (from, to) = match direction {
             Direction::Same => (source, target),
-            Direction::Back => (target, source),
+            Direction::Opposite => (target, source),
         };
 
         ledger.load()?;
-        let mut relative = Self {
+        let mut related_copy = Self {
             ledger,
             direction,
             links: HashMap::new(),
         };
 
-        let mut keys = relative.keys(from.topics, to.topics);
-        keys.retain(|partition, _| options.partition.is_none_or(|number| number == partition.number));
+        let mut keys = related_copy.matching_partitions(from.topics, to.topics);
+        if let Some(selected) = options.partition {
+            keys.retain(|partition, _| partition.number == selected);
+        }
         let Some(first) = keys.keys().min() else {
             return Ok(None);
         };
 
-        if relative.ledger.check_idle().is_ok() {
-            relative.recover(&keys, to, tell).await?;
+        let is_running = related_copy.ledger.check_unlocked().is_err();
+        if is_running {
+            check_concurrent_copy(&sides.source_topics[first.topic].name, direction, options, notify)?;
         } else {
-            check_concurrent_copy(&sides.topics[first.topic].name, direction, options, tell)?;
+            related_copy.recover(&keys, to, notify).await?;
         }
 
-        relative.link(&keys, from, to).await?;
-        if relative.links.is_empty() {
+        related_copy.link_unchanged_logs(&keys, from, to).await?;
+        if related_copy.links.is_empty() {
             return Ok(None);
         }
-        Ok(Some(relative))
+        Ok(Some(related_copy))
     }
 
-    /// Finds the partitions in the relative's ledger that lead from a topic in `from` to its counterpart in `to`.
-    fn keys(&self, from: &[Topic], to: &[Topic]) -> HashMap<SourcePartition, Key> {
+    /// Finds the partitions in the related copy's ledger that lead from a topic in `from` to its counterpart in `to`.
+    fn matching_partitions(&self, from: &[Topic], to: &[Topic]) -> HashMap<SourcePartition, PartitionKey> {
         let mut topic_indexes = HashMap::new();
         for (index, (from, to)) in from.iter().zip(to).enumerate() {
             topic_indexes.insert([identity(&from.name, from.id), identity(&to.name, to.id)], index);
@@ -162,21 +172,36 @@ impl Relative {
         keys
     }
 
-    /// Finds the batches that were in flight if the relative was killed. Its file is not changed.
-    async fn recover(&mut self, keys: &HashMap<SourcePartition, Key>, to: Endpoint<'_>, tell: &dyn Fn(&str)) -> Result {
+    /// Finds the batches that were in flight if the related copy was killed. Its file is not changed.
+    async fn recover(
+        &mut self,
+        keys: &HashMap<SourcePartition, PartitionKey>,
+        to: Endpoint<'_>,
+        notify: &dyn Fn(&str),
+    ) -> Result {
         let Kind::Cluster(target) = &to.source.0 else {
             return Ok(());
         };
-        let ends = keys
-            .iter()
-            .map(|(partition, key)| (partition.named(to.topics), (*key, partition.offsets(to.topics).end)));
-        recover::recover(target, &mut self.ledger, &ends.collect(), tell).await
+
+        let mut ends = HashMap::new();
+        for (partition, &key) in keys {
+            let end_offset = partition.offsets(to.topics).end;
+            ends.insert(partition.named(to.topics), TargetEnd { key, end_offset });
+        }
+        recover::recover(target, &mut self.ledger, &ends, notify).await
     }
 
-    /// Links the partitions whose logs, on both sides, are still the logs that the relative has read and written.
-    async fn link(&mut self, keys: &HashMap<SourcePartition, Key>, from: Endpoint<'_>, to: Endpoint<'_>) -> Result {
+    /// Links the partitions whose logs, on both sides, are still the logs that the related copy has read and written.
+    async fn link_unchanged_logs(
+        &mut self,
+        keys: &HashMap<SourcePartition, PartitionKey>,
+        from: Endpoint<'_>,
+        to: Endpoint<'_>,
+    ) -> Result {
         let positions = &self.ledger.state.positions;
 
+        // An account has the evidence about a log, such as the fingerprint of one record. Tracing it shows whether the
+        // log was truncated or recreated since.
         let mut source_accounts = Vec::new();
         let mut target_accounts = Vec::new();
         for (&partition, key) in keys {
@@ -192,20 +217,20 @@ impl Relative {
             };
             let is_same_target = to.unchanged_before(partition, target_lineages[&partition]).is_some();
 
-            // A cluster whose log ends before the relative's last write has lost records, so the mappings are not used.
-            // A backup may end earlier without any loss, because it may have been taken before that write.
+            // A cluster whose log ends before the related copy's last write has lost records, so the mappings are not
+            // used. A backup may end earlier without any loss, because it may have been taken before that write.
             let is_backup = to.source.admin().is_none();
             let reaches_last_write = positions[key].target_next <= partition.offsets(to.topics).end;
             if is_same_target && (is_backup || reaches_last_write) {
-                self.links.insert(*key, Link { partition, valid_end });
+                self.links.insert(*key, PartitionLink { partition, valid_end });
             }
         }
         Ok(())
     }
 
-    /// Returns how far the relative has read each partition of the current copy's source.
+    /// Returns how far the related copy has read each partition of the current copy's source.
     pub fn read_ends(&self) -> Vec<(SourcePartition, i64)> {
-        if self.direction == Direction::Back {
+        if self.direction == Direction::Opposite {
             return Vec::new();
         }
         self.links
@@ -214,32 +239,39 @@ impl Relative {
             .collect()
     }
 
-    /// Calls `on_run` with the relative's offset mappings, turned so that they lead from the current source to the
-    /// current target.
-    pub fn runs(&mut self, on_run: &mut dyn FnMut(SourcePartition, Direction, Run)) -> Result {
-        self.ledger.replay(&mut |key, run| {
+    /// Calls `on_mapping` with the related copy's offset mappings, turned so that they lead from the current source to
+    /// the current target.
+    pub fn for_each_mapping(
+        &mut self,
+        on_mapping: &mut dyn FnMut(SourcePartition, Direction, OffsetMapping),
+    ) -> Result {
+        self.ledger.replay(&mut |key, mapping| {
             let Some(link) = self.links.get(&key) else { return };
 
-            for part in run.outdated_from(link.valid_end) {
+            for part in mapping.outdated_from(link.valid_end) {
                 match self.direction {
-                    Direction::Same => on_run(link.partition, Direction::Same, part),
+                    Direction::Same => on_mapping(link.partition, Direction::Same, part),
                     // The offsets of an outdated part no longer name the same records in the current target.
-                    Direction::Back if part.is_outdated => {}
-                    Direction::Back => {
-                        let reversed = Run::new(part.in_target(), part.source.start);
-                        on_run(link.partition, Direction::Back, reversed);
+                    Direction::Opposite if part.is_outdated => {}
+                    Direction::Opposite => {
+                        let reversed = OffsetMapping::new(part.in_target(), part.source.start);
+                        on_mapping(link.partition, Direction::Opposite, reversed);
                     }
                 }
             }
         })?;
 
         // A copy in the opposite direction has skipped some offsets of the current target: transaction markers, and
-        // records that its rules exclude. No group needs to read those. An outdated run over all that it has read marks
-        // them as accounted for, without mapping any offset.
-        if self.direction == Direction::Back {
+        // records that its rules exclude. No group needs to read those. An outdated mapping over all that it has read
+        // marks them as accounted for, without mapping any offset.
+        if self.direction == Direction::Opposite {
             for (key, link) in &self.links {
                 let read_end = self.ledger.state.positions[key].next.min(link.valid_end);
-                on_run(link.partition, Direction::Back, Run::new(0..read_end, 0).outdated());
+                on_mapping(
+                    link.partition,
+                    Direction::Opposite,
+                    OffsetMapping::new(0..read_end, 0).outdated(),
+                );
             }
         }
         Ok(())

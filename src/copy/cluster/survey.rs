@@ -1,6 +1,10 @@
 //! Reads the state of a cluster that a copy needs: topics, offsets, configs, ACLs and the committed offsets of groups.
 //!
-//! `facts` has one entry for each of `topics`, in the same order, with the details that a `Topic` has no fields for.
+//! [`inventory`] reads the source's topics when a copy is planned, and [`copies`] reads the target's. A copy that keeps
+//! running refreshes parts of that state with the `read_*` functions.
+//!
+//! A topic is described by a `Topic` and by `TopicDetails`, which has its cleanup policy, share groups and offset
+//! metadata. The slices `topics` and `details` are in the same order.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -70,9 +74,9 @@ fn cleanup(configs: &[ConfigEntry]) -> Option<Cleanup> {
     })
 }
 
-/// Updates the configs in `topics` and `facts`. Returns false if they may be stale, because the source has not
+/// Updates the configs in `topics` and `details`. Returns false if they may be stale, because the source has not
 /// responded or a topic was recreated. A deleted topic keeps its last configs.
-pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], facts: &mut [TopicDetails]) -> bool {
+pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], details: &mut [TopicDetails]) -> bool {
     let described = configs(admin, ResourceType::Topic, &names_of(topics)).await;
 
     // The configs of a recreated topic do not apply to the records that were copied from the old one.
@@ -80,10 +84,10 @@ pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], facts: &
         return false;
     }
 
-    for ((topic, facts), configs) in topics.iter_mut().zip(facts).zip(described) {
+    for ((topic, details), configs) in topics.iter_mut().zip(details).zip(described) {
         match configs {
             Ok(configs) => {
-                facts.cleanup = cleanup(&configs);
+                details.cleanup = cleanup(&configs);
                 topic.max_message_bytes = setting(&configs, "max.message.bytes").and_then(|bytes| bytes.parse().ok());
                 if topic.configs.is_some() {
                     topic.configs = Some(overrides(&configs));
@@ -118,7 +122,7 @@ pub(crate) async fn inventory(
     names: &[String],
     with: With,
     offline: &BTreeSet<TopicPartition>,
-    tell: &dyn Fn(&str),
+    notify: &dyn Fn(&str),
 ) -> Result<Inventory> {
     for name in names {
         kt_formats::topic_name::validate(name).map_err(refused)?;
@@ -129,7 +133,7 @@ pub(crate) async fn inventory(
         read_acls(admin, &mut topics).await?;
     }
     read_groups(admin, &mut topics).await?;
-    read_offsets(admin, &mut topics, offline, tell).await?;
+    read_offsets(admin, &mut topics, offline, notify).await?;
 
     let origin = admin.cluster().await?.cluster_id.clone().unwrap_or_default();
     Ok(Inventory { origin, topics })
@@ -190,7 +194,7 @@ async fn read_offsets(
     admin: &Admin,
     topics: &mut [Topic],
     offline: &BTreeSet<TopicPartition>,
-    tell: &dyn Fn(&str),
+    notify: &dyn Fn(&str),
 ) -> Result {
     let list_offsets = async |spec, isolation| {
         let online = partitions_of(topics).filter(|partition| !offline.contains(partition));
@@ -211,13 +215,14 @@ async fn read_offsets(
         .filter(|partition| ends[partition] < high_watermarks[partition])
         .collect();
     if !with_open_transaction.is_empty() {
-        tell(&format!(
+        notify(&format!(
             "in {}, the records from an open transaction on are not committed yet",
             wording::list("partition", &with_open_transaction)
         ));
     }
 
     for topic in topics {
+        // The starts and the ends come from separate requests, so a start may have passed its end in between.
         topic.partitions = offsets_of(topic)
             .map(|(partition, _)| starts[&partition].min(ends[&partition])..ends[&partition])
             .collect();
@@ -228,7 +233,7 @@ async fn read_offsets(
 /// Reads the cleanup policy, the share groups and the offset metadata of each topic.
 pub(crate) async fn facts(admin: &Admin, topics: &[Topic]) -> Result<Vec<TopicDetails>> {
     let described = configs(admin, ResourceType::Topic, &names_of(topics)).await;
-    let mut facts: Vec<_> = described
+    let mut details: Vec<_> = described
         .into_iter()
         .map(|configs| TopicDetails {
             cleanup: configs.ok().as_deref().and_then(cleanup),
@@ -236,9 +241,9 @@ pub(crate) async fn facts(admin: &Admin, topics: &[Topic]) -> Result<Vec<TopicDe
         })
         .collect();
 
-    read_share_groups(admin, topics, &mut facts).await?;
-    read_offset_metadata(admin, topics, &mut facts).await?;
-    Ok(facts)
+    read_share_groups(admin, topics, &mut details).await?;
+    read_offset_metadata(admin, topics, &mut details).await?;
+    Ok(details)
 }
 
 async fn list_groups(admin: &Admin, protocols: &[&str]) -> Result<Vec<String>> {
@@ -251,12 +256,12 @@ async fn list_groups(admin: &Admin, protocols: &[&str]) -> Result<Vec<String>> {
 }
 
 /// Updates the start offsets of share groups, in the topics whose groups are copied.
-pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], facts: &mut [TopicDetails]) -> Result {
+pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], details: &mut [TopicDetails]) -> Result {
     let mut groups_by_topic: BTreeMap<_, _> = topics
         .iter()
-        .zip(facts)
+        .zip(details)
         .filter(|(topic, _)| topic.groups.is_some())
-        .map(|(topic, facts)| (topic.name.as_str(), &mut facts.share_groups))
+        .map(|(topic, details)| (topic.name.as_str(), &mut details.share_groups))
         .collect();
     if groups_by_topic.is_empty() {
         return Ok(());
@@ -265,7 +270,9 @@ pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], facts: &m
     let share_groups = list_groups(admin, &["share"]).await?;
     for (group, offsets) in admin.list_share_group_offsets(&share_groups).await {
         for (partition, start) in offsets? {
-            if let (Some(groups), Some(start)) = (groups_by_topic.get_mut(&*partition.topic), start) {
+            if let Some(start) = start
+                && let Some(groups) = groups_by_topic.get_mut(&*partition.topic)
+            {
                 groups
                     .entry(group.clone())
                     .or_default()
@@ -278,7 +285,7 @@ pub(crate) async fn read_share_groups(admin: &Admin, topics: &[Topic], facts: &m
 
 /// Reads the metadata of the committed offsets in `topics`. If a group has committed another offset since, its metadata
 /// is omitted.
-pub(crate) async fn read_offset_metadata(admin: &Admin, topics: &[Topic], facts: &mut [TopicDetails]) -> Result {
+pub(crate) async fn read_offset_metadata(admin: &Admin, topics: &[Topic], details: &mut [TopicDetails]) -> Result {
     let indexes: HashMap<&str, usize> = topics.iter().map(|topic| topic.name.as_str()).zip(0..).collect();
     let groups: BTreeSet<&String> = topics
         .iter()
@@ -287,7 +294,9 @@ pub(crate) async fn read_offset_metadata(admin: &Admin, topics: &[Topic], facts:
         .collect();
     let requests: Vec<_> = groups.into_iter().map(|group| (group.clone(), None)).collect();
 
-    facts.iter_mut().for_each(|facts| facts.offset_metadata.clear());
+    for topic_details in details.iter_mut() {
+        topic_details.offset_metadata.clear();
+    }
 
     for (group, offsets) in admin.list_group_offsets(&requests, false).await {
         let offsets = match offsets {
@@ -296,16 +305,15 @@ pub(crate) async fn read_offset_metadata(admin: &Admin, topics: &[Topic], facts:
         };
 
         for (partition, committed) in offsets {
-            let (Some(&index), Some(committed)) = (indexes.get(&*partition.topic), committed) else {
+            let Some(committed) = committed else { continue };
+            let Some(&index) = indexes.get(&*partition.topic) else {
                 continue;
             };
+            let Some(groups) = &topics[index].groups else { continue };
 
-            let surveyed = topics[index]
-                .groups
-                .as_ref()
-                .and_then(|groups| groups.get(&group)?.get(&partition.partition));
-            if surveyed == Some(&committed.offset) && !committed.metadata.is_empty() {
-                let of_group = facts[index].offset_metadata.entry(group.clone()).or_default();
+            let offset_read_earlier = groups.get(&group).and_then(|offsets| offsets.get(&partition.partition));
+            if offset_read_earlier == Some(&committed.offset) && !committed.metadata.is_empty() {
+                let of_group = details[index].offset_metadata.entry(group.clone()).or_default();
                 of_group.insert(partition.partition, committed.metadata);
             }
         }
@@ -332,7 +340,7 @@ pub(crate) async fn hidden_groups(source: &Source, topics: &[Topic]) -> Result<O
     }
 }
 
-/// The partitions in which an open transaction still holds back records at the end that was surveyed.
+/// The partitions in which an open transaction still holds back records at the end offset that `topic` has.
 pub(crate) async fn blocked_partitions(admin: &Admin, topic: &Topic) -> Result<Vec<TopicPartition>> {
     let ends = async |isolation| {
         offsets(
@@ -344,11 +352,16 @@ pub(crate) async fn blocked_partitions(admin: &Admin, topic: &Topic) -> Result<V
         .await
     };
     let high_watermarks = ends(IsolationLevel::ReadUncommitted).await?;
-    let stable = ends(IsolationLevel::ReadCommitted).await?;
+    let last_stable_offsets = ends(IsolationLevel::ReadCommitted).await?;
 
-    let blocked = offsets_of(topic)
-        .filter(|(partition, surveyed)| stable[partition] == surveyed.end && surveyed.end < high_watermarks[partition]);
-    Ok(blocked.map(|(partition, _)| partition).collect())
+    let mut blocked = Vec::new();
+    for (partition, offsets_read_earlier) in offsets_of(topic) {
+        let end = offsets_read_earlier.end;
+        if last_stable_offsets[&partition] == end && end < high_watermarks[&partition] {
+            blocked.push(partition);
+        }
+    }
+    Ok(blocked)
 }
 
 /// Reads the offsets of the target's topics, given their descriptions. A missing topic has no partitions in the result.
@@ -398,7 +411,9 @@ pub(crate) async fn read_groups(admin: &Admin, topics: &mut [Topic]) -> Result {
             offsets => offsets?,
         };
         for (partition, committed) in offsets {
-            if let (Some(groups), Some(committed)) = (groups_by_topic.get_mut(&*partition.topic), committed) {
+            if let Some(committed) = committed
+                && let Some(groups) = groups_by_topic.get_mut(&*partition.topic)
+            {
                 groups
                     .entry(group.clone())
                     .or_default()
@@ -415,9 +430,8 @@ pub(crate) async fn are_unchanged(admin: &Admin, topics: &[Topic]) -> bool {
     let described = admin.describe_topics(&names_of(topics), false).await;
 
     for (topic, (_, current)) in topics.iter().zip(&described) {
-        if current
-            .as_ref()
-            .is_ok_and(|current| topic.differs_from(current.topic_id))
+        if let Ok(current) = current
+            && topic.differs_from(current.topic_id)
         {
             return false;
         }

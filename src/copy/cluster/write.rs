@@ -1,10 +1,12 @@
-//! Produces the copied batches to a target cluster, and keeps the ledger in step.
+//! Produces the copied batches to a target cluster, and records their progress in the ledger.
 //!
-//! No batch is sent before its ledger entry is flushed, and each acknowledgement is recorded in order. That lets the
-//! next run resume without duplicates, wherever this one is killed.
+//! The *ledger* is a local file from which the next run resumes. No batch is sent before its ledger entry is flushed,
+//! and each acknowledgement is recorded in order. That lets the next run resume without duplicates, wherever this one
+//! is killed.
 //!
-//! A *piece* is a batch for the target, with the offsets that its records have in the source. The producer may split a
-//! batch that is too large, and send it in *parts*.
+//! The copy's read loop queues *pieces* with [`Writer::push`], and drives the producer with [`Writer::step`]. A piece
+//! is a batch for the target, with the ranges of offsets that its records have in the source (`Piece::runs`). The
+//! producer may split a batch that is too large, and send it in *parts*.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -14,7 +16,7 @@ use kt_formats::TopicPartition;
 
 use super::groups::{Remarks, Translation};
 use super::history::History;
-use super::ledger::{Entry, Key, NO_PRODUCER, Position, Sent};
+use super::ledger::{Entry, NO_PRODUCER, PartitionKey, Position, SentBatch};
 use super::prepare::replaced_timestamps;
 use crate::accounting::account::{Account, Mark};
 use crate::error::{Error, Result, refused};
@@ -28,23 +30,23 @@ const QUEUE_BYTES: usize = 12 << 20;
 
 /// A partition's key in the ledger, and the partition of the target that its records go to.
 struct Route {
-    key: Key,
+    key: PartitionKey,
     to: TopicPartition,
 }
 
 /// A piece that is not fully acknowledged yet.
-struct Queued {
+struct QueuedPiece {
     /// `None` for a piece without records. Such a piece only advances the position, once the pieces before it are done.
     batch: Option<BatchId>,
     piece: Piece,
     /// How many of its records are acknowledged. The producer may split a batch into parts.
-    arrived: usize,
+    acknowledged_records: usize,
 }
 
 /// The pieces of one partition, the oldest first.
 struct Queue {
     route: Route,
-    pieces: VecDeque<Queued>,
+    pieces: VecDeque<QueuedPiece>,
 }
 
 pub(crate) struct Writer {
@@ -53,7 +55,7 @@ pub(crate) struct Writer {
     history: History,
     queues: BTreeMap<SourcePartition, Queue>,
     /// The partition of the source for each partition of the target.
-    sources: HashMap<TopicPartition, SourcePartition>,
+    source_partitions: HashMap<TopicPartition, SourcePartition>,
     queued_bytes: usize,
     /// The first error. [`Writer::step`] returns it on the next call, after the batches that were acknowledged with it.
     failure: Option<Error>,
@@ -62,15 +64,15 @@ pub(crate) struct Writer {
 impl Writer {
     pub(super) fn new(admin: Admin, mut producer: Producer, history: History, to_read: &OffsetsToRead) -> Self {
         let mut queues = BTreeMap::new();
-        let mut sources = HashMap::new();
+        let mut source_partitions = HashMap::new();
 
-        for from in to_read.ranges.iter().map(|range| range.partition) {
-            let key = history.key(from).expect("the run has begun");
+        for source_partition in to_read.ranges.iter().map(|range| range.partition) {
+            let key = history.ledger_key(source_partition).expect("the run has begun");
             let route = Route {
                 key,
-                to: from.named(&history.copies),
+                to: source_partition.named(&history.target_topics),
             };
-            producer.expect_topic(&route.to, history.copies[from.topic].id);
+            producer.expect_topic(&route.to, history.target_topics[source_partition.topic].id);
 
             // A batch of a killed run may still be in flight. The broker discards a duplicate only if it has the same
             // producer id and sequence number, so the producer resumes with those.
@@ -84,9 +86,9 @@ impl Writer {
                 producer.resume_with_unconfirmed(&route.to, sequence, position.unconfirmed_records());
             }
 
-            sources.insert(route.to.clone(), from);
+            source_partitions.insert(route.to.clone(), source_partition);
             let pieces = VecDeque::new();
-            queues.insert(from, Queue { route, pieces });
+            queues.insert(source_partition, Queue { route, pieces });
         }
 
         Self {
@@ -94,7 +96,7 @@ impl Writer {
             producer,
             history,
             queues,
-            sources,
+            source_partitions,
             queued_bytes: 0,
             failure: None,
         }
@@ -114,8 +116,8 @@ impl Writer {
     }
 
     /// Queues a piece. A piece without a batch is returned as written at once, if no other piece is waiting before it.
-    pub fn push(&mut self, from: SourcePartition, piece: Piece) -> Result<Vec<Written>> {
-        let Some(queue) = self.queues.get_mut(&from) else {
+    pub fn push(&mut self, source_partition: SourcePartition, piece: Piece) -> Result<Vec<Written>> {
+        let Some(queue) = self.queues.get_mut(&source_partition) else {
             return Ok(Vec::new());
         };
 
@@ -124,25 +126,27 @@ impl Writer {
             .batch
             .clone()
             .map(|bytes| self.producer.push(&queue.route.to, bytes));
-        queue.pieces.push_back(Queued {
+        queue.pieces.push_back(QueuedPiece {
             batch,
             piece,
-            arrived: 0,
+            acknowledged_records: 0,
         });
-        self.pop_empty_pieces(from)
+        self.pop_empty_pieces(source_partition)
     }
 
     /// Takes the pieces without a batch off the front of a queue.
-    fn pop_empty_pieces(&mut self, from: SourcePartition) -> Result<Vec<Written>> {
-        let mut passed = Vec::new();
-        if let Some(queue) = self.queues.get_mut(&from) {
-            while let Some(Queued { batch: None, piece, .. }) = queue.pieces.front() {
-                self.history.ledger.note(Entry::Passed(queue.route.key, piece.next))?;
-                passed.push(Written::of(from, piece));
+    fn pop_empty_pieces(&mut self, source_partition: SourcePartition) -> Result<Vec<Written>> {
+        let mut written = Vec::new();
+        if let Some(queue) = self.queues.get_mut(&source_partition) {
+            while let Some(QueuedPiece { batch: None, piece, .. }) = queue.pieces.front() {
+                self.history
+                    .ledger
+                    .append(Entry::SkippedTo(queue.route.key, piece.next))?;
+                written.push(Written::of(source_partition, piece));
                 queue.pieces.pop_front();
             }
         }
-        Ok(passed)
+        Ok(written)
     }
 
     pub fn drop_queued(&mut self) {
@@ -160,7 +164,7 @@ impl Writer {
             Progress::Numbered(parts) => {
                 // These parts have their sequence numbers, but are not sent yet. If one were sent without a ledger
                 // entry, the next run could not find out whether it has arrived.
-                if let Err(e) = self.note_all_sent(&parts) {
+                if let Err(e) = self.record_all_sent(&parts) {
                     self.producer.abandon();
                     return Err(e);
                 }
@@ -179,33 +183,35 @@ impl Writer {
     }
 
     fn queue_of(&self, partition: &TopicPartition) -> &Queue {
-        &self.queues[&self.sources[partition]]
+        &self.queues[&self.source_partitions[partition]]
     }
 
-    fn note_all_sent(&mut self, parts: &[Numbered]) -> Result {
+    fn record_all_sent(&mut self, parts: &[Numbered]) -> Result {
         for part in parts {
-            self.note_sent(part)?;
+            self.record_sent(part)?;
         }
         self.history.ledger.flush()
     }
 
     /// Records that a part of a batch is about to be sent.
-    fn note_sent(&mut self, Numbered { part, sequence }: &Numbered) -> Result {
+    fn record_sent(&mut self, Numbered { part, sequence }: &Numbered) -> Result {
         let queue = self.queue_of(&part.partition);
         let key = queue.route.key;
         let Some(index) = queue.pieces.iter().position(|queued| queued.batch == Some(part.batch)) else {
             return Ok(());
         };
 
-        // `ahead` counts the unacknowledged records before this part. Parts are acknowledged in order, so only the
-        // oldest piece can have records that have already arrived.
+        // `records_ahead` counts the unacknowledged records before this part. Parts are acknowledged in order, so only
+        // the oldest piece can have records that have already arrived. For example, with two queued pieces of 10
+        // records, of which 4 are acknowledged, the first part of the second piece has 6 records ahead of it.
         let queued = &queue.pieces[index];
         let records_in_earlier_pieces: i64 = queue
             .pieces
             .range(..index)
             .map(|queued| count(&queued.piece.runs))
             .sum();
-        let ahead = records_in_earlier_pieces + part.records.start as i64 - queue.pieces[0].arrived as i64;
+        let records_ahead =
+            records_in_earlier_pieces + part.records.start as i64 - queue.pieces[0].acknowledged_records as i64;
 
         let Piece { runs, next, .. } = queued.piece.part(part);
         let (producer, sequence) = match sequence {
@@ -216,47 +222,60 @@ impl Writer {
         // The ledger derives all sequence numbers from that of the oldest unacknowledged record. If that record has a
         // new producer id or sequence number, the position starts over from there.
         let position = &self.history.ledger.state.positions[&key];
-        let is_renumbered = position.producer != producer || (producer != NO_PRODUCER && position.sequence != sequence);
-        if ahead == 0 && is_renumbered {
+        let has_new_producer = position.producer != producer;
+        let has_new_sequence = producer != NO_PRODUCER && position.sequence != sequence;
+        if records_ahead == 0 && (has_new_producer || has_new_sequence) {
             let renumbered = Position {
                 producer,
                 sequence,
                 unconfirmed: Vec::new(),
                 ..position.clone()
             };
-            self.history.ledger.note(Entry::At(key, Box::new(renumbered)))?;
+            self.history
+                .ledger
+                .append(Entry::SetPosition(key, Box::new(renumbered)))?;
         }
 
-        self.history.ledger.note(Entry::Sent(key, Sent { runs, next, ahead }))
+        self.history.ledger.append(Entry::Sent(
+            key,
+            SentBatch {
+                source_ranges: runs,
+                next,
+                records_ahead,
+            },
+        ))
     }
 
     /// Records the broker's response to a part of a batch, and adds what is now complete to `written`.
     fn record_outcome(&mut self, Outcome { part, result, .. }: Outcome, written: &mut Vec<Written>) -> Result {
-        let from = self.sources[&part.partition];
-        let Some(queue) = self.queues.get_mut(&from) else {
+        let source_partition = self.source_partitions[&part.partition];
+        let Some(queue) = self.queues.get_mut(&source_partition) else {
             return Ok(());
         };
 
         // Only the oldest unacknowledged part counts. After an error, the parts behind it fail too, and are ignored.
-        let is_next = |queued: &&mut Queued| queued.batch == Some(part.batch) && queued.arrived == part.records.start;
-        let Some(queued) = queue.pieces.front_mut().filter(is_next) else {
+        let Some(queued) = queue.pieces.front_mut() else {
             return Ok(());
         };
+        let is_next_part = queued.batch == Some(part.batch) && queued.acknowledged_records == part.records.start;
+        if !is_next_part {
+            return Ok(());
+        }
 
         let key = queue.route.key;
         let piece = queued.piece.part(&part);
-        let arrival = result.map_err(|cause| Error::Write {
-            offset: piece.runs.first().map_or(piece.next, |run| run.start),
+        let ack = result.map_err(|cause| Error::Write {
+            offset: piece.runs.first().map_or(piece.next, |range| range.start),
             cause: Box::new(cause),
         })?;
 
-        if arrival.known_offset().is_none() {
+        if ack.known_offset().is_none() {
             return Err(refused(format!(
                 "partition {} of the target accepted a batch without reporting its offset",
                 part.partition
             )));
         }
-        if arrival.offset < self.history.ledger.state.positions[&key].target_next {
+        if ack.offset < self.history.ledger.state.positions[&key].target_next {
             return Err(refused(format!(
                 "partition {} of the target has lost records that were copied, or was deleted and created again; \
                  --verify reports what it lacks",
@@ -266,9 +285,9 @@ impl Writer {
 
         self.history
             .ledger
-            .note(Entry::Arrived(key, count(&piece.runs), arrival.offset))?;
-        written.push(Written::of(from, &piece));
-        queued.arrived = part.records.end;
+            .append(Entry::Acknowledged(key, count(&piece.runs), ack.offset))?;
+        written.push(Written::of(source_partition, &piece));
+        queued.acknowledged_records = part.records.end;
 
         if queued.piece.ends_with(&part) {
             self.queued_bytes -= queued.piece.size();
@@ -279,17 +298,17 @@ impl Writer {
             // so it would not match a record whose timestamp the broker has replaced.
             let is_last_batch = queue.pieces.iter().all(|queued| queued.batch.is_none());
             if is_last_batch
-                && arrival.log_append_time_ms.is_none()
+                && ack.log_append_time_ms.is_none()
                 && let Some(mut mark) = Mark::of(&part.bytes)
             {
-                mark.offset = arrival.offset;
-                self.history.ledger.note(Entry::Marked(key, mark))?;
+                mark.offset = ack.offset;
+                self.history.ledger.append(Entry::SetTargetMark(key, mark))?;
             }
-            written.extend(self.pop_empty_pieces(from)?);
+            written.extend(self.pop_empty_pieces(source_partition)?);
         }
 
         // Without permission to describe the configs, this response is the only sign that the topic uses LogAppendTime.
-        match arrival.log_append_time_ms {
+        match ack.log_append_time_ms {
             Some(_) => Err(replaced_timestamps(&part.partition.topic)),
             None => Ok(()),
         }
@@ -297,25 +316,21 @@ impl Writer {
 
     /// Marks the ledger as closed if no batch is unconfirmed, so that the next run need not search the target.
     pub fn close(&mut self) -> Result {
-        let is_settled = self
-            .history
-            .ledger
-            .state
-            .positions
-            .values()
-            .all(|position| position.unconfirmed.is_empty());
-        if is_settled {
-            self.history.ledger.note(Entry::Closed)
+        let positions = &self.history.ledger.state.positions;
+        let is_all_acknowledged = positions.values().all(|position| position.unconfirmed.is_empty());
+
+        if is_all_acknowledged {
+            self.history.ledger.append(Entry::Closed)
         } else {
             Ok(())
         }
     }
 
-    /// Records the latest account of a partition.
-    pub fn note(&mut self, from: SourcePartition, account: Account) -> Result {
+    /// Records a partition's account: the offsets that were lost, and how the next run recognizes the source's log.
+    pub fn note(&mut self, source_partition: SourcePartition, account: Account) -> Result {
         self.history
             .ledger
-            .note(Entry::Account(self.queues[&from].route.key, account))
+            .append(Entry::SetAccount(self.queues[&source_partition].route.key, account))
     }
 
     pub fn checkpoint(&mut self) -> Result {
@@ -323,8 +338,10 @@ impl Writer {
     }
 
     /// Translates the source's committed offsets, and commits them in the target.
-    pub async fn move_groups(&mut self, topics: &[Topic], facts: &[TopicDetails]) -> Result<Remarks> {
-        let translation = Translation::new(&mut self.history, topics, facts, self.queues.keys().copied())?;
-        translation.apply(&self.admin, false).await
+    pub async fn move_groups(&mut self, topics: &[Topic], details: &[TopicDetails]) -> Result<Remarks> {
+        let translation = Translation::new(&mut self.history, topics, details, self.queues.keys().copied())?;
+
+        let is_dry_run = false;
+        translation.apply(&self.admin, is_dry_run).await
     }
 }
