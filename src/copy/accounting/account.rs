@@ -1,10 +1,9 @@
-//! What a copy remembers about one partition of its source. Ledgers and backup manifests store these types.
+//! What a copy remembers about one partition of its source, from one run to the next. A copy to a cluster stores this
+//! in its ledger file, and a backup in its manifest.
 //!
 //! Every offset before the copy's position was copied once, was skipped by the user's rules, or is in
-//! [`Account::lost`]. An account also has the evidence by which the next run recognizes the log: its leader epochs, and
-//! the fingerprint of one record, called the *mark*.
-//!
-//! A *load* is a `FetchedBatches`: the batches that were read together for one range of a partition's offsets.
+//! [`Account::lost`]. An account also has the evidence by which the next run notices that the source's log was
+//! truncated or recreated: its leader epochs, and the fingerprint of one record, called the *mark*.
 
 use kt_formats::record::{Batch, Record};
 use serde::{Deserialize, Serialize};
@@ -13,7 +12,7 @@ use crate::accounting::ranges::Ranges;
 use crate::transfer::source::FetchedBatches;
 
 /// How many leader epochs an account keeps. A truncation to before the oldest of them cannot be located.
-const EPOCHS: usize = 16;
+const MAX_EPOCHS: usize = 16;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -56,20 +55,21 @@ pub(crate) struct Epoch {
 }
 
 impl Epoch {
-    /// Returns the epochs of the batches in a load. Batches from a backup, or in a format before Kafka 0.11, have no
+    /// Returns the epochs of these batches. Batches from a backup, or in a format before Kafka 0.11, have no
     /// epoch.
-    pub fn of(load: &FetchedBatches) -> Vec<Self> {
+    pub fn of(fetched: &FetchedBatches) -> Vec<Self> {
         let mut epochs = Vec::<Self>::new();
-        for batch in load.parsed() {
+        for batch in fetched.parsed() {
             let number = batch.header.partition_leader_epoch;
             if number < 0 {
                 continue;
             }
 
+            // A later batch of the same epoch replaces the entry, and so moves its end.
             epochs.pop_if(|last| last.number == number);
             epochs.push(Self {
                 number,
-                end: batch.header.next_offset().min(load.offsets.end),
+                end: batch.header.next_offset().min(fetched.offsets.end),
             });
         }
         epochs
@@ -119,17 +119,17 @@ impl Account {
         }
     }
 
-    /// Updates the epochs and the mark with a load that has been read.
-    pub fn observe(&mut self, load: &FetchedBatches) {
-        for epoch in Epoch::of(load) {
+    /// Updates the epochs and the mark with batches that have been read.
+    pub fn observe(&mut self, fetched: &FetchedBatches) {
+        for epoch in Epoch::of(fetched) {
             // The new entry replaces that of the same epoch, which has grown, and those of any higher epochs.
             self.epochs.retain(|earlier| earlier.number < epoch.number);
             self.epochs.push(epoch);
         }
-        let excess = self.epochs.len().saturating_sub(EPOCHS);
+        let excess = self.epochs.len().saturating_sub(MAX_EPOCHS);
         self.epochs.drain(..excess);
 
-        if let Some(last_batch) = load.parsed().last()
+        if let Some(last_batch) = fetched.parsed().last()
             && let Some(mark) = Mark::of(last_batch.bytes())
         {
             self.mark = Some(mark);

@@ -6,6 +6,9 @@
 //!
 //! - The mark is a record that must still be at its offset, unless it has been deleted.
 //! - The leader epochs locate a truncation, in the same way as a follower replica does.
+//!
+//! For example, a run has read up to offset 100 in epoch 3. If the leader now reports that epoch 3 ends at 80, the log
+//! was truncated there, and the result is `SameBefore(80)`.
 
 use std::collections::HashMap;
 
@@ -41,7 +44,7 @@ pub(crate) async fn trace(
     let marks = accounts
         .iter()
         .filter_map(|(partition, account)| Some((*partition, account.mark?)));
-    let mark_matches = find_marks(source, topics, marks.collect()).await?;
+    let mark_matches = check_marks(source, topics, marks.collect()).await?;
 
     let mut searches = HashMap::new();
     for (partition, account) in accounts {
@@ -72,21 +75,27 @@ pub(crate) async fn trace(
 
 /// Combines what the epochs and the mark show. Either is `None` if it could not be checked.
 fn weigh_evidence(account: &Account, divergence: Option<Divergence>, mark_matches: Option<bool>) -> Lineage {
-    match (divergence, mark_matches) {
-        // The epochs claim that the log is unchanged at the mark, but the record there is another one.
-        (Some(Divergence::At(end)), Some(false)) if account.mark.is_some_and(|mark| mark.offset < end) => {
-            Lineage::Other
+    if let Some(Divergence::At(end)) = divergence {
+        // The epochs claim that the log is unchanged before `end`. Another record at the mark can disprove that.
+        let is_mark_before_end = account.mark.is_some_and(|mark| mark.offset < end);
+        if is_mark_before_end && mark_matches == Some(false) {
+            return Lineage::Other;
         }
-        (Some(Divergence::At(end)), _) => Lineage::SameBefore(end),
-        (_, Some(true)) => Lineage::SameBefore(i64::MAX),
-        (Some(Divergence::BeforeKnownEpochs), _) | (None, Some(false)) => Lineage::Other,
-        (None, None) => Lineage::Unknown,
+        return Lineage::SameBefore(end);
+    }
+
+    let differs_in_all_epochs = matches!(divergence, Some(Divergence::BeforeKnownEpochs));
+    match mark_matches {
+        Some(true) => Lineage::SameBefore(i64::MAX),
+        Some(false) => Lineage::Other,
+        None if differs_in_all_epochs => Lineage::Other,
+        None => Lineage::Unknown,
     }
 }
 
 /// Reads the record at the offset of each mark, and returns whether it is the marked record. A partition has no entry
 /// if there is no record at that offset, or if it cannot be read.
-async fn find_marks(
+async fn check_marks(
     source: &Source,
     topics: &[Topic],
     marks: HashMap<SourcePartition, Mark>,
@@ -104,8 +113,8 @@ async fn find_marks(
     let mut matches = HashMap::new();
     let mut scan = source.scan(&ranges, topics)?;
     loop {
-        let load = match scan.next().await {
-            Ok(Step::FetchedBatches(load)) => load,
+        let fetched = match scan.next().await {
+            Ok(Step::FetchedBatches(fetched)) => fetched,
             Ok(Step::Missing(
                 gap @ Gap::Offsets {
                     cause: Cause::Recreated,
@@ -118,8 +127,8 @@ async fn find_marks(
             Err(Error::Kafka(e)) if e.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED => return Ok(matches),
             Err(e) => return Err(e),
         };
-        let partition = scan.source_partition(&load.partition);
-        load.visit(|record| {
+        let partition = scan.source_partition(&fetched.partition);
+        fetched.visit(|record| {
             matches.insert(partition, marks[&partition].is(record));
         })?;
     }
@@ -162,29 +171,30 @@ async fn find_divergences(
             let Some(mut search) = searches.remove(&partition) else {
                 continue;
             };
-            // `read` is the requested epoch as the earlier run has read it. `leader` is the leader's newest epoch up to
-            // that one, with its end offset.
-            let Some(read) = search.epochs.pop() else { continue };
-            let leader = match response {
-                Ok(Some(leader)) => leader,
+            // The response has the leader's newest epoch up to the requested one, with its end offset.
+            let Some(read_epoch) = search.epochs.pop() else {
+                continue;
+            };
+            let leader_end = match response {
+                Ok(Some(leader_end)) => leader_end,
                 Err(e) if e.is_retriable() => return Err(e.into()),
                 Ok(None) | Err(_) => continue,
             };
 
             // A leader that has replicated a compacted log may lack an epoch, although nothing was truncated.
-            let only_lacks_epoch = leader.offset >= read.end && !search.has_diverged;
-            if leader.epoch == read.number || only_lacks_epoch {
+            let only_lacks_epoch = leader_end.offset >= read_epoch.end && !search.has_diverged;
+            if leader_end.epoch == read_epoch.number || only_lacks_epoch {
                 // The newest epoch may have grown since it was read. An older epoch agrees only as far as it was read.
                 // A partition has an entry in `divergences` only if a newer epoch has disagreed in an earlier round.
                 let is_newest_epoch = !divergences.contains_key(&partition);
                 let end = if is_newest_epoch {
-                    leader.offset
+                    leader_end.offset
                 } else {
-                    leader.offset.min(read.end)
+                    leader_end.offset.min(read_epoch.end)
                 };
                 divergences.insert(partition, Divergence::At(end));
             } else {
-                search.epochs.retain(|epoch| epoch.number <= leader.epoch);
+                search.epochs.retain(|epoch| epoch.number <= leader_end.epoch);
                 search.has_diverged = true;
 
                 // This result stands unless an older epoch agrees in a later round.

@@ -1,4 +1,7 @@
 //! Maintains a backup without a cluster: describes what it holds, checks its files, and prunes old files.
+//!
+//! A backup consists of files of record batches, called *segments*, and a manifest that lists them by partition. Only
+//! the listed files belong to the backup. So pruning first removes files from the manifest, and only then deletes them.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -13,7 +16,7 @@ use super::claim::Claim;
 use super::manifest::{Manifest, PartitionView, StoredTopic};
 use super::packing::Keys;
 use super::read::{Backup, Damage, READERS};
-use super::segment::{Contents, Flaw, Segment};
+use super::segment::{Flaw, RecordSummary, Segment};
 use super::store::{Revision, Store, run_blocking};
 use super::unlisted;
 use crate::accounting::shortfall::Shortfall;
@@ -76,11 +79,30 @@ pub struct Pruning {
     revision: Revision,
 }
 
+/// The result of reading one file in full.
+enum FileCheck {
+    /// The checksum matches. The record count is `None` if the file is empty, or is encrypted and no key was given.
+    Intact {
+        records: Option<i64>,
+    },
+    Damaged(Flaw),
+}
+
 fn summarize_partition(view: PartitionView<'_>, stored: &StoredTopic) -> PartitionSummary {
     let segments = &view.partition.segments;
-    // This is `None` if any file lacks a summary.
-    let contents: Option<Vec<Contents>> = segments.iter().map(|segment| segment.contents).collect();
-    let total = contents.iter().flatten().copied().reduce(Contents::and);
+
+    // Files of format version 1 have no summary. If there is one such file, the totals are unknown.
+    let summaries: Option<Vec<RecordSummary>> = segments.iter().map(|segment| segment.contents).collect();
+    let mut records = None;
+    let mut total: Option<RecordSummary> = None;
+    if let Some(summaries) = summaries {
+        records = Some(summaries.iter().map(|summary| summary.records).sum::<i64>());
+        total = summaries.into_iter().reduce(RecordSummary::followed_by);
+    }
+
+    // A negative timestamp means that the records have none.
+    let oldest_ms = total.map(|total| total.oldest_ms).filter(|ms| *ms >= 0);
+    let newest_ms = total.map(|total| total.newest_ms).filter(|ms| *ms >= 0);
 
     let mut holes = view.partition.account.lost.clone();
     for (segment, offsets) in view.files() {
@@ -99,20 +121,23 @@ fn summarize_partition(view: PartitionView<'_>, stored: &StoredTopic) -> Partiti
         ("groups", topic.groups.is_some()),
         ("schemas", topic.schemas.is_some()),
     ];
+    let mut with = Vec::new();
+    for (name, is_stored) in parts {
+        if is_stored {
+            with.push(name);
+        }
+    }
 
     PartitionSummary {
-        records: contents.map(|_| total.map_or(0, |total| total.records)),
-        oldest_ms: total.map(|total| total.oldest_ms).filter(|ms| *ms >= 0),
-        newest_ms: total.map(|total| total.newest_ms).filter(|ms| *ms >= 0),
+        records,
+        oldest_ms,
+        newest_ms,
         files: segments.len(),
         bytes: segments.iter().map(|segment| segment.bytes).sum(),
         holes: holes.iter().collect(),
         complete_ms: view.partition.account.complete_ms,
         is_encrypted: !segments.is_empty() && segments.iter().all(|segment| segment.encoding.is_encrypted()),
-        with: parts
-            .into_iter()
-            .filter_map(|(name, is_there)| is_there.then_some(name))
-            .collect(),
+        with,
         partition: view.name,
         offsets: view.offsets,
     }
@@ -159,13 +184,13 @@ impl Backup {
 
         for (segment, offsets) in view.files() {
             match self.check_file(&view.name, segment).await {
-                Ok(Ok(contents)) => {
-                    checked.records = match (checked.records, contents) {
-                        (Some(sum), Some(contents)) => Some(sum + contents.records),
+                Ok(FileCheck::Intact { records }) => {
+                    checked.records = match (checked.records, records) {
+                        (Some(sum), Some(records)) => Some(sum + records),
                         _ => None,
                     };
                 }
-                Ok(Err(flaw)) => {
+                Ok(FileCheck::Damaged(flaw)) => {
                     let name = segment.name(&view.name);
                     let damage = Damage {
                         partition: view.name.clone(),
@@ -188,22 +213,24 @@ impl Backup {
         Ok(checked)
     }
 
-    /// Verifies a file's checksum, and summarizes its records unless it is encrypted and no key was given.
-    /// The inner error means that the file is damaged. The outer error means that it could not be read or decoded.
-    async fn check_file(
-        &self,
-        partition: &TopicPartition,
-        segment: &Segment,
-    ) -> Result<Result<Option<Contents>, Flaw>> {
+    /// Verifies a file's checksum, and counts its records. An error means that the file could not be read or decoded.
+    async fn check_file(&self, partition: &TopicPartition, segment: &Segment) -> Result<FileCheck> {
         let store = self.store.clone();
         let keys = self.keys.clone();
         let partition = partition.clone();
         let segment = segment.clone();
 
-        run_blocking(move || match segment.open(&*store, &partition)? {
-            Ok(_) if segment.encoding.is_encrypted() && keys.is_empty() => Ok(Ok(None)),
-            Ok(file) => file.contents(&keys).map(Ok),
-            Err(flaw) => Ok(Err(flaw)),
+        run_blocking(move || -> Result<FileCheck> {
+            let file = match segment.open(&*store, &partition)? {
+                Ok(file) => file,
+                Err(flaw) => return Ok(FileCheck::Damaged(flaw)),
+            };
+            if segment.encoding.is_encrypted() && keys.is_empty() {
+                return Ok(FileCheck::Intact { records: None });
+            }
+
+            let records = file.contents(&keys)?.map(|summary| summary.records);
+            Ok(FileCheck::Intact { records })
         })
         .await
     }
@@ -233,7 +260,7 @@ impl Backup {
             let mut spared = Vec::new();
 
             for (name, stored) in &mut manifest.topics {
-                if named.is_empty() && !stored.facts.expires() {
+                if named.is_empty() && !stored.details.expires() {
                     spared.push(name.clone());
                 } else if named.is_empty() || named.contains(name) {
                     stored.fill_in_contents(name, &*store, &keys)?;
@@ -265,6 +292,8 @@ impl Pruning {
             }
 
             let files = self.files_to_delete()?;
+
+            // Taking the claim stores the manifest, unless another writer has changed it since it was read.
             let claim = Claim::take(self.store, &mut self.manifest, Some(&self.revision))?;
             claim.delete(&files)
         })
@@ -280,15 +309,16 @@ impl Pruning {
             .map(|pruned| (&pruned.partition, pruned.start))
             .collect();
 
-        let names = unlisted::find(&self.manifest, self.store.list()?)
-            .into_iter()
-            .filter(|file| {
-                starts
-                    .get(&file.partition)
-                    .is_some_and(|start| file.base_offset < *start)
-            })
-            .map(|file| file.name);
-        Ok(names.collect())
+        // `self.manifest` is already pruned, so the pruned files count as unlisted.
+        let mut names = Vec::new();
+        for file in unlisted::find(&self.manifest, self.store.list()?) {
+            if let Some(&start) = starts.get(&file.partition)
+                && file.base_offset < start
+            {
+                names.push(file.name);
+            }
+        }
+        Ok(names)
     }
 }
 
@@ -309,7 +339,7 @@ impl StoredTopic {
 
     /// Prunes the files that are older than `keep`, if the topic's records also expire in its cluster.
     pub fn expire(&mut self, name: &str, keep: Duration) -> Vec<Pruned> {
-        if !self.facts.expires() {
+        if !self.details.expires() {
             return Vec::new();
         }
 
@@ -325,14 +355,14 @@ impl StoredTopic {
 
         for ((number, stored), offsets) in (0..).zip(&mut self.partitions).zip(&mut self.source.partitions) {
             // A file without timestamps has a `newest_ms` of -1, which the range below excludes.
-            let old_contents: Vec<_> = stored
+            let old_summaries: Vec<_> = stored
                 .segments
                 .iter()
                 .map_while(|segment| segment.contents)
                 .take_while(|contents| (0..before_ms).contains(&contents.newest_ms))
                 .collect();
-            let removed: Vec<_> = stored.segments.drain(..old_contents.len()).collect();
-            let Some(total) = old_contents.into_iter().reduce(Contents::and) else {
+            let removed: Vec<_> = stored.segments.drain(..old_summaries.len()).collect();
+            let Some(total) = old_summaries.into_iter().reduce(RecordSummary::followed_by) else {
                 continue;
             };
 

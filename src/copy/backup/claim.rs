@@ -3,6 +3,9 @@
 //! In a directory, a file lock keeps a second writer out. A bucket has no locks, so there the second writer takes over:
 //! it replaces the manifest, and from then on the first writer's conditional writes of the manifest fail. In both
 //! cases, nobody has to wait for a writer that was killed.
+//!
+//! The *manifest* lists the files that belong to the backup, and its *revision* is like an ETag. A *run* is one
+//! execution of a writer.
 
 use std::fs::File;
 use std::sync::Arc;
@@ -25,22 +28,22 @@ pub(super) struct Claim {
 }
 
 impl Claim {
-    /// Stores the manifest with a new run number, on the condition that it still has the revision `before`.
+    /// Stores the manifest with a new run number, on the condition that it still has the revision `expected_revision`.
     ///
     /// An earlier writer can then no longer commit, so unlisted files that were found before this call can be deleted.
-    pub fn take(store: Arc<dyn Store>, manifest: &mut Manifest, before: Option<&Revision>) -> Result<Self> {
+    pub fn take(store: Arc<dyn Store>, manifest: &mut Manifest, expected_revision: Option<&Revision>) -> Result<Self> {
         let lock = store.lock()?;
-        let mut replace = || {
+        let mut store_with_new_run_number = || {
             manifest.run = uuid::Uuid::new_v4().as_fields().0;
             let bytes = manifest.to_bytes().map_err(about(&store.path(MANIFEST)))?;
-            store.replace_manifest(bytes, before)
+            store.replace_manifest(bytes, expected_revision)
         };
-        let revision = Mutex::new(replace()?);
+        let revision = Mutex::new(store_with_new_run_number()?);
 
-        // Without a lock, safety depends on conditional writes, so this tests them. `before` is outdated now, and the
-        // server must reject a second write with it.
+        // Without a lock, safety depends on conditional writes, so this tests them. `expected_revision` is outdated
+        // now, and the server must reject a second write with it.
         if lock.is_none() {
-            match replace() {
+            match store_with_new_run_number() {
                 Err(Error::Overtaken(_)) => {}
                 Err(e) => return Err(e),
                 Ok(_) => {

@@ -1,4 +1,10 @@
 //! The format of `manifest.json`, which lists a backup's topics, partitions and files.
+//!
+//! A [`Manifest`] has a [`StoredTopic`] for each topic, which has a [`Partition`] for each partition, which lists its
+//! files of record batches ([`Segment`]s). A *run* is one execution of `kt backup` or `kt copy` that adds to the
+//! backup.
+//!
+//! The serde names and the order of the fields are a stored format, because the checksum covers the serialized form.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -43,8 +49,8 @@ pub(super) struct StoredTopic {
     /// The topic under its name in the source cluster. Its partitions have the offsets that have been backed up.
     pub source: Topic,
     /// More about the topic: its cleanup policy, share groups, schemas in use, and the metadata of committed offsets.
-    #[serde(default)]
-    pub facts: TopicDetails,
+    #[serde(default, rename = "facts")]
+    pub details: TopicDetails,
     pub partitions: Vec<Partition>,
 }
 
@@ -76,9 +82,9 @@ pub(super) struct PartitionView<'a> {
 
 /// The checksum of the compact JSON, so that reformatting the file does not invalidate it.
 fn checksum(content: &impl Serialize) -> serde_json::Result<u32> {
-    let mut sum = crc32c::Crc32cWriter::new(std::io::sink());
-    serde_json::to_writer(std::io::BufWriter::new(&mut sum), content)?;
-    Ok(sum.crc32c())
+    let mut crc = crc32c::Crc32cWriter::new(std::io::sink());
+    serde_json::to_writer(std::io::BufWriter::new(&mut crc), content)?;
+    Ok(crc.crc32c())
 }
 
 /// The checksum of format version 1. It sorts the keys, which needs the whole manifest as a JSON tree in memory.
@@ -103,6 +109,7 @@ impl Manifest {
 
         let text = kt_formats::text::decode_keeping_line_ends(&bytes).map_err(|e| damaged(&e))?;
         drop(bytes);
+
         let file: Envelope<&RawValue> = serde_json::from_str(&text).map_err(|e| damaged(&e))?;
         if file.version > VERSION {
             return Err(about(&path)(format!(
@@ -113,12 +120,12 @@ impl Manifest {
 
         let json = file.backup.map_or("null", RawValue::get);
         let manifest: Self = serde_json::from_str(json).map_err(|e| damaged(&e))?;
-        let sum = if file.version == 1 {
+        let crc = if file.version == 1 {
             sorted_checksum(json)
         } else {
             checksum(&manifest)
         };
-        if file.crc32c != Some(sum.map_err(|e| damaged(&e))?) {
+        if file.crc32c != Some(crc.map_err(|e| damaged(&e))?) {
             return Err(damaged(&"its checksum does not match"));
         }
 
@@ -137,7 +144,7 @@ impl Manifest {
         let has_offset_metadata = self
             .topics
             .values()
-            .any(|stored| !stored.facts.offset_metadata.is_empty());
+            .any(|stored| !stored.details.offset_metadata.is_empty());
 
         // Version 3 has added `offset_metadata`. Version 2 has all other fields.
         if has_offset_metadata { VERSION } else { 2 }
@@ -150,8 +157,9 @@ impl Manifest {
 
         for mut stored in self.topics.values().cloned() {
             for partition in &mut stored.partitions {
-                // This replaces any time with 0, so the hash only shows whether there is one.
-                partition.account.complete_ms = partition.account.complete_ms.and(Some(0));
+                if let Some(complete_ms) = &mut partition.account.complete_ms {
+                    *complete_ms = 0;
+                }
             }
             hasher.write(&serde_json::to_vec(&stored)?);
         }
@@ -193,14 +201,14 @@ impl PartitionView<'_> {
     /// Returns each file with the range of offsets that it covers.
     pub fn files(&self) -> impl Iterator<Item = (&Segment, Range<i64>)> {
         let segments = &self.partition.segments;
-        // Format version 1 does not store the end of a file, so there a file reaches up to the next one.
-        let bounds = segments
-            .iter()
-            .skip(1)
-            .map(|next| next.base_offset)
-            .chain([self.offsets.end]);
-        segments.iter().zip(bounds).map(|(segment, bound)| {
-            let end = segment.contents.map_or(bound, |contents| contents.end);
+        let partition_end = self.offsets.end;
+
+        segments.iter().enumerate().map(move |(index, segment)| {
+            let end = match segment.contents {
+                Some(contents) => contents.end,
+                // Format version 1 does not store the end of a file, so there a file reaches up to the next one.
+                None => segments.get(index + 1).map_or(partition_end, |next| next.base_offset),
+            };
             (segment, segment.base_offset..end)
         })
     }

@@ -17,6 +17,7 @@ use crate::error::{Result, about};
 
 /// The first line of an age file. It is too long to occur in encrypted bytes by chance.
 const AGE_START: &[u8] = b"age-encryption.org/v1\n";
+const ZSTD_LEVEL: i32 = 1;
 const BLOCK_BYTES: usize = 128 << 10;
 
 /// An age public key, to which files are encrypted.
@@ -98,18 +99,19 @@ impl Write for Chunks {
 
 impl Packing {
     pub(super) fn encoding(&self) -> Encoding {
-        match (self.is_compressed, self.recipients.is_empty()) {
-            (false, true) => Encoding::Plain,
-            (true, true) => Encoding::Zstd,
-            (false, false) => Encoding::Age,
-            (true, false) => Encoding::ZstdAge,
+        let is_encrypted = !self.recipients.is_empty();
+        match (self.is_compressed, is_encrypted) {
+            (false, false) => Encoding::Plain,
+            (true, false) => Encoding::Zstd,
+            (false, true) => Encoding::Age,
+            (true, true) => Encoding::ZstdAge,
         }
     }
 
     /// Turns the bytes of one part into the bytes to store.
     pub(super) fn pack(&self, mut chunks: Vec<Bytes>) -> io::Result<Vec<Bytes>> {
         if self.is_compressed {
-            let mut frame = zstd::Encoder::new(Chunks::default(), 1)?;
+            let mut frame = zstd::Encoder::new(Chunks::default(), ZSTD_LEVEL)?;
             chunks.into_iter().try_for_each(|chunk| frame.write_all(&chunk))?;
             chunks = frame.finish()?.0;
         }
@@ -164,17 +166,17 @@ impl Keys {
         self.0.is_empty()
     }
 
-    /// Calls `each` with a reader of the unpacked bytes, until `each` returns `false`. An encrypted file takes one call
-    /// per part, and any other file a single call.
+    /// Calls `visit_part` with a reader of the unpacked bytes, until `visit_part` returns `false`. An encrypted file
+    /// takes one call per part, and any other file a single call.
     pub(super) fn unpack(
         &self,
         encoding: Encoding,
         mut file: impl Read,
-        each: &mut dyn FnMut(&mut dyn Read) -> io::Result<bool>,
+        visit_part: &mut dyn FnMut(&mut dyn Read) -> io::Result<bool>,
     ) -> io::Result<()> {
         let mut decompress = |part: &mut dyn Read| match encoding {
-            Encoding::Plain | Encoding::Age => each(part),
-            Encoding::Zstd | Encoding::ZstdAge => each(&mut zstd::Decoder::new(part)?),
+            Encoding::Plain | Encoding::Age => visit_part(part),
+            Encoding::Zstd | Encoding::ZstdAge => visit_part(&mut zstd::Decoder::new(part)?),
         };
         if !encoding.is_encrypted() {
             return decompress(&mut file).map(drop);
@@ -202,7 +204,8 @@ impl Keys {
     }
 }
 
-/// Splits concatenated age files. It reports the end of input wherever the next [`AGE_START`] begins.
+/// Splits concatenated age files, because age decrypts only one file at a time. It reports the end of input wherever
+/// the next [`AGE_START`] begins.
 struct AgeParts<R> {
     file: R,
     /// The bytes that have been read from the file, but not yet returned.
@@ -234,8 +237,11 @@ impl<R: Read> Read for AgeParts<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         if self.readable == 0 {
             // The end of the buffer may be the beginning of an `AGE_START`, so those bytes wait for the next fill.
-            let undecided = if self.fill()? { AGE_START.len() } else { 0 };
-            self.readable = memchr::memmem::find(&self.buffer, AGE_START).unwrap_or(self.buffer.len() - undecided);
+            let may_have_more = self.fill()?;
+            let undecided = if may_have_more { AGE_START.len() } else { 0 };
+
+            let next_part_start = memchr::memmem::find(&self.buffer, AGE_START);
+            self.readable = next_part_start.unwrap_or(self.buffer.len() - undecided);
         }
 
         let count = self.readable.min(out.len());

@@ -1,7 +1,10 @@
-//! Checks a backup before a run adds to it, and then starts the run.
+//! Checks a backup before a run adds to it, and then starts the run. A *run* is one execution of a copy into the
+//! backup.
 //!
-//! [`Prepared::new`] changes nothing. [`Prepared::start`] claims the backup, stores the run's goals in the manifest,
-//! and returns the [`Writer`]. A partition's *goal* is the end offset that the run intends to reach.
+//! A backup consists of files of record batches (*segments*), and a manifest that lists them. [`Prepared::new`] reads
+//! both, and changes nothing. [`Prepared::start`] keeps other writers out, stores each partition's *goal* in the
+//! manifest, and returns the [`Writer`]. The goal is the end offset that the run intends to reach, so a backup that
+//! ends before its goal is known to be incomplete.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
@@ -47,18 +50,19 @@ pub(crate) struct Prepared {
     revision: Option<Revision>,
     /// The names that this run's topics have in the backup, in the order of the inventory.
     names: Vec<String>,
+    /// The names and sizes of the files that are in the store.
     listing: Listing,
     /// The files that the check has found damaged.
     pub damage: Vec<Damage>,
 }
 
 impl Prepared {
-    /// Opens the backup, and checks that the topics in `inventory` fit it. `tell` shows a line to the user.
+    /// Opens the backup, and checks that the topics in `inventory` fit it. `notify` shows a line to the user.
     pub async fn new(
         backup_options: BackupOptions,
         inventory: &Inventory,
         options: &Options,
-        tell: &dyn Fn(&str),
+        notify: &dyn Fn(&str),
     ) -> Result<Self> {
         if options.restarts {
             return Err(refused("--restart does not delete a backup; choose another directory"));
@@ -73,9 +77,9 @@ impl Prepared {
         let mut prepared = run_blocking(move || Self::open(backup_options, empty_manifest, names)).await?;
 
         for (topic, name) in inventory.topics.iter().zip(&options.names) {
-            prepared.check_topic(topic, name, tell)?;
+            prepared.check_topic(topic, name, notify)?;
         }
-        prepared.choose_packing(tell)?;
+        prepared.choose_packing(notify)?;
         Ok(prepared)
     }
 
@@ -91,15 +95,15 @@ impl Prepared {
                     "is a backup of cluster {}, not of {}",
                     found.origin, empty_manifest.origin
                 );
-                return Err(wrong_place(place, &why));
+                return Err(unsuitable_location(place, &why));
             }
             Some((found, _)) if found.settings != empty_manifest.settings => {
                 let why = format!("was made with other options: '{}'", found.settings);
-                return Err(wrong_place(place, &why));
+                return Err(unsuitable_location(place, &why));
             }
             Some((found, revision)) => (found, Some(revision)),
             None if store.is_empty()? => (empty_manifest, None),
-            None => return Err(wrong_place(place, "is neither empty nor a backup")),
+            None => return Err(unsuitable_location(place, "is neither empty nor a backup")),
         };
 
         let mut prepared = Self {
@@ -111,24 +115,24 @@ impl Prepared {
             listing: Listing::new(),
             damage: Vec::new(),
         };
-        prepared.check_names()?;
+        prepared.check_case_collisions()?;
         prepared.check_files()?;
         Ok(prepared)
     }
 
     /// Checks that a source topic fits what the backup already has under `name`.
-    fn check_topic(&self, topic: &Topic, name: &str, tell: &dyn Fn(&str)) -> Result {
+    fn check_topic(&self, topic: &Topic, name: &str, notify: &dyn Fn(&str)) -> Result {
         let Some(stored) = self.manifest.topics.get(name) else {
             return Ok(());
         };
         if stored.source.name != topic.name {
             let why = format!("has topic {} under the name {name}", stored.source.name);
-            return Err(wrong_place(&self.backup_options.place, &why));
+            return Err(unsuitable_location(&self.backup_options.place, &why));
         }
 
-        let mut stored_catalog = Catalog::of(&stored.source, &stored.facts);
+        let mut stored_catalog = Catalog::of(&stored.source, &stored.details);
         if topic.schemas.is_none() && !stored_catalog.schemas.is_empty() {
-            tell(&format!(
+            notify(&format!(
                 "warning: the backup has schemas of topic {name}, but gets no new ones without --from-registry"
             ));
         }
@@ -138,7 +142,7 @@ impl Prepared {
     }
 
     /// The usual file systems of macOS and Windows ignore case, so two topics could overwrite each other's files.
-    fn check_names(&self) -> Result {
+    fn check_case_collisions(&self) -> Result {
         let is_directory = matches!(self.backup_options.place, Place::Directory(_));
         let ignores_case = cfg!(any(windows, target_os = "macos")) && is_directory;
         if !ignores_case {
@@ -204,7 +208,8 @@ impl Prepared {
 
         let last_segment = view.partition.segments.last();
         let is_last = last_segment.is_some_and(|last| last.base_offset == segment.base_offset);
-        if size_flaw.is_none() && !segment.is_damaged && !is_last {
+        let is_suspicious = size_flaw.is_some() || segment.is_damaged;
+        if !is_suspicious && !is_last {
             return Ok(None);
         }
 
@@ -217,7 +222,7 @@ impl Prepared {
     }
 
     /// Decides how this run compresses and encrypts its files.
-    fn choose_packing(&mut self, tell: &dyn Fn(&str)) -> Result {
+    fn choose_packing(&mut self, notify: &dyn Fn(&str)) -> Result {
         let is_new_backup = self.revision.is_none();
         let packing = &mut self.manifest.packing;
 
@@ -233,9 +238,9 @@ impl Prepared {
         if !recipients.is_empty() && *recipients != packing.recipients {
             if !is_new_backup {
                 if packing.recipients.is_empty() {
-                    tell("warning: the backup's existing files stay unencrypted");
+                    notify("warning: the backup's existing files stay unencrypted");
                 } else {
-                    tell("the backup's existing files still need the earlier keys");
+                    notify("the backup's existing files still need the earlier keys");
                 }
             }
             packing.recipients.clone_from(recipients);
@@ -266,15 +271,15 @@ impl Prepared {
     }
 
     /// Returns the existing files that `--keep` will delete. It changes nothing.
-    pub fn expiring(&self, facts: &[TopicDetails]) -> Vec<Pruned> {
+    pub fn expiring(&self, details: &[TopicDetails]) -> Vec<Pruned> {
         let Some(keep) = self.backup_options.keep else {
             return Vec::new();
         };
         let mut pruned = Vec::new();
 
-        for (name, facts) in self.names.iter().zip(facts) {
+        for (name, details) in self.names.iter().zip(details) {
             if let Some(mut stored) = self.manifest.topics.get(name).cloned() {
-                stored.facts.cleanup = facts.cleanup.or(stored.facts.cleanup);
+                stored.details.cleanup = details.cleanup.or(stored.details.cleanup);
                 pruned.extend(stored.expire(name, keep));
             }
         }
@@ -293,6 +298,8 @@ impl Prepared {
             ..
         } = self;
 
+        // `unlisted::clear` deletes leftover files only in the partitions that the backup had before this run, so those
+        // are collected before the manifest changes.
         let known_partitions: HashSet<_> = manifest
             .topics
             .keys()
@@ -327,8 +334,12 @@ impl Prepared {
 /// Enters the run's topics into the manifest, with the offsets at which each partition resumes and should end.
 fn record_plan(manifest: &mut Manifest, names: &[String], read_plan: &ReadPlan) -> Result {
     let topics = &read_plan.topics;
-    for ((topic, facts), name) in topics.iter().zip(&read_plan.facts).zip(names) {
-        manifest.topics.entry(name.clone()).or_default().update(topic, facts)?;
+    for ((topic, details), name) in topics.iter().zip(&read_plan.facts).zip(names) {
+        manifest
+            .topics
+            .entry(name.clone())
+            .or_default()
+            .update(topic, details)?;
     }
 
     for range in &read_plan.to_read.ranges {
@@ -359,14 +370,14 @@ fn record_plan(manifest: &mut Manifest, names: &[String], read_plan: &ReadPlan) 
     Ok(())
 }
 
-fn wrong_place(place: &Place, why: &str) -> crate::Error {
+fn unsuitable_location(place: &Place, why: &str) -> crate::Error {
     refused(format!("{place} {why}; choose another directory"))
 }
 
 impl StoredTopic {
-    /// Takes over the current state of the source topic. If this run does not copy configs, ACLs, groups or schemas,
+    /// Stores the current state of the source topic. If this run does not copy configs, ACLs, groups or schemas,
     /// the stored ones stay.
-    fn update(&mut self, topic: &Topic, facts: &TopicDetails) -> Result {
+    fn update(&mut self, topic: &Topic, details: &TopicDetails) -> Result {
         let old = std::mem::take(&mut self.source);
         let new = topic.clone();
         self.source = Topic {
@@ -378,40 +389,40 @@ impl StoredTopic {
             max_message_bytes: new.max_message_bytes.max(old.max_message_bytes),
             ..new
         };
-        self.facts.cleanup = facts.cleanup.or(self.facts.cleanup);
-        self.set_groups(topic, facts);
+        self.details.cleanup = details.cleanup.or(self.details.cleanup);
+        self.set_groups(topic, details);
 
         let partition_count = topic.partitions.len().max(self.partitions.len());
         self.source.partitions.resize(partition_count, 0..0);
         self.partitions.resize(partition_count, Partition::default());
 
         if topic.schemas.is_some() {
-            self.add_schemas(Catalog::of(topic, facts))?;
+            self.add_schemas(Catalog::of(topic, details))?;
         }
         Ok(())
     }
 
     /// Merges the source's current group offsets into the stored ones.
-    pub fn set_groups(&mut self, topic: &Topic, facts: &TopicDetails) {
+    pub fn set_groups(&mut self, topic: &Topic, details: &TopicDetails) {
         let Some(current) = &topic.groups else { return };
 
         let partitions = &self.source.partitions;
         let groups = self.source.groups.get_or_insert_default();
         merge_groups(groups, current, partitions);
-        merge_groups(&mut self.facts.share_groups, &facts.share_groups, partitions);
+        merge_groups(&mut self.details.share_groups, &details.share_groups, partitions);
 
         // Old metadata only stays for the groups that are in the backup, but no longer in the source.
-        let metadata = &mut self.facts.offset_metadata;
+        let metadata = &mut self.details.offset_metadata;
         metadata.retain(|group, _| groups.contains_key(group) && !current.contains_key(group));
-        metadata.extend(facts.offset_metadata.clone());
+        metadata.extend(details.offset_metadata.clone());
     }
 
     pub fn add_schemas(&mut self, new: Catalog) -> Result {
-        let mut merged = Catalog::of(&self.source, &self.facts);
+        let mut merged = Catalog::of(&self.source, &self.details);
         merged.merge(new)?;
 
         self.source.schemas = Some(merged.schemas);
-        self.facts.usage = merged.usage;
+        self.details.usage = merged.usage;
         Ok(())
     }
 }
@@ -419,10 +430,10 @@ impl StoredTopic {
 /// A group that was deleted or has expired in the source stays in the backup, until pruning has passed all its offsets.
 /// `partitions` has the offsets that the backup holds of each partition.
 fn merge_groups(stored: &mut Groups, current: &Groups, partitions: &[Range<i64>]) {
-    stored.retain(|_, offsets| {
-        offsets.iter().any(|(number, offset)| {
-            let held = partitions.get(*number as usize);
-            held.is_some_and(|held| *offset >= held.start)
+    stored.retain(|_, committed| {
+        committed.iter().any(|(partition, offset)| {
+            let backed_up = partitions.get(*partition as usize);
+            backed_up.is_some_and(|backed_up| *offset >= backed_up.start)
         })
     });
 

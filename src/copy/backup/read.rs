@@ -1,4 +1,8 @@
 //! Opens a backup and reads its records. A damaged file is reported and skipped, so that the rest can be restored.
+//!
+//! A backup consists of files of record batches (*segments*), and a manifest that lists them. [`Backup`] answers
+//! questions from the manifest, and `Backup::read` streams the batches from background threads. They arrive as
+//! `FetchedBatches`, like those of a cluster, so a copy treats both kinds of source alike.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -23,8 +27,8 @@ use crate::error::{Result, refused};
 use crate::inventory::{Inventory, Topic, TopicDetails, With};
 use crate::transfer::source::{FetchedBatches, Step};
 
-/// Batches are passed on in loads of about this size.
-const LOAD_BYTES: usize = 1 << 20;
+/// Batches are collected up to about this size before they are passed on.
+const FLUSH_BYTES: usize = 1 << 20;
 /// How many partitions are read at a time, so that the target can write them concurrently.
 pub(super) const READERS: usize = 3;
 
@@ -118,10 +122,11 @@ impl Backup {
         self.manifest
             .topics
             .get(name)
-            .map(|stored| stored.facts.clone())
+            .map(|stored| stored.details.clone())
             .unwrap_or_default()
     }
 
+    /// What the manifest records about a partition: its lost offsets, and how to recognize the source's log.
     pub(crate) fn account(&self, partition: TopicPartition) -> Account {
         self.manifest
             .view(partition)
@@ -224,7 +229,7 @@ impl Backup {
         };
         let partition = &view.name;
         let requested = span.start..span.end.unwrap_or(view.offsets.end);
-        let mut loader = Loader {
+        let mut collector = BatchCollector {
             sender,
             partition,
             next_offset: requested.start,
@@ -247,12 +252,14 @@ impl Backup {
             let end = offsets.end;
             match segment.open(&*self.store, partition)? {
                 Ok(file) => file.visit(&self.keys, |header, bytes| {
-                    loader.add(bytes, header.next_offset().min(end));
-                    header.next_offset() < end && !sender.is_closed()
+                    collector.add(bytes, header.next_offset().min(end));
+
+                    let has_reached_end = header.next_offset() >= end;
+                    !has_reached_end && !sender.is_closed()
                 })?,
                 Err(flaw) => {
                     let path = self.store.path(&segment.name(partition));
-                    loader.send(Step::Damaged(Damage {
+                    collector.send(Step::Damaged(Damage {
                         partition: partition.clone(),
                         offsets,
                         path,
@@ -260,43 +267,43 @@ impl Backup {
                     }));
                 }
             }
-            loader.flush(end);
+            collector.flush(end);
         }
 
-        loader.flush(requested.end);
+        collector.flush(requested.end);
         Ok(())
     }
 }
 
-/// Collects the batches of a partition into loads, whose offset ranges follow each other without gaps.
-struct Loader<'a> {
+/// Collects the batches of a partition into `FetchedBatches`, whose offset ranges follow each other without gaps.
+struct BatchCollector<'a> {
     sender: &'a mpsc::Sender<Result<Step>>,
     partition: &'a TopicPartition,
-    /// The offset at which the next load starts.
+    /// The offset at which the next `FetchedBatches` starts.
     next_offset: i64,
     batches: Vec<Bytes>,
     bytes: usize,
 }
 
-impl Loader<'_> {
+impl BatchCollector<'_> {
     /// Adds a batch that ends at offset `end`. A batch that ends before the requested offsets is skipped.
     fn add(&mut self, batch: Bytes, end: i64) {
         if end > self.next_offset {
             self.bytes += batch.len();
             self.batches.push(batch);
         }
-        if self.bytes >= LOAD_BYTES {
+        if self.bytes >= FLUSH_BYTES {
             self.flush(end);
         }
     }
 
-    /// Sends a load that reaches up to offset `end`, even if it has no batches.
+    /// Sends the collected batches as the range up to offset `end`, even if there are none.
     fn flush(&mut self, end: i64) {
         if end <= self.next_offset {
             return;
         }
 
-        let load = FetchedBatches {
+        let fetched = FetchedBatches {
             partition: self.partition.clone(),
             topic_id: uuid::Uuid::nil(),
             offsets: self.next_offset..end,
@@ -304,7 +311,7 @@ impl Loader<'_> {
         };
         self.next_offset = end;
         self.bytes = 0;
-        self.send(Step::FetchedBatches(load));
+        self.send(Step::FetchedBatches(fetched));
     }
 
     fn send(&self, step: Step) {

@@ -1,6 +1,7 @@
 //! A *segment* is one file of record batches. This module has its entry in the manifest, and checks and reads the file.
 //!
-//! The checksum of the whole file is verified before any of its records are used.
+//! The checksum of the whole file is verified before any of its records are used. A file can be compressed and
+//! encrypted, and then consists of several *parts*, one for each time that the writer has appended to it.
 
 use std::io::{self, Read};
 use std::ops::Not;
@@ -28,11 +29,12 @@ pub(super) struct Segment {
     pub crc32c: u32,
     #[serde(default)]
     pub encoding: Encoding,
-    /// The run's number. It is part of the file name in a store without locks, so that two writers never share a file.
+    /// The random number of the backup run that has created the file. It is part of the file name in a store without
+    /// locks, so that two writers never share a file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<u32>,
     /// `None` in format version 1.
-    pub contents: Option<Contents>,
+    pub contents: Option<RecordSummary>,
     /// Whether a run has found the file damaged. Each later run then checks it again.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub is_damaged: bool,
@@ -40,7 +42,7 @@ pub(super) struct Segment {
 
 /// A summary of the records in a batch, a part or a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Contents {
+pub(super) struct RecordSummary {
     /// The offset after the last record.
     pub end: i64,
     pub records: i64,
@@ -49,7 +51,7 @@ pub(super) struct Contents {
     pub newest_ms: i64,
 }
 
-impl Contents {
+impl RecordSummary {
     pub fn of(batch: &Batch<'_>) -> Self {
         let header = &batch.header;
         let mut oldest_ms = header.base_timestamp;
@@ -70,7 +72,7 @@ impl Contents {
     }
 
     /// Combines this summary with that of the records which follow.
-    pub fn and(self, later: Self) -> Self {
+    pub fn followed_by(self, later: Self) -> Self {
         Self {
             end: later.end,
             records: self.records + later.records,
@@ -107,12 +109,14 @@ impl Segment {
         let Some((stem, extension)) = file.split_once('.') else {
             return false;
         };
+
+        // The run number is optional.
         let (offset, run) = stem.split_once('-').unwrap_or((stem, "00000000"));
-        offset.len() == 20
-            && run.len() == 8
-            && offset.parse::<u64>().is_ok()
-            && u32::from_str_radix(run, 16).is_ok()
-            && Encoding::ALL.iter().any(|encoding| encoding.extension() == extension)
+
+        let is_offset = offset.len() == 20 && offset.parse::<u64>().is_ok();
+        let is_run_number = run.len() == 8 && u32::from_str_radix(run, 16).is_ok();
+        let is_known_extension = Encoding::ALL.iter().any(|encoding| encoding.extension() == extension);
+        is_offset && is_run_number && is_known_extension
     }
 
     /// Compares the actual size of the file with the manifest. `None` means that the file is missing.
@@ -206,12 +210,12 @@ impl IntactFile<'_> {
         Ok(())
     }
 
-    /// Calls `each` for every batch, until `each` returns `false`.
-    pub fn visit(self, keys: &Keys, mut each: impl FnMut(BatchHeader, Bytes) -> bool) -> Result {
+    /// Calls `on_batch` for every batch, until `on_batch` returns `false`.
+    pub fn visit(self, keys: &Keys, mut on_batch: impl FnMut(BatchHeader, Bytes) -> bool) -> Result {
         let path = self.store.path(&self.name);
         let mut visit_part = |part: &mut dyn Read| {
             while let Some((header, bytes)) = read_batch(part)? {
-                if !each(header, bytes) {
+                if !on_batch(header, bytes) {
                     return Ok(false);
                 }
             }
@@ -224,12 +228,12 @@ impl IntactFile<'_> {
     }
 
     /// Reads the whole file, and summarizes its records.
-    pub fn contents(self, keys: &Keys) -> Result<Option<Contents>> {
-        let mut total: Option<Contents> = None;
+    pub fn contents(self, keys: &Keys) -> Result<Option<RecordSummary>> {
+        let mut total: Option<RecordSummary> = None;
         self.visit(keys, |_, bytes| {
             if let Some(batch) = Batch::of_any_magic(&bytes) {
-                let contents = Contents::of(&batch);
-                total = Some(total.map_or(contents, |earlier| earlier.and(contents)));
+                let contents = RecordSummary::of(&batch);
+                total = Some(total.map_or(contents, |earlier| earlier.followed_by(contents)));
             }
             true
         })?;

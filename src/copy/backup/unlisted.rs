@@ -31,15 +31,26 @@ pub(super) fn find(manifest: &Manifest, mut listing: Listing) -> Vec<Unlisted> {
         partitions.insert(view.name.to_string(), view.name);
     }
 
-    let parse = |name: String| {
-        let (directory, file) = name.split_once('/').filter(|(_, file)| Segment::is_name(file))?;
-        Some(Unlisted {
-            partition: partitions.get(directory)?.clone(),
-            base_offset: file.split(['-', '.']).next()?.parse().ok()?,
-            name,
-        })
-    };
-    listing.into_keys().filter_map(parse).collect()
+    listing
+        .into_keys()
+        .filter_map(|name| parse_name(name, &partitions))
+        .collect()
+}
+
+/// Parses `TOPIC-PARTITION/BASE_OFFSET[-RUN].EXTENSION`. `partitions` has the known partitions by directory name.
+fn parse_name(name: String, partitions: &HashMap<String, TopicPartition>) -> Option<Unlisted> {
+    let (directory, file) = name.split_once('/')?;
+    if !Segment::is_name(file) {
+        return None;
+    }
+
+    let partition = partitions.get(directory)?.clone();
+    let base_offset = file.split(['-', '.']).next()?.parse().ok()?;
+    Some(Unlisted {
+        name,
+        partition,
+        base_offset,
+    })
 }
 
 impl Unlisted {
@@ -48,7 +59,7 @@ impl Unlisted {
         let Some(view) = manifest.view(self.partition.clone()) else {
             return false;
         };
-        let cleanup = manifest.topics[&*self.partition.topic].facts.cleanup;
+        let cleanup = manifest.topics[&*self.partition.topic].details.cleanup;
 
         // Compaction or a loss may have removed records from the source since the file was written. Only a compacted
         // topic has a `tombstone_ms`, which is its `delete.retention.ms`.

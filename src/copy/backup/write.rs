@@ -1,8 +1,12 @@
-//! Adds records to a backup.
+//! Adds records to a backup, which consists of files of record batches (*segments*) and a manifest that lists them.
+//!
+//! The copy's read loop calls [`Writer::append`] for each batch, [`Writer::step`] while uploads are in flight, and
+//! [`Writer::checkpoint`] from time to time.
 //!
 //! The batches of each partition are collected in memory as a *part*. A part is open while it grows, then sealed, and
 //! then uploaded, either as a new file or onto the end of the partition's last file. Parts of different partitions are
-//! uploaded concurrently. A checkpoint uploads all parts first, and only then replaces the manifest.
+//! uploaded concurrently. A checkpoint uploads all parts first, and only then replaces the manifest. So the stored
+//! manifest never lists a record that is not stored.
 
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
@@ -18,7 +22,7 @@ use kt_formats::record::{Batch, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, 
 use super::care::Pruned;
 use super::claim::Claim;
 use super::manifest::{Manifest, Partition, StoredTopic};
-use super::segment::{Contents, Segment};
+use super::segment::{RecordSummary, Segment};
 use super::store::{MANIFEST, run_blocking};
 use crate::accounting::account::Account;
 use crate::catalog::Catalog;
@@ -28,13 +32,13 @@ use crate::transfer::shape::Piece;
 use crate::transfer::sink::{SourcePartition, Written};
 
 /// A part is sealed before it would grow beyond this size.
-const PART_BYTES: usize = 8 << 20;
+const MAX_PART_BYTES: usize = 8 << 20;
 /// If all open parts together exceed this size, the largest is sealed early.
-const OPEN_BYTES: usize = 20 << 20;
+const MAX_OPEN_BYTES: usize = 20 << 20;
 /// The writer has no room while all parts together reach this size, including sealed parts and uploads in flight.
-const HELD_BYTES: usize = 40 << 20;
+const MAX_BUFFERED_BYTES: usize = 40 << 20;
 const MAX_CONCURRENT_UPLOADS: usize = 8;
-/// How often the manifest is written if nothing has changed in it but `complete_ms`.
+/// How often the manifest is written if nothing has changed in it but the time up to which the backup is complete.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
 /// Pruning removes whole files, so a new file begins once the timestamps of the records have advanced by a day.
 pub(crate) const FILE_MS: i64 = 86_400_000;
@@ -45,7 +49,7 @@ struct Part {
     base_offset: i64,
     /// The newest timestamp in the first batch.
     first_ms: i64,
-    contents: Contents,
+    contents: RecordSummary,
     batches: Vec<Bytes>,
     bytes: usize,
 }
@@ -60,18 +64,19 @@ struct Uploaded {
 }
 
 pub(crate) struct Writer {
+    /// The right to change the backup, and the access to its store.
     claim: Arc<Claim>,
     /// Its offsets already include the parts that are not uploaded yet, so it may only be stored when there are none.
     manifest: Manifest,
     /// The names of the topics in the backup, by their index in the run.
     names: Vec<String>,
     /// The age beyond which files are pruned.
-    keep: Option<Duration>,
+    max_age: Option<Duration>,
 
     open_parts: HashMap<SourcePartition, Part>,
     open_bytes: usize,
     /// The size of all parts: open, sealed and in flight.
-    held_bytes: usize,
+    buffered_bytes: usize,
     sealed_parts: VecDeque<Part>,
     uploads: FuturesUnordered<BoxFuture<'static, Result<Uploaded>>>,
     /// The partitions that have an upload in flight.
@@ -84,24 +89,29 @@ pub(crate) struct Writer {
     pending_commit: Option<BoxFuture<'static, Result>>,
     /// After a failure, no manifest is written, because it would claim records or schemas that were not stored.
     failure: Option<Error>,
-    /// When the manifest was last written, and its [`Manifest::content_hash`].
-    last_commit: Option<(Instant, u64)>,
+    last_commit: Option<LastCommit>,
 }
 
-fn is_a_day_later(first_ms: i64, contents: Contents) -> bool {
+/// When the manifest was last written, and its [`Manifest::content_hash`].
+struct LastCommit {
+    written_at: Instant,
+    content_hash: u64,
+}
+
+fn is_a_day_later(first_ms: i64, contents: RecordSummary) -> bool {
     contents.newest_ms.saturating_sub(first_ms) > FILE_MS
 }
 
 impl Writer {
-    pub(super) fn new(claim: Claim, manifest: Manifest, names: Vec<String>, keep: Option<Duration>) -> Self {
+    pub(super) fn new(claim: Claim, manifest: Manifest, names: Vec<String>, max_age: Option<Duration>) -> Self {
         Self {
             claim: Arc::new(claim),
             manifest,
             names,
-            keep,
+            max_age,
             open_parts: HashMap::new(),
             open_bytes: 0,
-            held_bytes: 0,
+            buffered_bytes: 0,
             sealed_parts: VecDeque::new(),
             uploads: FuturesUnordered::new(),
             uploading: HashSet::new(),
@@ -122,7 +132,7 @@ impl Writer {
 
     /// Whether the writer can take more records without exceeding its memory limit.
     pub fn has_room(&self) -> bool {
-        self.held_bytes < HELD_BYTES
+        self.buffered_bytes < MAX_BUFFERED_BYTES
     }
 
     /// Whether any upload is in flight.
@@ -149,10 +159,10 @@ impl Writer {
     }
 
     /// Puts the topics' current configs into the next manifest.
-    pub fn note_configs(&mut self, topics: &[Topic], facts: &[TopicDetails]) {
-        for (index, (topic, facts)) in topics.iter().zip(facts).enumerate() {
+    pub fn note_configs(&mut self, topics: &[Topic], details: &[TopicDetails]) {
+        for (index, (topic, details)) in topics.iter().zip(details).enumerate() {
             let stored = self.stored_topic(index);
-            stored.facts.cleanup = facts.cleanup.or(stored.facts.cleanup);
+            stored.details.cleanup = details.cleanup.or(stored.details.cleanup);
             stored.source.max_message_bytes = stored.source.max_message_bytes.max(topic.max_message_bytes);
 
             if topic.configs.is_some() {
@@ -162,9 +172,9 @@ impl Writer {
     }
 
     /// Puts the current offsets of the topics' groups into the next manifest.
-    pub fn note_groups(&mut self, topics: &[Topic], facts: &[TopicDetails]) {
-        for (index, (topic, facts)) in topics.iter().zip(facts).enumerate() {
-            self.stored_topic(index).set_groups(topic, facts);
+    pub fn note_groups(&mut self, topics: &[Topic], details: &[TopicDetails]) {
+        for (index, (topic, details)) in topics.iter().zip(details).enumerate() {
+            self.stored_topic(index).set_groups(topic, details);
         }
     }
 
@@ -181,12 +191,12 @@ impl Writer {
     /// and `next` is the offset at which the copy continues. A piece without a batch only advances the end offset.
     pub fn append(&mut self, partition: SourcePartition, piece: &Piece) -> Result<Written> {
         if let Some(bytes) = &piece.batch
-            && let Some(first_run) = piece.runs.first()
+            && let Some(first_range) = piece.runs.first()
         {
             // A backup stores no transaction markers, so its batches must not belong to a producer.
-            let bytes = batch::with_producer(bytes, first_run.start, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, NO_SEQUENCE);
-            let contents = Contents::of(&Batch::parse(&bytes)?.expect("a piece has a whole batch"));
-            self.add_to_part(partition, first_run.start, contents, bytes.into());
+            let bytes = batch::with_producer(bytes, first_range.start, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, NO_SEQUENCE);
+            let contents = RecordSummary::of(&Batch::parse(&bytes)?.expect("a piece has a whole batch"));
+            self.add_to_part(partition, first_range.start, contents, bytes.into());
             self.start_uploads();
         }
 
@@ -194,17 +204,18 @@ impl Writer {
         Ok(Written::of(partition, piece))
     }
 
-    fn add_to_part(&mut self, partition: SourcePartition, base_offset: i64, contents: Contents, batch: Bytes) {
-        if let Some(part) = self.open_parts.get(&partition)
-            && (part.bytes + batch.len() > PART_BYTES || is_a_day_later(part.first_ms, contents))
-        {
-            self.seal(partition);
+    fn add_to_part(&mut self, partition: SourcePartition, base_offset: i64, contents: RecordSummary, batch: Bytes) {
+        if let Some(part) = self.open_parts.get(&partition) {
+            let would_be_too_large = part.bytes + batch.len() > MAX_PART_BYTES;
+            if would_be_too_large || is_a_day_later(part.first_ms, contents) {
+                self.seal(partition);
+            }
         }
 
         let part = self
             .open_parts
             .entry(partition)
-            .and_modify(|part| part.contents = part.contents.and(contents))
+            .and_modify(|part| part.contents = part.contents.followed_by(contents))
             .or_insert(Part {
                 partition,
                 base_offset,
@@ -215,10 +226,10 @@ impl Writer {
             });
         part.bytes += batch.len();
         self.open_bytes += batch.len();
-        self.held_bytes += batch.len();
+        self.buffered_bytes += batch.len();
         part.batches.push(batch);
 
-        while self.open_bytes > OPEN_BYTES
+        while self.open_bytes > MAX_OPEN_BYTES
             && let Some(largest) = self.open_parts.values().max_by_key(|part| part.bytes)
         {
             self.seal(largest.partition);
@@ -262,10 +273,17 @@ impl Writer {
         }
 
         self.last_file_first_ms.insert(part.partition, part.first_ms);
+
+        // Without a lock, another writer may be running. The run number in the file name keeps their files apart.
+        let run = if self.claim.is_exclusive() {
+            None
+        } else {
+            Some(self.manifest.run)
+        };
         Segment {
             base_offset: part.base_offset,
             encoding: self.manifest.packing.encoding(),
-            run: (!self.claim.is_exclusive()).then_some(self.manifest.run),
+            run,
             ..Segment::default()
         }
     }
@@ -294,7 +312,11 @@ impl Writer {
                 segment.bytes += chunk.len() as u64;
                 segment.crc32c = crc32c::crc32c_append(segment.crc32c, chunk);
             }
-            segment.contents = Some(segment.contents.map_or(contents, |earlier| earlier.and(contents)));
+            segment.contents = Some(
+                segment
+                    .contents
+                    .map_or(contents, |earlier| earlier.followed_by(contents)),
+            );
 
             claim.store.append(&name, position, chunks)?;
             Ok(Uploaded {
@@ -317,7 +339,7 @@ impl Writer {
         segments.pop_if(|last| last.base_offset == uploaded.segment.base_offset);
         segments.push(uploaded.segment);
 
-        self.held_bytes -= uploaded.bytes;
+        self.buffered_bytes -= uploaded.bytes;
         self.uploading.remove(&uploaded.partition);
         self.start_uploads();
         Ok(())
@@ -337,14 +359,13 @@ impl Writer {
         let claim = self.claim.clone();
         let manifest_path = claim.store.path(MANIFEST);
         let hash = self.manifest.content_hash().map_err(about(&manifest_path))?;
-        if !is_last
-            && let Some((written_at, last_hash)) = self.last_commit
-            && last_hash == hash
-            && written_at.elapsed() < IDLE_INTERVAL
-        {
+        if !is_last && self.was_committed_recently(hash) {
             return Ok(pruned);
         }
-        self.last_commit = Some((Instant::now(), hash));
+        self.last_commit = Some(LastCommit {
+            written_at: Instant::now(),
+            content_hash: hash,
+        });
 
         // Expired files are only deleted once the stored manifest no longer lists them.
         let manifest = self.manifest.to_bytes().map_err(about(&manifest_path))?;
@@ -354,6 +375,14 @@ impl Writer {
         }));
         self.finish_commit().await?;
         Ok(pruned)
+    }
+
+    /// Whether a manifest with this content was written within the last [`IDLE_INTERVAL`].
+    fn was_committed_recently(&self, content_hash: u64) -> bool {
+        match &self.last_commit {
+            Some(last) => last.content_hash == content_hash && last.written_at.elapsed() < IDLE_INTERVAL,
+            None => false,
+        }
     }
 
     async fn upload_all_parts(&mut self) -> Result {
@@ -383,14 +412,14 @@ impl Writer {
         }
     }
 
-    /// Removes the files that are older than `keep` from the manifest. The caller deletes them.
+    /// Removes the files that are older than `max_age` from the manifest. The caller deletes them.
     fn expire(&mut self) -> Vec<Pruned> {
-        let Some(keep) = self.keep else { return Vec::new() };
+        let Some(max_age) = self.max_age else { return Vec::new() };
 
         let mut pruned = Vec::new();
         for name in &self.names {
             if let Some(stored) = self.manifest.topics.get_mut(name) {
-                pruned.extend(stored.expire(name, keep));
+                pruned.extend(stored.expire(name, max_age));
             }
         }
         pruned
