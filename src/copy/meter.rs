@@ -2,6 +2,9 @@
 //!
 //! The copy reports its progress to a [`Gauge`], which also polls the source's end offsets to compute the lag. A
 //! [`Meter`] serves the gauges over HTTP. A value that is unknown has no sample, rather than a sample of zero.
+//!
+//! The lag in time comes from end offsets. If a poll at 12:00:00 finds the end at 500, and the copy later passes 500,
+//! then everything that the partition had at 12:00:00 has been copied.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -37,7 +40,7 @@ pub struct Gauge(Arc<Mutex<Metrics>>);
 struct Metrics {
     /// Whether a [`Meter`] serves these metrics.
     is_shown: bool,
-    partitions: BTreeMap<TopicPartition, Lag>,
+    partitions: BTreeMap<TopicPartition, PartitionProgress>,
     counts: BTreeMap<Arc<str>, Count>,
     errors: usize,
     is_source_up: Option<bool>,
@@ -47,7 +50,7 @@ struct Metrics {
 
 /// The progress in one partition.
 #[derive(Debug, Default)]
-struct Lag {
+struct PartitionProgress {
     /// The next offset of the source to copy.
     next: Option<i64>,
     /// The source's end offset at the last poll.
@@ -55,33 +58,34 @@ struct Lag {
     /// The timestamp of the last record that was copied.
     timestamp: Option<i64>,
     /// An end offset from an earlier poll that the copy has not reached yet.
-    goal: Option<Goal>,
+    pending_end: Option<PolledEnd>,
     /// Every record that the partition had at this time has been copied.
     reached_ms: Option<i64>,
 }
 
 /// An end offset, and when it was polled. Reaching that offset proves that the copy is complete up to that time.
 #[derive(Clone, Copy, Debug)]
-struct Goal {
+struct PolledEnd {
     end: i64,
-    seen_ms: i64,
+    polled_ms: i64,
 }
 
-impl Lag {
-    fn check_goal(&mut self) {
-        // `None` is less than any `Some`, so no goal is reached while `next` is unknown.
-        if let Some(goal) = self.goal.take_if(|goal| self.next >= Some(goal.end)) {
-            self.reached_ms = Some(goal.seen_ms);
+impl PartitionProgress {
+    fn check_pending_end(&mut self) {
+        // `None` is less than any `Some`, so no end is reached while `next` is unknown.
+        let reached = self.pending_end.take_if(|polled| self.next >= Some(polled.end));
+        if let Some(pending_end) = reached {
+            self.reached_ms = Some(pending_end.polled_ms);
         }
     }
 
-    fn records(&self) -> Option<i64> {
+    fn lag_records(&self) -> Option<i64> {
         Some((self.end? - self.next?).max(0))
     }
 
     /// An upper bound for the age of the oldest record that is not copied yet.
-    fn ms(&self, now: i64) -> Option<i64> {
-        if self.records()? == 0 {
+    fn lag_ms(&self, now: i64) -> Option<i64> {
+        if self.lag_records()? == 0 {
             return Some(0);
         }
 
@@ -109,16 +113,16 @@ impl Gauge {
             metrics.counts.entry(partition.topic.clone()).or_default();
             metrics.partitions.insert(
                 partition,
-                Lag {
+                PartitionProgress {
                     next,
                     end,
-                    ..Lag::default()
+                    ..PartitionProgress::default()
                 },
             );
         }
     }
 
-    /// Stops waiting for a topic that was deleted, so that the recovery point of the others moves on.
+    /// Stops waiting for a topic that was deleted, so that the time up to which the copy is complete can advance.
     pub(crate) fn remove_topic(&self, topic: &str) {
         self.0
             .lock()
@@ -137,10 +141,10 @@ impl Gauge {
         count.records += written.records;
         count.bytes += written.bytes;
 
-        if let Some(lag) = metrics.partitions.get_mut(partition) {
-            lag.next = Some(next);
-            lag.timestamp = timestamp.or(lag.timestamp);
-            lag.check_goal();
+        if let Some(progress) = metrics.partitions.get_mut(partition) {
+            progress.next = Some(next);
+            progress.timestamp = timestamp.or(progress.timestamp);
+            progress.check_pending_end();
         }
     }
 
@@ -149,13 +153,13 @@ impl Gauge {
     }
 
     /// Returns the time up to which all records of the source have been handed to the target. That is the minimum over
-    /// the partitions, and `None` as long as any of them has not reached a goal.
+    /// the partitions, and `None` as long as any of them has not reached a polled end offset.
     pub(crate) fn reached_ms(&self) -> Option<i64> {
         self.0
             .lock()
             .partitions
             .values()
-            .map(|lag| lag.reached_ms)
+            .map(|progress| progress.reached_ms)
             .min()
             .flatten()
     }
@@ -177,7 +181,7 @@ impl Gauge {
             .keys()
             .map(|partition| (partition.clone(), OffsetSpec::Latest))
             .collect();
-        let seen_ms = now_ms();
+        let polled_ms = now_ms();
         let ends = source
             .with_timeout(POLL_TIMEOUT)
             .list_offsets(&requests, IsolationLevel::ReadUncommitted)
@@ -192,14 +196,14 @@ impl Gauge {
         self.0.lock().is_source_up = if ends.is_empty() { None } else { Some(is_up) };
 
         for (partition, end) in ends {
-            if let Some(lag) = self.0.lock().partitions.get_mut(&partition) {
-                lag.end = end.ok().map(|end| end.offset);
-                // A goal stays until it is reached. If every poll replaced it, a copy that always lags a little would
-                // never reach one.
-                if lag.goal.is_none() {
-                    lag.goal = lag.end.map(|end| Goal { end, seen_ms });
+            if let Some(progress) = self.0.lock().partitions.get_mut(&partition) {
+                progress.end = end.ok().map(|end| end.offset);
+                // A pending end stays until it is reached. If every poll replaced it, a copy that always lags a little
+                // would never reach one.
+                if progress.pending_end.is_none() {
+                    progress.pending_end = progress.end.map(|end| PolledEnd { end, polled_ms });
                 }
-                lag.check_goal();
+                progress.check_pending_end();
             }
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -242,14 +246,14 @@ fn render(flows: &[(String, Gauge)], now: i64) -> String {
         let metrics = gauge.0.lock();
         let flow = ("flow", Text(name));
 
-        for (partition, lag) in &metrics.partitions {
+        for (partition, progress) in &metrics.partitions {
             let labels = [
                 flow,
                 ("topic", Text(&partition.topic)),
                 ("partition", Number(partition.partition.into())),
             ];
-            lag_records.add(&labels, lag.records());
-            lag_seconds.add_seconds(&labels, lag.ms(now));
+            lag_records.add(&labels, progress.lag_records());
+            lag_seconds.add_seconds(&labels, progress.lag_ms(now));
         }
 
         for (topic, count) in &metrics.counts {

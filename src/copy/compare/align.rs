@@ -2,6 +2,12 @@
 //!
 //! A record that was read from one side waits until an equal record is read from the other side. When that happens,
 //! the two are a match, and all records that have been waiting since before them count as unmatched.
+//!
+//! For example, the source has `a b c`, and the target has `x a c`. Then `a` and `c` are matches, `b` is unmatched, and
+//! `x` is *leading*: the target has it before the first match, perhaps because the source has deleted it since.
+//!
+//! Records are compared by their hashes ([`Digest`]). To compare the positions of groups, the alignment also counts the
+//! matches before each committed offset.
 
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
@@ -14,7 +20,10 @@ pub(super) const TARGET: usize = 1;
 
 /// How many records of each side may wait for a match. When both sides are full, the side with the older timestamp is
 /// assumed to be behind, and is read next. If that is wrong, more records are reported than differ, but never fewer.
-const WINDOW: usize = 50_000;
+const MAX_WAITING: usize = 50_000;
+
+/// As a count of records, this stands for all that are waiting.
+const ALL_WAITING: usize = usize::MAX;
 
 /// A count of unmatched records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -25,7 +34,7 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    pub fn and(self, later: Self) -> Self {
+    pub fn followed_by(self, later: Self) -> Self {
         Self {
             count: self.count + later.count,
             first: self.first.or(later.first),
@@ -41,7 +50,7 @@ struct Side {
     waiting_hashes: HashMap<u64, u32>,
     has_ended: bool,
     /// The committed offsets that no match has reached yet, sorted so that the lowest is last.
-    pending_offsets: Vec<i64>,
+    unreached_commits: Vec<i64>,
     /// For each committed offset that a match has reached, the number of matches before that offset.
     equal_before: HashMap<i64, u64>,
 }
@@ -65,13 +74,14 @@ impl Side {
 
     /// Records a match at `offset` on this side, which has `earlier_matches` before it.
     fn record_match(&mut self, offset: i64, earlier_matches: u64) {
-        while let Some(reached) = self.pending_offsets.pop_if(|pending| *pending <= offset) {
+        while let Some(reached) = self.unreached_commits.pop_if(|pending| *pending <= offset) {
             self.equal_before.insert(reached, earlier_matches);
         }
     }
 }
 
-/// To use it, call [`Alignment::next_side`], read a record from that side, pass it to [`Alignment::take`], and repeat.
+/// To use it, call [`Alignment::next_side`], read a record from that side, pass it to [`Alignment::add_record`], and
+/// repeat.
 #[derive(Default)]
 pub(super) struct Alignment {
     sides: [Side; 2],
@@ -91,10 +101,10 @@ impl Alignment {
     /// `committed_offsets` are the offsets on each side for which [`Alignment::equal_before`] will be called.
     pub fn new(committed_offsets: [Vec<i64>; 2]) -> Self {
         let leading_from = committed_offsets[TARGET].iter().map(|offset| (*offset, 0)).collect();
-        let sides = committed_offsets.map(|mut pending_offsets| {
-            pending_offsets.sort_by(|a, b| b.cmp(a));
+        let sides = committed_offsets.map(|mut unreached_commits| {
+            unreached_commits.sort_by(|a, b| b.cmp(a));
             Side {
-                pending_offsets,
+                unreached_commits,
                 ..Side::default()
             }
         });
@@ -119,22 +129,22 @@ impl Alignment {
             });
 
         if next.is_none() {
-            self.mark_unmatched(SOURCE, usize::MAX);
-            self.mark_unmatched(TARGET, usize::MAX);
+            self.mark_unmatched(SOURCE, ALL_WAITING);
+            self.mark_unmatched(TARGET, ALL_WAITING);
         }
         next
     }
 
     /// Processes the next record of a side. `None` means that the side has ended.
-    pub fn take(&mut self, side: usize, digest: Option<Digest>) {
+    pub fn add_record(&mut self, side: usize, digest: Option<Digest>) {
         let Some(digest) = digest else {
             self.sides[side].has_ended = true;
             return;
         };
 
-        let other = 1 - side;
+        let other = if side == SOURCE { TARGET } else { SOURCE };
         if !self.sides[other].waiting_hashes.contains_key(&digest.record) {
-            if self.sides[side].waiting.len() == WINDOW {
+            if self.sides[side].waiting.len() == MAX_WAITING {
                 self.mark_unmatched(side, 1);
             }
             self.sides[side].push(digest);
@@ -148,7 +158,7 @@ impl Alignment {
             .take_while(|waiting| waiting.record != digest.record)
             .count();
         self.mark_unmatched(other, count_before_match);
-        self.mark_unmatched(side, usize::MAX);
+        self.mark_unmatched(side, ALL_WAITING);
 
         if let Some(matched) = self.sides[other].pop() {
             self.sides[other].record_match(matched.offset, self.equal);
@@ -208,7 +218,7 @@ mod tests {
         let mut logs = [source, target].map(|log| (0..).zip(log).map(digest));
         let mut alignment = Alignment::default();
         while let Some(side) = alignment.next_side() {
-            alignment.take(side, logs[side].next());
+            alignment.add_record(side, logs[side].next());
         }
         let [missing, extra] = alignment.unmatched;
         [alignment.equal, missing.count, alignment.leading.count, extra.count]

@@ -12,6 +12,7 @@ use crate::transfer::shape::Shaper;
 use crate::transfer::sink::OffsetRange;
 use crate::transfer::source::{Scan, Source, Step};
 
+/// What a comparison keeps of one record.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Digest {
     pub offset: i64,
@@ -105,14 +106,16 @@ impl Digests<'_> {
     pub async fn next(&mut self) -> Result<Option<Digest>> {
         while self.ready.is_empty() {
             match self.scan.next().await? {
-                Step::FetchedBatches(mut load) => {
+                Step::FetchedBatches(mut fetched) => {
                     if let Some(shaper) = self.shaper
                         && shaper.looks_at_records()
                     {
-                        let pieces = shaper.shape(&load, &mut vec![false; shaper.masks.len()])?;
-                        load.batches = pieces.into_iter().filter_map(|piece| piece.batch).collect();
+                        // The shaper notes which masks have applied to a record, which is of no interest here.
+                        let mut mask_hits = vec![false; shaper.masks.len()];
+                        let pieces = shaper.shape(&fetched, &mut mask_hits)?;
+                        fetched.batches = pieces.into_iter().filter_map(|piece| piece.batch).collect();
                     }
-                    load.visit(|record| self.ready.push_back(Digest::of(record)))?;
+                    fetched.visit(|record| self.ready.push_back(Digest::of(record)))?;
                 }
                 Step::Damaged(damage) => self.damage.push(damage.to_string()),
                 Step::Missing(Gap::Offsets {

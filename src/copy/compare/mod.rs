@@ -1,6 +1,8 @@
 //! Compares topics with their copies: record by record, and optionally their configs, ACLs, groups and schemas.
 //!
-//! The comparison needs no ledger, so it can also verify the work of a mirror, or of a copy on another machine.
+//! The comparison reads only the two sides, and no file that the copy has left, so it can also verify the work of a
+//! mirror, or of a copy on another machine. Filters and masks are applied to the source's records first, as a copy with
+//! the same options would apply them.
 //!
 //! This file drives the comparison. `digests` reads a partition as record hashes, and `align` matches the hashes of the
 //! two sides. If a compacted partition differs, `keys` compares only the last record of each key. `groups` compares the
@@ -79,9 +81,9 @@ impl fmt::Debug for Comparison<'_> {
 /// The metadata of both sides, fetched before any record is read. The lists are in the order of the source's topics.
 struct ClusterSnapshot {
     /// The topics in the target. A topic that the target lacks has no partitions.
-    copies: Vec<Topic>,
-    source_facts: Vec<TopicDetails>,
-    target_facts: Vec<TopicDetails>,
+    target_topics: Vec<Topic>,
+    source_details: Vec<TopicDetails>,
+    target_details: Vec<TopicDetails>,
     /// The source offsets at which the options let a copy start.
     starts: HashMap<TopicPartition, i64>,
     /// The groups to compare. If the list is empty, all groups are compared.
@@ -143,7 +145,7 @@ impl<'a> Comparison<'a> {
         }
 
         let consumer_groups = self.topics.iter().flat_map(|topic| &topic.groups);
-        let share_groups = snapshot.source_facts.iter().map(|facts| &facts.share_groups);
+        let share_groups = snapshot.source_details.iter().map(|details| &details.share_groups);
         let seen: BTreeSet<&String> = consumer_groups
             .chain(share_groups)
             .flat_map(|groups| groups.keys())
@@ -160,11 +162,11 @@ impl<'a> Comparison<'a> {
     }
 
     async fn take_snapshot(&self, with: With, named_groups: Vec<String>) -> Result<ClusterSnapshot> {
-        let copies = self.describe_copies(with).await?;
+        let target_topics = self.describe_target_topics(with).await?;
 
         let are_both_clusters = self.source.admin().is_some() && self.target.admin().is_some();
-        for (topic, copy) in self.topics.iter().zip(&copies) {
-            if are_both_clusters && topic.id == copy.id && !topic.id.is_nil() {
+        for (topic, target_topic) in self.topics.iter().zip(&target_topics) {
+            if are_both_clusters && topic.id == target_topic.id && !topic.id.is_nil() {
                 return Err(refused(format!(
                     "topic {} would be compared with itself; choose another target, or --rename",
                     topic.name
@@ -175,22 +177,22 @@ impl<'a> Comparison<'a> {
 
         let options = self.options;
         Ok(ClusterSnapshot {
-            source_facts: self.source.facts(self.topics).await?,
-            target_facts: self.target.facts(&copies).await?,
+            source_details: self.source.facts(self.topics).await?,
+            target_details: self.target.facts(&target_topics).await?,
             starts: self
                 .source
                 .starts(self.topics, options.start, &options.selection)
                 .await?,
-            copies,
+            target_topics,
             named_groups,
         })
     }
 
     /// Describes the copy of each topic. A copy that the target lacks is returned without partitions.
-    async fn describe_copies(&self, with: With) -> Result<Vec<Topic>> {
-        let target_topics = self.target.list_topics().await?;
+    async fn describe_target_topics(&self, with: With) -> Result<Vec<Topic>> {
+        let names_in_target = self.target.list_topics().await?;
         let mut existing_names = self.options.names.clone();
-        existing_names.retain(|name| target_topics.contains(name));
+        existing_names.retain(|name| names_in_target.contains(name));
 
         let inventory = self
             .target
@@ -202,49 +204,43 @@ impl<'a> Comparison<'a> {
             .map(|topic| (topic.name.clone(), topic))
             .collect();
 
-        let copies = self.options.names.iter().map(|name| {
+        let target_topics = self.options.names.iter().map(|name| {
             by_name.remove(name).unwrap_or(Topic {
                 name: name.clone(),
                 ..Topic::default()
             })
         });
-        Ok(copies.collect())
+        Ok(target_topics.collect())
     }
 
     async fn compare_topic(&self, snapshot: &ClusterSnapshot, index: usize) -> Result<Verdict> {
         let topic = &self.topics[index];
-        let copy = &snapshot.copies[index];
+        let target_topic = &snapshot.target_topics[index];
         let mut verdict = Verdict::default();
-        if copy.partitions.is_empty() {
+        if target_topic.partitions.is_empty() {
             verdict
                 .differences
-                .push(format!("the target has no topic {}", copy.name));
+                .push(format!("the target has no topic {}", target_topic.name));
             return Ok(verdict);
         }
 
-        verdict.differences = settings::differences([topic, copy], [self.source, self.target], self.watcher).await?;
+        verdict.differences =
+            settings::differences([topic, target_topic], [self.source, self.target], self.watcher).await?;
         for partition in SourcePartition::of_topic(self.topics, index) {
             if self.is_selected(partition.number) {
                 self.compare_partition(snapshot, partition, &mut verdict).await?;
             }
         }
 
-        for (side, topic, side_name) in [(self.source, topic, "source"), (self.target, copy, "target")] {
-            let Some(admin) = side.admin() else { continue };
-            let mut blocked = survey::blocked_partitions(admin, topic).await?;
-            blocked.retain(|partition| self.is_selected(partition.partition));
-
-            if !blocked.is_empty() {
-                verdict.unknown.push(format!(
-                    "records wait behind an open transaction in {} of the {side_name}; when it has ended, copy and \
-                     verify again",
-                    wording::list("partition", &blocked)
-                ));
-            }
-        }
+        verdict
+            .unknown
+            .extend(self.open_transaction_note(self.source, topic, "source").await?);
+        verdict
+            .unknown
+            .extend(self.open_transaction_note(self.target, target_topic, "target").await?);
 
         // The schemas come last, because the schema translator discovers some of them only while the records are read.
-        for id in self.missing_schema_ids(index, copy) {
+        for id in self.missing_schema_ids(index, target_topic) {
             verdict.differences.push(format!(
                 "topic {}: the target lacks the schema that has id {id} in the source",
                 topic.name
@@ -253,12 +249,29 @@ impl<'a> Comparison<'a> {
         Ok(verdict)
     }
 
+    /// Returns a message if an open transaction keeps records of one side from being compared.
+    async fn open_transaction_note(&self, side: &Source, topic: &Topic, side_name: &str) -> Result<Option<String>> {
+        let Some(admin) = side.admin() else { return Ok(None) };
+
+        let mut blocked = survey::blocked_partitions(admin, topic).await?;
+        blocked.retain(|partition| self.is_selected(partition.partition));
+        if blocked.is_empty() {
+            return Ok(None);
+        }
+
+        Ok(Some(format!(
+            "records wait behind an open transaction in {} of the {side_name}; when it has ended, copy and \
+             verify again",
+            wording::list("partition", &blocked)
+        )))
+    }
+
     fn is_selected(&self, partition: i32) -> bool {
         self.options.partition.is_none_or(|selected| selected == partition)
     }
 
     /// Returns the source's ids of the topic's schemas that the target lacks.
-    fn missing_schema_ids(&self, index: usize, copy: &Topic) -> Vec<u32> {
+    fn missing_schema_ids(&self, index: usize, target_topic: &Topic) -> Vec<u32> {
         let Some(translator) = self.translator else {
             return Vec::new();
         };
@@ -267,7 +280,7 @@ impl<'a> Comparison<'a> {
         // A backup has no registry. It stores the schemas with the topic, under the source's ids.
         let is_backup = self.target.admin().is_none();
         if is_backup && let Some(catalog) = translator.catalog(index) {
-            let is_stored = |id: &u32| copy.schemas.iter().flatten().any(|schema| schema.id == *id);
+            let is_stored = |id: &u32| target_topic.schemas.iter().flatten().any(|schema| schema.id == *id);
             let ids = catalog.schemas.iter().map(|schema| schema.id);
             missing.extend(ids.filter(|id| !is_stored(id)));
         }
@@ -283,7 +296,7 @@ impl<'a> Comparison<'a> {
     ) -> Result {
         let name = partition.named(self.topics);
         let topic = &self.topics[partition.topic];
-        let source_facts = &snapshot.source_facts[partition.topic];
+        let source_details = &snapshot.source_details[partition.topic];
         let mut offsets = partition.offsets(self.topics);
         offsets.start = offsets.start.max(snapshot.starts.get(&name).copied().unwrap_or(0));
 
@@ -300,20 +313,20 @@ impl<'a> Comparison<'a> {
         };
         let target_log = Log {
             source: self.target,
-            topics: &snapshot.copies,
+            topics: &snapshot.target_topics,
             range: OffsetRange {
                 partition,
-                offsets: partition.offsets(&snapshot.copies),
+                offsets: partition.offsets(&snapshot.target_topics),
             },
             shaper: None,
         };
         let logs = [source_log, target_log];
 
-        let copy = &snapshot.copies[partition.topic];
-        let target_facts = &snapshot.target_facts[partition.topic];
+        let target_topic = &snapshot.target_topics[partition.topic];
+        let target_details = &snapshot.target_details[partition.topic];
         let group_commits = [
-            snapshot.selected_commits(topic, source_facts, partition.number),
-            snapshot.selected_commits(copy, target_facts, partition.number),
+            snapshot.selected_commits(topic, source_details, partition.number),
+            snapshot.selected_commits(target_topic, target_details, partition.number),
         ];
 
         let (alignment, damage) = align_logs(&logs, &group_commits).await?;
@@ -322,7 +335,7 @@ impl<'a> Comparison<'a> {
         verdict.equal += alignment.equal;
 
         // Only a compacted topic has a retention time for tombstones.
-        let is_compacted = source_facts.tombstone_ms().is_some();
+        let is_compacted = source_details.tombstone_ms().is_some();
         let mut differences = self.record_differences(&name, &logs, &alignment, is_compacted).await?;
         let compared = logs.each_ref().map(|log| &log.range.offsets);
         differences.extend(groups::differences(&group_commits, compared, &alignment, topic));
@@ -334,8 +347,8 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// Describes the records that only one side has. Differences that retention or compaction explain are only told
-    /// to the watcher.
+    /// Describes the records that only one side has. Differences that retention or compaction explain are only reported
+    /// to the watcher as notes.
     async fn record_differences(
         &self,
         name: &TopicPartition,
@@ -343,7 +356,8 @@ impl<'a> Comparison<'a> {
         alignment: &Alignment,
         is_compacted: bool,
     ) -> Result<Vec<String>> {
-        let [missing, mut extra] = alignment.unmatched;
+        let missing = alignment.unmatched[SOURCE];
+        let mut extra = alignment.unmatched[TARGET];
 
         // The leading records are those that the target has before the first common record. They may be copies that the
         // source has deleted since. But if the source starts at offset 100, it has had at most 100 older records, so
@@ -355,7 +369,7 @@ impl<'a> Comparison<'a> {
                 "partition {name}: the target has {leading_count} records before the first that is compared"
             ));
         } else {
-            extra = alignment.leading.and(extra);
+            extra = alignment.leading.followed_by(extra);
         }
 
         let mut differences = Vec::new();
@@ -400,8 +414,8 @@ impl<'a> Comparison<'a> {
 
 impl ClusterSnapshot {
     /// The committed offsets in one partition of the groups that are compared.
-    fn selected_commits<'t>(&self, topic: &'t Topic, facts: &'t TopicDetails, partition: i32) -> Vec<Commit<'t>> {
-        let mut selected = commits(topic, facts, partition);
+    fn selected_commits<'t>(&self, topic: &'t Topic, details: &'t TopicDetails, partition: i32) -> Vec<Commit<'t>> {
+        let mut selected = commits(topic, details, partition);
         if !self.named_groups.is_empty() {
             selected.retain(|commit| self.named_groups.iter().any(|group| group == commit.group));
         }
@@ -418,7 +432,7 @@ async fn align_logs(logs: &[Log<'_>; 2], commits: &[Vec<Commit<'_>>; 2]) -> Resu
 
     let mut readers = [logs[SOURCE].open()?, logs[TARGET].open()?];
     while let Some(side) = alignment.next_side() {
-        alignment.take(side, readers[side].next().await?);
+        alignment.add_record(side, readers[side].next().await?);
     }
 
     let damage = readers.map(|reader| reader.damage).concat();

@@ -26,7 +26,7 @@ async fn effective_configs(topic: &Topic, side: &Source) -> Result<BTreeMap<Stri
 }
 
 /// Whether the target's value of a config deletes or rejects records that the source keeps.
-fn keeps_less(key: &str, source: &BTreeMap<String, String>, target: &BTreeMap<String, String>) -> bool {
+fn target_keeps_less(key: &str, source: &BTreeMap<String, String>, target: &BTreeMap<String, String>) -> bool {
     let has_policy = |configs: &BTreeMap<String, String>, policy| {
         configs
             .get("cleanup.policy")
@@ -61,14 +61,23 @@ struct Difference {
 
 /// Compares the effective configs. A difference fails the comparison if either side overrides the config for the topic,
 /// or if the target's default keeps fewer records.
-async fn config_differences([topic, copy]: [&Topic; 2], [source, target]: [&Source; 2]) -> Result<Vec<Difference>> {
-    let (mut in_source, in_target) =
-        tokio::try_join!(effective_configs(topic, source), effective_configs(copy, target))?;
+async fn config_differences(
+    [topic, target_topic]: [&Topic; 2],
+    [source, target]: [&Source; 2],
+) -> Result<Vec<Difference>> {
+    let (mut in_source, in_target) = tokio::try_join!(
+        effective_configs(topic, source),
+        effective_configs(target_topic, target)
+    )?;
     if let Some(bytes) = topic.max_message_bytes {
         in_source.insert(MAX_BYTES.to_owned(), bytes.to_string());
     }
 
-    let overrides = topic.configs.iter().chain(&copy.configs).flat_map(BTreeMap::keys);
+    let overrides = topic
+        .configs
+        .iter()
+        .chain(&target_topic.configs)
+        .flat_map(BTreeMap::keys);
     let overrides: BTreeSet<_> = overrides.filter(|key| !is_never_copied(key)).collect();
     let common: BTreeSet<_> = in_source.keys().filter(|key| in_target.contains_key(*key)).collect();
 
@@ -86,7 +95,7 @@ async fn config_differences([topic, copy]: [&Topic; 2], [source, target]: [&Sour
             target_value.map_or("not set", String::as_str)
         );
         let is_override = overrides.contains(key);
-        let is_harmful_default = !is_override && keeps_less(key, &in_source, &in_target);
+        let is_harmful_default = !is_override && target_keeps_less(key, &in_source, &in_target);
         if is_harmful_default {
             text += ", whose broker default keeps fewer records; set it for the topic there";
         }
@@ -113,11 +122,14 @@ async fn replication_factor(admin: &Admin, topic: &Topic) -> Result<usize> {
 
 /// Compares the replication factors. A lower factor in the target fails, unless the target has no brokers for more.
 async fn replication_difference(
-    [topic, copy]: [&Topic; 2],
+    [topic, target_topic]: [&Topic; 2],
     source: &Admin,
     target: &Admin,
 ) -> Result<Option<Difference>> {
-    let (in_source, in_target) = tokio::try_join!(replication_factor(source, topic), replication_factor(target, copy))?;
+    let (in_source, in_target) = tokio::try_join!(
+        replication_factor(source, topic),
+        replication_factor(target, target_topic)
+    )?;
     let brokers = target.cluster().await?.nodes.len();
 
     Ok((in_source != in_target).then(|| Difference {
@@ -128,24 +140,24 @@ async fn replication_difference(
 
 /// Returns the differences that fail the comparison. The others are reported to the watcher as notes.
 pub(super) async fn differences(
-    [topic, copy]: [&Topic; 2],
+    [topic, target_topic]: [&Topic; 2],
     [source, target]: [&Source; 2],
     watcher: &dyn Watcher,
 ) -> Result<Vec<String>> {
     let mut failures = Vec::new();
 
     let source_count = topic.partitions.len();
-    let target_count = copy.partitions.len();
+    let target_count = target_topic.partitions.len();
     if source_count != target_count {
         failures.push(format!(
             "it has {source_count} partitions in the source, and {target_count} in the target"
         ));
     }
 
-    if topic.configs.is_some() && copy.configs.is_some() {
-        let mut settings = config_differences([topic, copy], [source, target]).await?;
+    if topic.configs.is_some() && target_topic.configs.is_some() {
+        let mut settings = config_differences([topic, target_topic], [source, target]).await?;
         if let Some((source, target)) = source.admin().zip(target.admin()) {
-            settings.extend(replication_difference([topic, copy], source, target).await?);
+            settings.extend(replication_difference([topic, target_topic], source, target).await?);
         }
 
         for Difference { text, fails } in settings {
@@ -157,7 +169,7 @@ pub(super) async fn differences(
         }
     }
 
-    if let (Some(source_acls), Some(target_acls)) = (&topic.acls, &copy.acls) {
+    if let (Some(source_acls), Some(target_acls)) = (&topic.acls, &target_topic.acls) {
         for (has, lacks, side) in [
             (source_acls, target_acls, "target"),
             (target_acls, source_acls, "source"),

@@ -6,7 +6,9 @@
 //! - [`repeats`] notices that the target already has the source's records, although no ledger says so.
 //! - [`newer_keys`] finds records that would replace newer values in a compacted target.
 //!
-//! A copy is *known* if this machine has its ledger. Records that no known copy has written are *foreign*.
+//! The planner calls [`of_cluster`] or [`of_backup`], depending on the target. Each copy records what it has written in
+//! a local file, its ledger. A copy is *known* if this machine has that file, and records that no known copy has
+//! written are *foreign*. Topics are referred to by their index in the read plan.
 
 mod newer_keys;
 mod repeats;
@@ -88,11 +90,23 @@ impl Hazard {
     }
 }
 
+/// A partition with records to copy, whose target has foreign records.
+struct Overlap<'a> {
+    partition: SourcePartition,
+    /// The records to copy.
+    source: Log<'a>,
+    /// The target's records from the first foreign one to the last.
+    target: Log<'a>,
+    /// The offsets of the foreign records in the target.
+    foreign: Ranges,
+}
+
 /// Finds the hazards of writing to a backup.
 pub(crate) fn of_backup(read_plan: &ReadPlan, target: &backup::Prepared) -> Vec<Hazard> {
     let mut hazards: Vec<_> = Hazard::of_pruning(&target.expiring(&read_plan.facts)).collect();
 
-    if matches!(&read_plan.source.0, Kind::Backup(source) if source.is_encrypted()) && !target.is_encrypted() {
+    let is_source_encrypted = matches!(&read_plan.source.0, Kind::Backup(source) if source.is_encrypted());
+    if is_source_encrypted && !target.is_encrypted() {
         hazards.push(Hazard::Plaintext);
     }
     hazards
@@ -103,10 +117,10 @@ pub(crate) fn of_backup(read_plan: &ReadPlan, target: &backup::Prepared) -> Vec<
 pub(crate) async fn of_cluster(
     read_plan: &mut ReadPlan,
     target: &mut cluster::Prepared,
-    tell: &dyn Fn(&str),
+    notify: &dyn Fn(&str),
 ) -> Result<Vec<Hazard>> {
     let mut hazards: Vec<_> = target.losses().await.into_iter().map(Hazard::NewConfigs).collect();
-    hazards.extend(of_cleanup(read_plan, target).await?);
+    hazards.extend(cleanup_hazards(read_plan, target).await?);
 
     let foreign = target.history.foreign_offsets()?;
     let shapers = shapers_with_offsets(read_plan);
@@ -130,7 +144,7 @@ pub(crate) async fn of_cluster(
         target.are_compacted[topic] || (keeps_newer_keys && target.are_configs_hidden[topic])
     });
 
-    let outdated = newer_keys::check(&read_plan.job, &overlaps, &mut hazards, tell).await?;
+    let outdated = newer_keys::check(&read_plan.job, &overlaps, &mut hazards, notify).await?;
     for (partition, offsets) in outdated {
         skip_records(&mut read_plan.to_read, partition, &offsets);
     }
@@ -144,7 +158,7 @@ fn find_overlaps<'a>(
     target: &'a cluster::Prepared,
     mut foreign: HashMap<SourcePartition, Ranges>,
 ) -> Vec<Overlap<'a>> {
-    let (cluster, copies) = target.history.target();
+    let (cluster, target_topics) = target.history.target();
     let mut overlaps = Vec::new();
 
     for range in &read_plan.to_read.ranges {
@@ -169,7 +183,7 @@ fn find_overlaps<'a>(
             },
             target: Log {
                 source: cluster,
-                topics: copies,
+                topics: target_topics,
                 range: OffsetRange { partition, offsets },
                 shaper: None,
             },
@@ -195,20 +209,24 @@ fn skip_records(to_read: &mut OffsetsToRead, partition: SourcePartition, skipped
 /// Only committed records can be compared, so each range of the target ends at its last stable offset.
 async fn stop_at_open_transactions(target: &cluster::Prepared, overlaps: &mut Vec<Overlap<'_>>) -> Result<Vec<Hazard>> {
     let mut hazards = Vec::new();
-    let (cluster, copies) = target.history.target();
+    let (cluster, target_topics) = target.history.target();
     let Some(admin) = cluster.admin() else {
         return Ok(hazards);
     };
 
-    let partitions: Vec<_> = overlaps.iter().map(|overlap| overlap.partition.named(copies)).collect();
-    let stable = cluster::survey::offsets(admin, partitions, OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
+    let partitions: Vec<_> = overlaps
+        .iter()
+        .map(|overlap| overlap.partition.named(target_topics))
+        .collect();
+    let last_stable_offsets =
+        cluster::survey::offsets(admin, partitions, OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
 
     for overlap in overlaps.iter_mut() {
-        let partition = overlap.partition.named(copies);
+        let partition = overlap.partition.named(target_topics);
         let offsets = &mut overlap.target.range.offsets;
 
-        if stable[&partition] < offsets.end {
-            offsets.end = stable[&partition];
+        if last_stable_offsets[&partition] < offsets.end {
+            offsets.end = last_stable_offsets[&partition];
             if target.are_compacted[overlap.partition.topic] {
                 hazards.push(Hazard::OpenTransaction(partition));
             }
@@ -219,16 +237,8 @@ async fn stop_at_open_transactions(target: &cluster::Prepared, overlaps: &mut Ve
     Ok(hazards)
 }
 
-/// A partition with records to copy, whose target has records that no known copy has written.
-struct Overlap<'a> {
-    partition: SourcePartition,
-    source: Log<'a>,
-    target: Log<'a>,
-    /// The offsets of those records in the target.
-    foreign: Ranges,
-}
-
-/// Returns shapers that yield the records as the copy would write them, but with the source's offsets.
+/// Returns a shaper for each topic. A shaper applies the copy's filters and masks. These ones keep the source's
+/// offsets, so that a conflicting record can be skipped by its offset.
 fn shapers_with_offsets(read_plan: &ReadPlan) -> Vec<Shaper<'_>> {
     let keep_offsets = |shaper| Shaper {
         keeps_offsets: true,
@@ -239,15 +249,19 @@ fn shapers_with_offsets(read_plan: &ReadPlan) -> Vec<Shaper<'_>> {
 }
 
 /// Finds what the target's retention and compaction would do to the copied records.
-async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<Vec<Hazard>> {
+async fn cleanup_hazards(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<Vec<Hazard>> {
     let name = |topic: usize| read_plan.job.options.names[topic].clone();
 
+    // A sample is a short range of the records to copy. Only topics with a retention time in the target need one.
     let mut samples = read_plan.samples();
     samples.retain(|sample| target.retentions[sample.partition.topic].is_some());
 
-    // A negative timestamp means that the record has none.
     let is_expired = |topic: usize, timestamp: i64| {
-        target.retentions[topic].is_some_and(|retention_ms| (0..read_plan.began_ms - retention_ms).contains(&timestamp))
+        let Some(retention_ms) = target.retentions[topic] else {
+            return false;
+        };
+        let has_timestamp = timestamp >= 0;
+        has_timestamp && timestamp < read_plan.began_ms - retention_ms
     };
     let too_old = read_plan.topics_with(&samples, is_expired).await?;
 
@@ -255,7 +269,7 @@ async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<
     for &topic in &too_old {
         hazards.push(Hazard::TooOld(name(topic)));
     }
-    for topic in too_large(read_plan, target).await? {
+    for topic in topics_over_size_limit(read_plan, target).await? {
         hazards.push(Hazard::TooLarge(name(topic)));
     }
 
@@ -264,7 +278,7 @@ async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<
         return Ok(hazards);
     }
 
-    for (topic, facts) in read_plan.facts.iter().enumerate() {
+    for (topic, details) in read_plan.facts.iter().enumerate() {
         if let Some(retention_ms) = target.retentions[topic]
             && retention_ms < IMMINENT_MS
             && !too_old.contains(&topic)
@@ -276,7 +290,7 @@ async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<
         }
 
         // `cleanup` is `None` if the source's policy is unknown, and only a compacted topic has a `tombstone_ms`.
-        let is_source_uncompacted = facts.cleanup.is_some() && facts.tombstone_ms().is_none();
+        let is_source_uncompacted = details.cleanup.is_some() && details.tombstone_ms().is_none();
         if target.are_compacted[topic] && is_source_uncompacted {
             hazards.push(Hazard::Compacted(name(topic)));
         }
@@ -286,8 +300,8 @@ async fn of_cleanup(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<
 
 /// Returns the topics with a partition that would exceed the target's `retention.bytes`. The size of each partition is
 /// estimated from its first batches.
-async fn too_large(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<BTreeSet<usize>> {
-    let lengths: BTreeMap<_, _> = read_plan
+async fn topics_over_size_limit(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<BTreeSet<usize>> {
+    let offsets_to_copy: BTreeMap<_, _> = read_plan
         .to_read
         .ranges
         .iter()
@@ -299,15 +313,15 @@ async fn too_large(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<B
     let mut scan = read_plan.source.scan(&samples, &read_plan.topics)?;
     let mut topics = BTreeSet::new();
 
-    while let Some(load) = scan.next_load().await? {
-        let partition = scan.source_partition(&load.partition);
-        let bytes: usize = load.parsed().map(|batch| batch.bytes().len()).sum();
-        let offsets: i64 = load
+    while let Some(sample) = scan.next_load().await? {
+        let partition = scan.source_partition(&sample.partition);
+        let sample_bytes: usize = sample.parsed().map(|batch| batch.bytes().len()).sum();
+        let sample_offsets: i64 = sample
             .parsed()
             .map(|batch| i64::from(batch.header.last_offset_delta) + 1)
             .sum();
 
-        let estimated_size = (bytes as i64).saturating_mul(lengths[&partition]) / offsets.max(1);
+        let estimated_size = (sample_bytes as i64).saturating_mul(offsets_to_copy[&partition]) / sample_offsets.max(1);
         if target.size_limits[partition.topic].is_none_or(|limit| estimated_size > limit) {
             topics.insert(partition.topic);
         }

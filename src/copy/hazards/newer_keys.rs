@@ -4,7 +4,8 @@
 //! wins over a newer record that the target's own producers have written.
 //!
 //! The check reads each `Overlap`: a partition with records to copy, whose target has *foreign* records. Those are the
-//! records that no copy from this machine has written.
+//! records that no copy from this machine has written. It first reads the target's last record of each key, and then
+//! looks for older records of those keys in the source.
 
 use std::collections::HashMap;
 
@@ -21,12 +22,12 @@ use crate::transfer::sink::SourcePartition;
 const MAX_KEYS: usize = 450_000;
 
 /// The target's last record of a key.
-struct Current {
+struct TargetRecord {
     timestamp: i64,
     /// A hash of the key and the value.
     content: u64,
     /// Whether the source's last record of the key is older, and differs.
-    is_threatened: bool,
+    would_be_replaced: bool,
 }
 
 #[derive(Default)]
@@ -43,16 +44,16 @@ pub(super) async fn check(
     job: &JobOptions,
     overlaps: &[Overlap<'_>],
     hazards: &mut Vec<Hazard>,
-    tell: &dyn Fn(&str),
+    notify: &dyn Fn(&str),
 ) -> Result<Vec<(SourcePartition, Ranges)>> {
     let keeps_newer = job.newer_keys == NewerKeys::Keep;
     let mut skipped = Vec::new();
 
-    for of_topic in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
-        let topic = job.options.names[of_topic[0].partition.topic].clone();
+    for topic_overlaps in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
+        let topic = job.options.names[topic_overlaps[0].partition.topic].clone();
         let mut keys = 0;
 
-        for overlap in of_topic {
+        for overlap in topic_overlaps {
             let conflicts = match find_conflicts(overlap, keeps_newer).await {
                 Err(Error::Kafka(e)) if e.is_authorization() && !keeps_newer => {
                     hazards.push(Hazard::UnknownKeys(topic.clone()));
@@ -71,7 +72,7 @@ pub(super) async fn check(
             continue;
         }
         match job.newer_keys {
-            NewerKeys::Keep => tell(&format!(
+            NewerKeys::Keep => notify(&format!(
                 "skipping the records of {} with newer values in topic {topic} of the target",
                 count(keys, "key")
             )),
@@ -93,30 +94,33 @@ async fn find_conflicts(overlap: &Overlap<'_>, collects_offsets: bool) -> Result
     let mut next_hash = Some(0);
 
     while let Some(first_hash) = next_hash {
-        let (mut current, last_hash) = current_values(overlap, first_hash).await?;
+        let (mut by_key_hash, last_hash) = last_target_records(overlap, first_hash).await?;
         next_hash = last_hash.checked_add(1);
 
         let mut digests = overlap.source.open_tolerantly()?;
         while let Some(digest) = digests.next().await? {
-            let Some(current) = current.get_mut(&digest.key) else {
+            let Some(in_target) = by_key_hash.get_mut(&digest.key) else {
                 continue;
             };
-            let is_older = digest.timestamp < current.timestamp;
+            let is_older = digest.timestamp < in_target.timestamp;
 
             // Each record of the key overwrites this flag, so the source's last record decides.
-            current.is_threatened = is_older && digest.content != current.content;
+            in_target.would_be_replaced = is_older && digest.content != in_target.content;
             if is_older && collects_offsets {
                 conflicts.outdated.push(digest.offset);
             }
         }
-        conflicts.keys += current.values().filter(|current| current.is_threatened).count();
+        conflicts.keys += by_key_hash
+            .values()
+            .filter(|in_target| in_target.would_be_replaced)
+            .count();
     }
     Ok(conflicts)
 }
 
 /// Reads the target's last record of each key, by key hash. It covers the hashes from `first_hash` on, as many as fit
 /// into memory, and also returns the last hash that it covers.
-async fn current_values(overlap: &Overlap<'_>, first_hash: u64) -> Result<(HashMap<u64, Current>, u64)> {
+async fn last_target_records(overlap: &Overlap<'_>, first_hash: u64) -> Result<(HashMap<u64, TargetRecord>, u64)> {
     let mut values = HashMap::new();
     let mut last_hash = u64::MAX;
 
@@ -129,10 +133,10 @@ async fn current_values(overlap: &Overlap<'_>, first_hash: u64) -> Result<(HashM
         if overlap.foreign.contains(digest.offset) {
             values.insert(
                 digest.key,
-                Current {
+                TargetRecord {
                     timestamp: digest.timestamp,
                     content: digest.content,
-                    is_threatened: false,
+                    would_be_replaced: false,
                 },
             );
         } else {
@@ -141,7 +145,9 @@ async fn current_values(overlap: &Overlap<'_>, first_hash: u64) -> Result<(HashM
         }
 
         if values.len() >= MAX_KEYS {
+            // The table is full, so the upper half of the hashes is left to a later pass.
             last_hash = first_hash.midpoint(last_hash);
+
             // The table is rebuilt, because removing entries in place would leave deletion markers that make it grow.
             let kept: Vec<_> = values.drain().filter(|(hash, _)| *hash <= last_hash).collect();
             values.extend(kept);

@@ -1,5 +1,5 @@
-//! Notices that a copy would write its records a second time, because its ledger is missing or outdated. That happens
-//! when a copy is repeated on another machine, for example.
+//! Notices that a copy would write its records a second time, because its ledger, the local file that records what it
+//! has copied, is missing or outdated. That happens when a copy is repeated on another machine, for example.
 //!
 //! The check compares samples: it looks for a record of the source among those records of the target that no known copy
 //! has written. An `Overlap` is a partition that has such *foreign* records, and also records to copy.
@@ -13,35 +13,39 @@ use crate::options::{JobOptions, Start};
 use crate::planning::look_ahead::SAMPLE;
 
 /// How many partitions of each topic are sampled.
-const PARTITIONS: usize = 3;
+const SAMPLED_PARTITIONS: usize = 3;
 
 /// Returns a hazard for each topic that would get duplicates. For a copy from the beginning, that is an error instead.
 pub(super) async fn check(job: &JobOptions, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
     let mut hazards = Vec::new();
-    // `--restart` copies records again on purpose. `handover` is set if this job takes over from another job, and resumes
-    // exactly where that one stopped.
+    // `--restart` copies records again on purpose. `handover` is set if this job takes over from another job, and
+    // resumes exactly where that one stopped.
     if job.options.restarts || job.handover.is_some() {
         return Ok(hazards);
     }
 
-    for of_topic in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
-        if has_common_record(of_topic).await? {
-            hazards.push(Hazard::Repeats(job.options.names[of_topic[0].partition.topic].clone()));
+    for topic_overlaps in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
+        if has_common_record(topic_overlaps).await? {
+            hazards.push(Hazard::Repeats(
+                job.options.names[topic_overlaps[0].partition.topic].clone(),
+            ));
         }
     }
 
-    // Ranges such as `--last 1h` may overlap on purpose.
-    match (hazards.first(), job.options.start) {
-        (Some(hazard), Start::First) => Err(refused(format!(
+    // Ranges such as `--last 1h` may overlap on purpose, so only a copy from the beginning is refused.
+    if matches!(job.options.start, Start::First)
+        && let Some(hazard) = hazards.first()
+    {
+        return Err(refused(format!(
             "{hazard}; run it with the journal directory of the earlier run (KT_JOURNAL), start later with \
              --from-time, or copy everything again with --restart"
-        ))),
-        _ => Ok(hazards),
+        )));
     }
+    Ok(hazards)
 }
 
 async fn has_common_record(partitions: &[Overlap<'_>]) -> Result<bool> {
-    for overlap in partitions.iter().take(PARTITIONS) {
+    for overlap in partitions.iter().take(SAMPLED_PARTITIONS) {
         match compare_samples(overlap).await {
             // A user with Write permission on a target may lack Read permission.
             Err(Error::Kafka(e)) if e.is_authorization() => break,

@@ -1,12 +1,16 @@
-//! Translates the committed offsets of consumer groups from the source to the target. It writes the results as
-//! checkpoints, and commits them for the groups in the target.
+//! Translates the committed offsets of consumer groups from the source to the target, like MirrorMaker 2's checkpoint
+//! connector. It writes the results to the checkpoints topic, and commits them for the groups in the target.
 //!
-//! The translation uses only the offset-syncs topic, so it does not matter which process has copied the records. The
-//! syncs are not kept in memory. Instead, each committed offset has a [`Search`], which remembers where to resume
-//! reading that topic. A search is *open* as long as a later sync could improve its result, and *settled* after that.
+//! The translation uses only the offset-syncs topic, so it does not matter which process has copied the records. An
+//! offset sync pairs the offset of one record in the source (upstream) with that of its copy (downstream). kt adds a
+//! *trail* to its syncs, which maps every record since the previous sync.
 //!
-//! An offset sync pairs the offset of one record in the source with that of its copy. kt adds a *trail* to its syncs,
-//! which maps every record since the previous sync.
+//! The syncs are not kept in memory. Instead, each committed offset has a [`Search`], whose `cursor` is the offset at
+//! which it resumes reading the offset-syncs topic. A search is *open* as long as a later sync could improve its
+//! result. For example, if a group has committed 150 and the syncs reach only 120, the result is a lower bound, and the
+//! search stays open until a sync covers 150.
+//!
+//! A *flow* is the mirroring from one cluster to another, and a *remote* partition is the copy in the target.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -87,12 +91,12 @@ fn trail_of(sync: &OffsetSync, record: &Received<'_>, ids: TopicIds) -> Option<T
 /// Lists the source's groups whose offsets the flow translates. A connector's task only gets its share of them.
 pub(super) async fn selected_groups(flow: &Flow, source: &Admin) -> Result<Vec<String>> {
     let listed = groups::list(source, Kind::Consumer, Vec::new(), Vec::new()).await?;
-    let task_share = flow.task_groups.as_ref();
+    let task_groups = flow.task_groups.as_ref();
 
     let selected = listed
         .into_iter()
         .map(|group| group.group_id)
-        .filter(|name| flow.groups.admits(name) && task_share.is_none_or(|share| share.has_group(name)));
+        .filter(|name| flow.groups.admits(name) && task_groups.is_none_or(|share| share.has_group(name)));
     Ok(selected.collect())
 }
 
@@ -121,15 +125,15 @@ impl<'a> Checkpoints<'a> {
             _ => return std::future::pending().await,
         };
 
-        let mut checkpoints_due = Due::new(flow.emit_checkpoints);
-        let mut commits_due = Due::new(flow.sync_groups);
+        let mut checkpoint_timer = Due::new(flow.emit_checkpoints);
+        let mut commit_timer = Due::new(flow.sync_groups);
         let mut warnings = Warnings::default();
         let mut commit_warnings = Warnings::default();
 
         loop {
-            Due::first(&[&checkpoints_due, &commits_due]).await;
-            let writes_checkpoints = checkpoints_due.take();
-            let commits_offsets = commits_due.take();
+            Due::first(&[&checkpoint_timer, &commit_timer]).await;
+            let writes_checkpoints = checkpoint_timer.take();
+            let commits_offsets = commit_timer.take();
 
             let round = async {
                 let problems = self.read_committed_offsets().await?;
@@ -196,7 +200,7 @@ impl<'a> Checkpoints<'a> {
             .filter(|search| search.is_open())
     }
 
-    /// Feeds the open searches the offset syncs that they have not seen, until all are settled or the topic ends.
+    /// Feeds the open searches the offset syncs that they have not seen, until none is open or the topic ends.
     async fn search_syncs(&mut self, syncs_topic: &InternalTopic) -> Result {
         let Some(mut cursor) = self.open_searches().map(|search| search.cursor).min() else {
             return Ok(());
@@ -240,24 +244,33 @@ impl<'a> Checkpoints<'a> {
         Ok(())
     }
 
-    /// Feeds one offset sync to the open searches of its partition. Returns how many searches it has settled.
+    /// Feeds one offset sync to the open searches of its partition. Returns how many of them are no longer open.
     fn consider_sync(&mut self, record: &Received<'_>) -> usize {
-        let mut settled_count = 0;
+        let (Some(key), Some(value)) = (record.key, record.value) else {
+            return 0;
+        };
+        let Some(sync) = OffsetSync::read(key, value) else {
+            return 0;
+        };
+        let Some(tracked) = self.partitions.get_mut(&sync.partition) else {
+            return 0;
+        };
 
-        if let Some((key, value)) = record.key.zip(record.value)
-            && let Some(sync) = OffsetSync::read(key, value)
-            && let Some(tracked) = self.partitions.get_mut(&sync.partition)
-            && tracked.searches.values().any(Search::is_open)
-            && let Some(trail) = trail_of(&sync, record, tracked.assigned.topic.ids)
-        {
-            for search in tracked.searches.values_mut().filter(|search| search.is_open()) {
-                search.consider(record.offset, &trail);
-                if !search.is_open() {
-                    settled_count += 1;
-                }
+        if !tracked.searches.values().any(Search::is_open) {
+            return 0;
+        }
+        let Some(trail) = trail_of(&sync, record, tracked.assigned.topic.ids) else {
+            return 0;
+        };
+
+        let mut finished_count = 0;
+        for search in tracked.searches.values_mut().filter(|search| search.is_open()) {
+            search.consider(record.offset, &trail);
+            if !search.is_open() {
+                finished_count += 1;
             }
         }
-        settled_count
+        finished_count
     }
 
     fn translations(&self) -> impl Iterator<Item = Translation<'_>> {
@@ -330,7 +343,8 @@ impl<'a> Checkpoints<'a> {
             if let Some(last) = last_checkpoints.get(&key) {
                 // A lower bound must not move a checkpoint back, unless the group itself has moved back.
                 let is_lower_bound = matches!(translation.target_offset, TargetOffset::AtLeast(_));
-                let is_worse = is_lower_bound && new.upstream >= last.upstream && new.downstream < last.downstream;
+                let has_group_moved_back = new.upstream < last.upstream;
+                let is_worse = is_lower_bound && !has_group_moved_back && new.downstream < last.downstream;
                 if new == *last || is_worse {
                     continue;
                 }
@@ -351,6 +365,7 @@ impl<'a> Checkpoints<'a> {
             self.appender.append(&entries).await?;
         }
         for Checkpoint { group, partition, .. } in changed {
+            // A Connect worker identifies what a connector has written by a "source partition", in this format.
             let source_partition = json!({"partition": partition.partition, "topic": *partition.topic, "group": group});
             self.flow.report_written(source_partition);
         }

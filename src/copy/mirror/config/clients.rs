@@ -1,4 +1,7 @@
 //! Builds the settings of the admin client, the producer and the consumer for each of a flow's two clusters.
+//!
+//! A *flow* mirrors from one cluster to another. In `mm2.properties`, a client setting can have several prefixes, and
+//! the most specific wins. For the flow `a->b`, `a.consumer.client.rack` overrides `a.client.rack`.
 
 use kt_client::admin::Admin;
 use kt_client::config_def::{self, Client};

@@ -68,6 +68,7 @@ pub(super) fn is_for_workers(key: &str) -> bool {
     prefixes.iter().any(|prefix| key.starts_with(prefix)) || key.contains(".override.")
 }
 
+/// The entries of the file, and the keys that have been read so far.
 pub(super) struct Keys {
     props: Properties,
     looked_up: RefCell<HashSet<String>>,
@@ -87,9 +88,16 @@ impl Keys {
 
     /// Returns the entries whose keys start with `prefix`, with the prefix removed, if `accepts` the rest of the key.
     pub fn with_prefix(&self, prefix: &str, accepts: impl Fn(&str) -> bool) -> Properties {
-        let names = self.props.iter().filter_map(|(key, _)| key.strip_prefix(prefix));
-        let entry = |name| Some((name, self.get(&format!("{prefix}{name}"))?));
-        names.filter(|name| accepts(name)).filter_map(entry).collect()
+        let mut entries = Vec::new();
+        for (key, _) in self.props.iter() {
+            if let Some(name) = key.strip_prefix(prefix)
+                && accepts(name)
+                && let Some(value) = self.get(key)
+            {
+                entries.push((name, value));
+            }
+        }
+        entries.into_iter().collect()
     }
 
     /// Returns a view that looks up each name under these prefixes. The first prefix that has the name wins.
@@ -107,6 +115,8 @@ impl Keys {
             .iter()
             .filter(|(_, value)| value.eq_ignore_ascii_case("true"));
         let flows = switched_on.filter_map(|(key, _)| key.strip_suffix(".enabled")?.split_once("->"));
+
+        // A target with a dot comes from a longer key, such as `a->b.emit.heartbeats.enabled`.
         flows
             .filter(|(_, target)| !target.contains('.'))
             .flat_map(|(source, target)| [source, target])
@@ -183,7 +193,7 @@ impl Scope<'_> {
         self.find(name).map_or(default, |(_, value)| value).to_owned()
     }
 
-    pub fn switch(&self, name: &str, default: bool) -> Result<bool> {
+    pub fn boolean(&self, name: &str, default: bool) -> Result<bool> {
         let parse = |value: &str| value.to_ascii_lowercase().parse().ok();
         self.parse(name, default, "Expected value to be either true or false", parse)
     }
@@ -202,27 +212,23 @@ impl Scope<'_> {
 
     /// Parses a number of partitions or replicas.
     pub fn count<T: FromStr + Into<i32> + Copy>(&self, name: &str, default: T) -> Result<T> {
-        let parse = |value: &str| {
-            value
-                .parse()
-                .ok()
-                .filter(|count: &T| matches!((*count).into(), -1 | 1..))
+        let parse = |value: &str| -> Option<T> {
+            let count: T = value.parse().ok()?;
+            let number: i32 = count.into();
+            (number > 0 || number == -1).then_some(count)
         };
-        self.parse(
-            name,
-            default,
-            "Expected a positive number, or -1 for the broker's default",
-            parse,
-        )
+
+        let expected = "Expected a positive number, or -1 for the broker's default";
+        self.parse(name, default, expected, parse)
     }
 
     /// Reads `NAME.enabled` and `NAME.interval.seconds`. A negative interval also disables the work.
-    pub fn every(&self, name: &str, enabled_by_default: bool, default_seconds: i64) -> Result<Interval> {
+    pub fn interval_seconds(&self, name: &str, enabled_by_default: bool, default_seconds: i64) -> Result<Interval> {
         let parse = |value: &str| value.parse().ok().filter(|seconds| *seconds != 0);
         let expected = "Expected a number of seconds other than 0";
         let seconds = self.parse(&format!("{name}.interval.seconds"), default_seconds, expected, parse)?;
 
-        if !self.switch(&format!("{name}.enabled"), enabled_by_default)? {
+        if !self.boolean(&format!("{name}.enabled"), enabled_by_default)? {
             return Ok(None);
         }
 

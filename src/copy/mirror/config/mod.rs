@@ -1,7 +1,8 @@
 //! Parses an `mm2.properties` file into flows, like Kafka's `MirrorMakerConfig` and the configs of its connectors.
 //!
-//! This file maps the keys to the fields of a [`Flow`]. `keys` looks up and parses single values, `clients` builds the
-//! settings of the Kafka clients, and `connector` builds a flow from a connector's config instead of a file.
+//! A *flow* mirrors from one cluster to another, and its keys have a prefix such as `a->b.`. This file maps the keys to
+//! the fields of a [`Flow`]. `keys` looks up and parses single values, `clients` builds the settings of the Kafka
+//! clients, and `connector` builds a flow from a connector's config instead of a file.
 
 mod clients;
 mod connector;
@@ -209,10 +210,41 @@ fn internal_topic(flow_keys: &Scope<'_>, name: String, kind: &str) -> Result<Int
     })
 }
 
+/// Describes the topic that stores how far each partition has been copied.
+fn offsets_topic(storage_keys: &Scope<'_>, source: &str) -> Result<InternalTopic> {
+    Ok(InternalTopic {
+        name: storage_keys.text("offset.storage.topic", &format!("mm2-offsets.{source}.internal")),
+        partitions: storage_keys.count("offset.storage.partitions", 25)?,
+        replication_factor: storage_keys.count(OFFSETS_FACTOR, 3)?,
+        factor_key: OFFSETS_FACTOR.to_owned(),
+        keeps_history: false,
+    })
+}
+
+fn group_filter(flow_keys: &Scope<'_>) -> Result<Filter> {
+    Ok(Filter {
+        include: flow_keys.patterns("groups", ".*")?,
+        exclude: flow_keys.patterns("groups.exclude", "console-consumer-.*, connect-.*, __.*")?,
+    })
+}
+
+fn config_filter(flow_keys: &Scope<'_>) -> Result<Filter> {
+    Ok(Filter {
+        // No key sets this pattern, so there is no key to name in an error.
+        include: keys::patterns("", ".*")?,
+        exclude: flow_keys.patterns("config.properties.exclude", EXCLUDED_CONFIGS)?,
+    })
+}
+
 impl Flow {
+    /// Reads the flow from the cluster named `source` to the one named `target`. The defaults are MirrorMaker 2's.
     fn new(keys: &Keys, source: &str, target: &str) -> Result<Self> {
         let prefix = format!("{source}->{target}.");
+
+        // Each of these looks up a name under the first prefix, and then under the second. So `a->b.topics` wins over
+        // `topics`.
         let flow_keys = keys.within([prefix.clone(), String::new()]);
+
         // The settings of MirrorMaker 2's workers belong to the target. A key with the target's prefix wins, except for
         // the storage topics, where MirrorMaker 2 prefers the key without a prefix.
         let worker_keys = keys.within([format!("{target}."), String::new()]);
@@ -234,7 +266,7 @@ impl Flow {
             keeps_history: true,
             ..internal_topic(&flow_keys, syncs_name, "offset-syncs")?
         };
-        let has_syncs = flow_keys.switch("emit.offset-syncs.enabled", true)?;
+        let has_syncs = flow_keys.boolean("emit.offset-syncs.enabled", true)?;
 
         let support = worker_keys.choice("exactly.once.source.support", &["disabled", "preparing", "enabled"])?;
         let is_exactly_once = support == "enabled";
@@ -242,8 +274,8 @@ impl Flow {
         let target_side = Side::new(keys, &prefix, "target", target);
         let group_id = worker_keys.text("group.id", &format!("{source}-mm2"));
 
-        let emit_checkpoints = flow_keys.every("emit.checkpoints", true, 60)?;
-        let sync_groups = flow_keys.every("sync.group.offsets", false, 60)?;
+        let emit_checkpoints = flow_keys.interval_seconds("emit.checkpoints", true, 60)?;
+        let sync_groups = flow_keys.interval_seconds("sync.group.offsets", false, 60)?;
         if !has_syncs && sync_groups.is_some() {
             return Err(ApiError::kafka(format!(
                 "{prefix}sync.group.offsets.enabled needs emit.offset-syncs.enabled"
@@ -251,7 +283,7 @@ impl Flow {
         }
 
         Ok(Self {
-            is_enabled: keys.within([prefix]).switch("enabled", false)?,
+            is_enabled: keys.within([prefix]).boolean("enabled", false)?,
             host: None,
             task_partitions: None,
             task_groups: None,
@@ -265,30 +297,17 @@ impl Flow {
             source: source_side,
             target: target_side,
             replication_factor: flow_keys.count("replication.factor", 2)?,
-            groups: Filter {
-                include: flow_keys.patterns("groups", ".*")?,
-                exclude: flow_keys.patterns("groups.exclude", "console-consumer-.*, connect-.*, __.*")?,
-            },
-            configs: Filter {
-                // No key sets this pattern, so there is no key to name in an error.
-                include: keys::patterns("", ".*")?,
-                exclude: flow_keys.patterns("config.properties.exclude", EXCLUDED_CONFIGS)?,
-            },
-            offsets: InternalTopic {
-                name: storage_keys.text("offset.storage.topic", &format!("mm2-offsets.{source}.internal")),
-                partitions: storage_keys.count("offset.storage.partitions", 25)?,
-                replication_factor: storage_keys.count(OFFSETS_FACTOR, 3)?,
-                factor_key: OFFSETS_FACTOR.to_owned(),
-                keeps_history: false,
-            },
+            groups: group_filter(&flow_keys)?,
+            configs: config_filter(&flow_keys)?,
+            offsets: offsets_topic(&storage_keys, source)?,
             checkpoints: internal_topic(&flow_keys, names.checkpoints(), "checkpoints")?,
             heartbeats: internal_topic(&flow_keys, super::names::HEARTBEATS.to_owned(), "heartbeats")?,
             syncs: has_syncs.then_some(syncs),
             has_syncs_in_target,
-            refresh_topics: flow_keys.every("refresh.topics", true, 600)?,
-            sync_configs: flow_keys.every("sync.topic.configs", true, 600)?,
-            sync_acls: flow_keys.every("sync.topic.acls", true, 600)?,
-            emit_heartbeats: flow_keys.every("emit.heartbeats", true, 1)?,
+            refresh_topics: flow_keys.interval_seconds("refresh.topics", true, 600)?,
+            sync_configs: flow_keys.interval_seconds("sync.topic.configs", true, 600)?,
+            sync_acls: flow_keys.interval_seconds("sync.topic.acls", true, 600)?,
+            emit_heartbeats: flow_keys.interval_seconds("emit.heartbeats", true, 1)?,
             emit_checkpoints,
             sync_groups,
             names,
@@ -307,11 +326,17 @@ impl Flow {
         }
 
         let applies_to_internal_topics =
-            flow_keys.switch("replication.policy.internal.topic.separator.enabled", true)?;
+            flow_keys.boolean("replication.policy.internal.topic.separator.enabled", true)?;
+        let internal_separator = if applies_to_internal_topics {
+            separator.clone()
+        } else {
+            ".".to_owned()
+        };
+
         Ok(Names {
             source: source.to_owned(),
             target: target.to_owned(),
-            internal_separator: if applies_to_internal_topics { &separator } else { "." }.to_owned(),
+            internal_separator,
             separator: if has_empty_prefix { ".".to_owned() } else { separator },
             keeps_names: has_empty_prefix
                 || flow_keys.text("replication.policy.class", DEFAULT_POLICY) == IDENTITY_POLICY,
@@ -319,7 +344,7 @@ impl Flow {
                 include: flow_keys.patterns("topics", ".*")?,
                 exclude: flow_keys.patterns("topics.exclude", r"mm2.*\.internal, .*\.replica, __.*")?,
             },
-            copies_heartbeats: flow_keys.switch("heartbeats.replication.enabled", true)?,
+            copies_heartbeats: flow_keys.boolean("heartbeats.replication.enabled", true)?,
         })
     }
 
