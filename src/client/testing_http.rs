@@ -33,7 +33,7 @@ impl HttpServer {
         let (sender, requests) = mpsc::channel();
         let thread = std::thread::spawn(move || {
             for mut stream in listener.incoming().map(Result::unwrap) {
-                let Some(request) = read(&stream) else { break };
+                let Some(request) = read_request(&stream) else { break };
                 sender.send(request).unwrap();
                 let (status, body) = if responses.len() > 1 {
                     responses.remove(0)
@@ -73,29 +73,34 @@ impl Drop for HttpServer {
     }
 }
 
-fn read(stream: &TcpStream) -> Option<HttpRequest> {
+/// Reads one request. Returns `None` if the client has sent nothing.
+fn read_request(stream: &TcpStream) -> Option<HttpRequest> {
     let mut reader = BufReader::new(stream);
     let mut lines = reader
         .by_ref()
         .lines()
         .map_while(Result::ok)
         .take_while(|line| !line.is_empty());
-    let first = lines.next()?;
+    let request_line = lines.next()?;
+
     let header = |line: String| {
         line.split_once(": ")
             .map(|(name, value)| (name.to_lowercase(), value.to_owned()))
     };
     let headers: HashMap<_, _> = lines.filter_map(header).collect();
-    let mut body = vec![
-        0;
-        headers
-            .get("content-length")
-            .map_or(0, |length| length.parse().unwrap())
-    ];
+
+    let body_length: usize = headers
+        .get("content-length")
+        .map_or(0, |length| length.parse().unwrap());
+    let mut body = vec![0; body_length];
     reader.read_exact(&mut body).unwrap();
-    let query = first.split(' ').nth(1)?.split_once('?').unwrap_or_default().1;
-    let form = form_urlencoded::parse(query.as_bytes()).chain(form_urlencoded::parse(&body));
-    let form = form
+
+    // The request line is `METHOD /path?query HTTP/1.1`.
+    let target = request_line.split(' ').nth(1)?;
+    let (_path, query) = target.split_once('?').unwrap_or_default();
+
+    let fields = form_urlencoded::parse(query.as_bytes()).chain(form_urlencoded::parse(&body));
+    let form = fields
         .map(|(name, value)| (name.into_owned(), value.into_owned()))
         .collect();
     Some(HttpRequest { headers, form })

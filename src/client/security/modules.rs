@@ -1,6 +1,6 @@
 //! Finds a client's login module, in `sasl.jaas.config` or else in the JAAS file (Kafka: `JaasContext`).
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kt_formats::wire::jaas::{JaasEntry, JaasError, file};
 use kt_formats::wire::system_properties::SystemProperties;
@@ -24,10 +24,11 @@ const MODULES: [(&str, &[&str]); 5] = [
 pub(super) fn find(props: &Properties, mechanism: &str, system: &SystemProperties) -> Result<JaasEntry, ApiError> {
     let entries = match props.get("sasl.jaas.config") {
         Some(config) => vec![JaasEntry::parse(config)?],
+        // A command that prints tokens needs no JAAS configuration, so the module is implied.
         None if props.contains_key(crate::oauth::TOKEN_COMMAND) => {
             vec![JaasEntry::parse("OAuthBearerLoginModule required;")?]
         }
-        None => of_file(system)?,
+        None => read_jaas_file(system)?,
     };
 
     let serves_mechanism = |entry: &&JaasEntry| mechanisms_of(entry).is_some_and(|served| served.contains(&mechanism));
@@ -67,11 +68,18 @@ fn mechanisms_of(entry: &JaasEntry) -> Option<&'static [&'static str]> {
     known.map(|(_, mechanisms)| *mechanisms)
 }
 
+/// Returns the JAAS file that Java uses if no system property names one, provided that it exists.
+fn file_in_home(system: &SystemProperties) -> Option<PathBuf> {
+    let path = Path::new(system.get("user.home")?).join(".java.login.config");
+    path.exists().then_some(path)
+}
+
 /// Reads the `KafkaClient` section of the JAAS file. Returns at least one module.
-fn of_file(system: &SystemProperties) -> Result<Vec<JaasEntry>, ApiError> {
+fn read_jaas_file(system: &SystemProperties) -> Result<Vec<JaasEntry>, ApiError> {
     let unusable = |e: JaasError| ApiError::with_class("java.lang.SecurityException", format!("JAAS file {e}"));
-    let in_home = || Some(Path::new(system.get("user.home")?).join(".java.login.config")).filter(|f| f.exists());
-    let entries = match file::path(system).map_err(unusable)?.or_else(in_home) {
+    let path = file::path(system).map_err(unusable)?.or_else(|| file_in_home(system));
+
+    let entries = match path {
         Some(path) => file::section(&path, SECTION, system).map_err(unusable)?,
         None => Vec::new(),
     };

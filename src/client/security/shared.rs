@@ -11,13 +11,42 @@ use parking_lot::Mutex;
 use crate::error::ApiError;
 use crate::props::Properties;
 
+/// The properties that can affect how credentials are obtained.
+const RELEVANT_PREFIXES: [&str; 4] = ["sasl.", "bootstrap.", "azure.", "kt.token."];
+
+/// What two clients must have in common to share their credentials.
 #[derive(PartialEq)]
 struct Settings {
     entry: JaasEntry,
+    /// The relevant properties, sorted.
     props: Vec<(String, String)>,
 }
 
-static LOGINS: Mutex<Vec<(Settings, Weak<dyn Any + Send + Sync>)>> = Mutex::new(Vec::new());
+impl Settings {
+    fn of(entry: &JaasEntry, props: &Properties) -> Self {
+        let mut relevant = Vec::new();
+        for (key, value) in props.iter() {
+            if RELEVANT_PREFIXES.iter().any(|prefix| key.starts_with(prefix)) {
+                relevant.push((key.to_string(), value.to_string()));
+            }
+        }
+        relevant.sort();
+
+        Self {
+            entry: entry.clone(),
+            props: relevant,
+        }
+    }
+}
+
+/// A source of credentials that clients are using.
+struct SharedLogin {
+    settings: Settings,
+    /// Its type depends on the SASL mechanism. The reference is weak, so that the source ends with its last client.
+    source: Weak<dyn Any + Send + Sync>,
+}
+
+static LOGINS: Mutex<Vec<SharedLogin>> = Mutex::new(Vec::new());
 
 /// Returns the existing source of credentials for these settings, or calls `create`. `create` runs under a global lock,
 /// so it must not wait for a server.
@@ -26,28 +55,22 @@ pub(crate) fn login<T: Any + Send + Sync>(
     props: &Properties,
     create: impl FnOnce() -> Result<T, ApiError>,
 ) -> Result<Arc<T>, ApiError> {
-    let relevant = props.iter().filter(|(key, _)| {
-        ["sasl.", "bootstrap.", "azure.", "kt.token."]
-            .iter()
-            .any(|start| key.starts_with(start))
-    });
-    let mut settings = Settings {
-        entry: entry.clone(),
-        props: relevant
-            .map(|(key, value)| (key.to_string(), value.to_string()))
-            .collect(),
-    };
-    settings.props.sort();
+    let settings = Settings::of(entry, props);
 
     let mut logins = LOGINS.lock();
-    logins.retain(|(_, login)| login.strong_count() > 0);
+    logins.retain(|login| login.source.strong_count() > 0);
 
-    let mut same = logins.iter().filter(|(existing, _)| *existing == settings);
-    if let Some(login) = same.find_map(|(_, login)| login.upgrade()?.downcast().ok()) {
-        return Ok(login);
+    for login in logins.iter() {
+        if login.settings == settings
+            && let Some(source) = login.source.upgrade()
+            && let Ok(source) = source.downcast::<T>()
+        {
+            return Ok(source);
+        }
     }
 
-    let login = Arc::new(create()?);
-    logins.push((settings, Arc::downgrade(&login) as _));
-    Ok(login)
+    let source = Arc::new(create()?);
+    let weak: Weak<T> = Arc::downgrade(&source);
+    logins.push(SharedLogin { settings, source: weak });
+    Ok(source)
 }

@@ -143,6 +143,7 @@ pub(crate) fn sign_rs256(key: &PrivateKeyDer<'_>, message: &[u8]) -> Option<Vec<
     Some(signature)
 }
 
+/// Gives reqsign files, HTTP and cryptography.
 #[derive(Debug)]
 pub(crate) struct System;
 
@@ -194,6 +195,7 @@ impl HttpSend for System {
     }
 }
 
+/// Sends reqsign's HTTP requests.
 #[derive(Debug)]
 pub(super) struct Http {
     /// A PEM file with the certificates to trust in place of the system's.
@@ -208,12 +210,16 @@ impl HttpSend for Http {
             .timeout_global(Some(TIMEOUT))
             .http_status_as_error(false)
             .max_redirects(0);
+
         // Metadata services are reached without a proxy. A proxy would reach the service of its own instance or
         // container.
-        if ["localhost", GOOGLE_METADATA].contains(&host) || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok() {
+        let is_ip_address = host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+        let may_be_metadata_service = is_ip_address || ["localhost", GOOGLE_METADATA].contains(&host);
+        if may_be_metadata_service {
             config = config.proxy(None).timeout_connect(Some(LOCAL_CONNECT_TIMEOUT));
         }
 
+        // The TLS code takes Kafka's `ssl.*` settings, so the CA bundle is presented as a PEM truststore.
         let setting = |key: &str| match (key, self.ca_bundle.as_deref()?) {
             ("ssl.truststore.type", _) => Some("PEM"),
             ("ssl.truststore.location", path) => Some(path),
@@ -241,6 +247,7 @@ impl HttpSend for Http {
     }
 }
 
+/// Converts a hash to the fixed-size array that reqsign expects.
 fn array<const N: usize>(hash: impl AsRef<[u8]>) -> Result<[u8; N]> {
     hash.as_ref()
         .try_into()

@@ -1,4 +1,8 @@
 //! The records of one partition from a ShareFetch (Kafka: `ShareCompletedFetch`, `ShareInFlightBatch`).
+//!
+//! In a share group, a member *acquires* individual records, which the broker then locks for it. The broker sends whole
+//! record batches, together with the ranges of offsets that were acquired. The caller only sees the records in those
+//! ranges.
 
 use std::ops::{ControlFlow, RangeInclusive};
 use std::sync::OnceLock;
@@ -105,13 +109,19 @@ impl ShareBatch {
 
     /// The acquired offsets within `offsets`.
     pub(super) fn acquired_within(&self, offsets: &RangeInclusive<i64>) -> AcquiredOffsets {
-        let clip = |acquired: &Acquired| (acquired.first.max(*offsets.start()), acquired.last.min(*offsets.end()));
+        let mut ranges = Vec::new();
+        for acquired in &self.acquired {
+            let first = acquired.first.max(*offsets.start());
+            let last = acquired.last.min(*offsets.end());
+            if first <= last {
+                ranges.push((first, last));
+            }
+        }
+
         AcquiredOffsets {
             leader: self.leader,
             topic_partition: self.topic_partition.clone(),
-            ranges: (self.acquired.iter().map(clip))
-                .filter(|(first, last)| first <= last)
-                .collect(),
+            ranges,
         }
     }
 }

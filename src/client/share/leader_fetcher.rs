@@ -1,6 +1,9 @@
 //! The task that fetches records from one leader and sends it the acknowledgements (Kafka:
 //! `ShareConsumeRequestManager`).
 //!
+//! A share consumer has one such task for each leader. Its *driver* task, which sends the heartbeats and looks up the
+//! leaders, controls them with [`Command`]s.
+//!
 //! Acquired records are locked only for a limited time, so the task fetches only when the consumer has room for them.
 //! [`Session`] decides what each request contains, and [`Results`] reports the outcome of the acknowledgements.
 
@@ -25,7 +28,7 @@ use crate::net::conn::Conn;
 use crate::net::router::Reuse;
 use kt_formats::wire::ErrorCode;
 
-/// Commands to a fetcher from the driver, the consumer's task that sends the heartbeats and looks up the leaders.
+/// Commands to a fetcher from the driver.
 pub(super) enum Command {
     /// Sets the complete list of partitions to read.
     SetPartitions(Vec<TopicIdPartition>),
@@ -105,6 +108,7 @@ impl Worker {
             // Fails only if the consumer has been dropped.
             let _ = self.context.batches.send(Err(e)).await;
         }
+
         let context = &self.context;
         if let Some(request) = self.session.finish(&context.settings, &context.member_id) {
             // If this fails, the broker releases the records when their locks expire.
@@ -148,6 +152,7 @@ impl Worker {
         Ok(())
     }
 
+    /// Applies a command of the driver. `None` means that the driver is gone.
     fn apply(&mut self, command: Option<Command>) {
         match command {
             Some(Command::SetPartitions(topic_partitions)) => {
@@ -178,11 +183,11 @@ impl Worker {
 
             if std::mem::take(&mut self.should_commit) {
                 let sent = self.commit().await;
-                self.recover(sent).await?;
+                self.reconnect_if_retriable(sent).await?;
                 continue;
             }
 
-            if self.session.is_new() && !self.session.is_busy() {
+            if self.session.is_new() && !self.session.has_work() {
                 // No session is open, and this broker leads none of the member's partitions that would start one. So no
                 // request will carry the pending acknowledgements.
                 let unsent = self.results.take();
@@ -206,7 +211,7 @@ impl Worker {
                 room = batches.reserve() => drop(room),
             }
             let fetched = self.fetch().await;
-            self.recover(fetched).await?;
+            self.reconnect_if_retriable(fetched).await?;
         }
     }
 
@@ -216,16 +221,16 @@ impl Worker {
         // A fetch carries all pending acknowledgements, but the protocol allows no lock renewal in a request that
         // fetches records. So renewals have to leave first, in the ShareAcknowledge of the next `Command::Commit`.
         let awaits_commit = self.session.has_renewals();
-        // The session has partitions to fetch or to forget, or acknowledgements to send.
-        let has_work = self.session.is_busy();
+        // The session has partitions to fetch or to remove, or acknowledgements to send.
+        let has_work = self.session.has_work();
         let is_consumer_open = !self.context.batches.is_closed();
 
         has_work && is_consumer_open && !awaits_acks && !awaits_commit
     }
 
     /// After an error that retrying can fix, starts a new session on a new connection.
-    async fn recover(&mut self, done: Result<(), ApiError>) -> Result<(), ApiError> {
-        match done {
+    async fn reconnect_if_retriable(&mut self, result: Result<(), ApiError>) -> Result<(), ApiError> {
+        match result {
             Err(e) if e.is_retriable() => {
                 self.conn = None;
                 self.session.reset();
@@ -243,6 +248,7 @@ impl Worker {
         self.context.leader_changes.send_modify(|count| *count += 1);
     }
 
+    /// Sends one ShareFetch with the pending acknowledgements, and delivers its records.
     async fn fetch(&mut self) -> Result<(), ApiError> {
         let conn = match self.conn.take() {
             Some(conn) if !conn.is_stale() => conn,
@@ -256,24 +262,18 @@ impl Worker {
         };
         let version = conn.version_of::<ShareFetchRequest>()?;
 
-        let sent = self.results.take();
+        let sent_acks = self.results.take();
         let carries_acks = !self.session.is_new();
         if !carries_acks {
             // A new session cannot acknowledge anything: the leader has already released the records of the last one.
             self.results
-                .fail(sent.clone(), &ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
+                .fail(sent_acks.clone(), &ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
         }
 
         let request = self.session.fetch(&self.context.settings, &self.context.member_id);
-        let response = self.call(conn, &request, version).await;
+        let response = self.send_fetch(conn, &request, version).await;
         if carries_acks {
-            match &response {
-                Ok(response) if response.error_code == 0 => {
-                    self.results.report_codes(sent, &results::codes_of_fetch(response));
-                }
-                Ok(response) => self.results.fail(sent, &ErrorCode::from(response.error_code).into()),
-                Err(e) => self.results.fail(sent, e),
-            }
+            self.report_fetch_acks(sent_acks, &response);
         }
 
         let response = response?;
@@ -296,8 +296,21 @@ impl Worker {
         self.deliver(response).await
     }
 
+    /// Reports the result of the acknowledgements that a ShareFetch has carried.
+    fn report_fetch_acks(&self, sent_acks: results::Sent, response: &Result<ShareFetchResponse, ApiError>) {
+        match response {
+            Ok(response) if response.error_code == 0 => {
+                self.results.report_codes(sent_acks, &results::codes_of_fetch(response));
+            }
+            Ok(response) => self
+                .results
+                .fail(sent_acks, &ErrorCode::from(response.error_code).into()),
+            Err(e) => self.results.fail(sent_acks, e),
+        }
+    }
+
     /// Sends a fetch and keeps the connection for the next one. Applies commands while it waits.
-    async fn call(
+    async fn send_fetch(
         &mut self,
         conn: Arc<Conn>,
         request: &ShareFetchRequest,
@@ -319,6 +332,7 @@ impl Worker {
         Ok(response)
     }
 
+    /// Passes the acquired records of a response to the consumer.
     async fn deliver(&mut self, response: ShareFetchResponse) -> Result<(), ApiError> {
         let mut batches = VecDeque::new();
         for topic in response.responses {

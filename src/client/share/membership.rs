@@ -28,6 +28,12 @@ const FIRST_INTERVAL: Duration = Duration::from_millis(500);
 /// How long leaving waits for a coordinator that does not respond.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The partitions of one topic that the coordinator has assigned to this member.
+pub(super) struct AssignedTopic {
+    pub topic_id: Uuid,
+    pub partitions: Vec<i32>,
+}
+
 pub(super) struct Membership {
     admin: Admin,
     group: StrBytes,
@@ -68,7 +74,7 @@ impl Membership {
     ///
     /// # Errors
     /// An error that retrying cannot fix.
-    pub async fn heartbeat(&mut self) -> Result<Option<Vec<(Uuid, Vec<i32>)>>, ApiError> {
+    pub async fn heartbeat(&mut self) -> Result<Option<Vec<AssignedTopic>>, ApiError> {
         let mut backoff = self.admin.backoff();
         loop {
             let mut cause = None;
@@ -84,22 +90,29 @@ impl Membership {
                 Err(e) if e.is_retriable() => cause = Some(e),
                 Err(e) => return Err(e),
             }
+
+            // The coordinator may have moved, so the retry looks it up again.
             self.coordinator = None;
             tokio::time::sleep(backoff.next_pause(cause.as_ref())).await;
         }
     }
 
-    fn apply(&mut self, response: ShareGroupHeartbeatResponse) -> Option<Vec<(Uuid, Vec<i32>)>> {
+    /// Stores the epoch and the heartbeat interval of a successful response. Returns its assignment, if it has one.
+    fn apply(&mut self, response: ShareGroupHeartbeatResponse) -> Option<Vec<AssignedTopic>> {
         self.epoch = response.member_epoch;
-        let ms = u64::try_from(response.heartbeat_interval_ms).ok().filter(|&ms| ms > 0);
-        self.next_heartbeat = Instant::now() + ms.map_or(FIRST_INTERVAL, Duration::from_millis);
+
+        let interval = match u64::try_from(response.heartbeat_interval_ms) {
+            Ok(ms) if ms > 0 => Duration::from_millis(ms),
+            _ => FIRST_INTERVAL,
+        };
+        self.next_heartbeat = Instant::now() + interval;
+
         let topics = response.assignment?.topic_partitions;
-        Some(
-            topics
-                .into_iter()
-                .map(|topic| (topic.topic_id, topic.partitions))
-                .collect(),
-        )
+        let assignment = topics.into_iter().map(|topic| AssignedTopic {
+            topic_id: topic.topic_id,
+            partitions: topic.partitions,
+        });
+        Some(assignment.collect())
     }
 
     async fn try_heartbeat(&mut self) -> Result<ShareGroupHeartbeatResponse, ApiError> {
@@ -126,6 +139,8 @@ impl Membership {
         };
 
         let target = Target::Node(coordinator);
+
+        // `heartbeat` does the retrying, so the client makes one attempt, and returns any response as it is.
         let admin = self.admin.once();
         admin
             .request("shareGroupHeartbeat", target, make_request, |_| Verdict::Done)
@@ -144,10 +159,10 @@ impl Membership {
                 .first()
                 .map_or(response.error_code, |coordinator| coordinator.error_code)
         };
-        let judge = |response: &FindCoordinatorResponse| Verdict::of_code(error_code(response));
+        let retry_verdict = |response: &FindCoordinatorResponse| Verdict::of_code(error_code(response));
         let response = self
             .admin
-            .request("findCoordinator", Target::Any, make_request, judge)
+            .request("findCoordinator", Target::Any, make_request, retry_verdict)
             .await?;
         match ErrorCode::from(error_code(&response)) {
             ErrorCode::NONE => {}

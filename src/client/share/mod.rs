@@ -56,7 +56,7 @@ use crate::net::router::{Target, Verdict};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use leader_fetcher::{Command, LeaderFetcher};
-use membership::Membership;
+use membership::{AssignedTopic, Membership};
 
 pub use batch::ShareBatch;
 pub use results::Acknowledged;
@@ -114,6 +114,7 @@ const MAX_BATCHES_AHEAD: usize = 2;
 pub struct ShareConsumer {
     incoming: mpsc::Receiver<Result<ShareBatch, ApiError>>,
     commands: mpsc::UnboundedSender<DriverCommand>,
+    /// The background task that sends the heartbeats and controls the fetchers.
     driver: JoinHandle<()>,
 }
 
@@ -152,6 +153,8 @@ impl ShareConsumer {
         }
 
         let admin = Admin::connect(&connect.inside_client()).await?;
+
+        // The observer learns which topics and group this client needs, for its diagnostics.
         admin.observer().need(topics.iter().cloned().map(Need::Topic));
         admin.observer().need([Need::Group(settings.group.clone())]);
         let membership = Membership::new(admin.clone(), &settings, topics);
@@ -264,8 +267,8 @@ struct Driver {
     settings: Arc<ShareSettings>,
     topics: Vec<String>,
     membership: Membership,
-    /// Topic ids and partitions, as assigned by the coordinator.
-    assignment: Vec<(Uuid, Vec<i32>)>,
+    assignment: Vec<AssignedTopic>,
+    /// The fetcher of each leader, by broker id.
     fetchers: HashMap<i32, LeaderFetcher>,
     batches: mpsc::Sender<Result<ShareBatch, ApiError>>,
     /// Incremented when a fetcher finds that one of its partitions has another leader.
@@ -302,7 +305,10 @@ impl Driver {
         loop {
             if needs_lookup {
                 tokio::select! {
-                    all_have_leaders = self.distribute() => needs_lookup = !all_have_leaders?,
+                    result = self.assign_partitions_to_fetchers() => {
+                        let all_have_leaders = result?;
+                        needs_lookup = !all_have_leaders;
+                    }
                     () = batches.closed() => {}
                 }
             }
@@ -355,7 +361,7 @@ impl Driver {
     }
 
     /// Hands each leader's task its partitions. Returns whether every partition has a leader.
-    async fn distribute(&mut self) -> Result<bool, ApiError> {
+    async fn assign_partitions_to_fetchers(&mut self) -> Result<bool, ApiError> {
         let metadata = match self.metadata().await {
             Err(e) if e.is_retriable() => return Ok(false),
             result => result?,
@@ -363,7 +369,7 @@ impl Driver {
 
         let mut by_leader: BTreeMap<i32, Vec<TopicIdPartition>> = BTreeMap::new();
         let mut all_have_leaders = true;
-        for (topic_id, partitions) in &self.assignment {
+        for AssignedTopic { topic_id, partitions } in &self.assignment {
             let topic = metadata.topics.iter().find(|topic| topic.topic_id == *topic_id);
 
             for &index in partitions {

@@ -1,7 +1,8 @@
 //! The share session with one leader: decides what each request contains (Kafka: `ShareSessionHandler`). Does no I/O.
 //!
 //! A session starts with epoch 0 and all partitions. Later requests name only partitions that are new, have
-//! acknowledgements, or are forgotten. Epoch -1 ends the session. The first request cannot acknowledge anything.
+//! acknowledgements, or are *forgotten*, which is the protocol's word for removed from the session. Epoch -1 ends the
+//! session. The first request cannot acknowledge anything.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,21 +19,26 @@ const INITIAL_EPOCH: i32 = 0;
 const FINAL_EPOCH: i32 = -1;
 
 /// A topic id and a partition.
-type Key = (Uuid, i32);
+type PartitionKey = (Uuid, i32);
 
-/// First and last offset, and the acknowledgement of the records in that range.
-type Acknowledgement = (i64, i64, Ack);
+/// The acknowledgement of an inclusive range of offsets.
+#[derive(Debug)]
+struct Acknowledgement {
+    first_offset: i64,
+    last_offset: i64,
+    kind: Ack,
+}
 
 /// The session with one leader.
 #[derive(Debug)]
 pub(super) struct Session {
     epoch: i32,
     /// The partitions that the member should read from this leader.
-    assigned: BTreeSet<Key>,
+    assigned: BTreeSet<PartitionKey>,
     /// The partitions that the leader has in this session.
-    in_session: BTreeSet<Key>,
+    in_session: BTreeSet<PartitionKey>,
     /// The acknowledgements that have not been sent yet.
-    pending: BTreeMap<Key, Vec<Acknowledgement>>,
+    pending: BTreeMap<PartitionKey, Vec<Acknowledgement>>,
 }
 
 impl Session {
@@ -54,22 +60,28 @@ impl Session {
     }
 
     pub fn acknowledge(&mut self, topic_partition: &TopicIdPartition, ranges: &[OffsetRange], kind: Ack) {
-        let list = self
+        let acks = self
             .pending
             .entry((topic_partition.topic_id, topic_partition.partition.partition))
             .or_default();
-        list.extend(ranges.iter().map(|(first, last)| (*first, *last, kind)));
+        for &(first_offset, last_offset) in ranges {
+            acks.push(Acknowledgement {
+                first_offset,
+                last_offset,
+                kind,
+            });
+        }
     }
 
     /// Whether there is anything to fetch, forget or acknowledge. Only an open session can forget or acknowledge.
-    pub fn is_busy(&self) -> bool {
+    pub fn has_work(&self) -> bool {
         let has_leftovers = !self.in_session.is_empty() || !self.pending.is_empty();
         !self.assigned.is_empty() || (has_leftovers && !self.is_new())
     }
 
     /// Whether a lock renewal is pending. A request that fetches records cannot carry one.
     pub fn has_renewals(&self) -> bool {
-        !self.is_new() && self.pending.values().flatten().any(|(.., kind)| *kind == Ack::Renew)
+        !self.is_new() && self.pending.values().flatten().any(|ack| ack.kind == Ack::Renew)
     }
 
     /// Whether the next request starts a session. It cannot acknowledge anything.
@@ -86,10 +98,11 @@ impl Session {
         }
 
         let added = self.assigned.difference(&self.in_session);
-        let mut partitions_to_send: BTreeMap<Key, Vec<Acknowledgement>> = added.map(|key| (*key, Vec::new())).collect();
+        let mut partitions_to_send: BTreeMap<PartitionKey, Vec<Acknowledgement>> =
+            added.map(|key| (*key, Vec::new())).collect();
         partitions_to_send.append(&mut self.pending);
 
-        let forgotten: Vec<Key> = self.in_session.difference(&self.assigned).copied().collect();
+        let forgotten: Vec<PartitionKey> = self.in_session.difference(&self.assigned).copied().collect();
         self.in_session.clone_from(&self.assigned);
 
         ShareFetchRequest {
@@ -124,7 +137,7 @@ impl Session {
             return None;
         }
 
-        Some(self.acknowledgement(self.epoch, settings, member_id))
+        Some(self.acknowledge_request(self.epoch, settings, member_id))
     }
 
     /// Returns the request that ends the session, with all pending acknowledgements, or `None` if there is no session.
@@ -134,10 +147,10 @@ impl Session {
             return None;
         }
 
-        Some(self.acknowledgement(FINAL_EPOCH, settings, member_id))
+        Some(self.acknowledge_request(FINAL_EPOCH, settings, member_id))
     }
 
-    fn acknowledgement(
+    fn acknowledge_request(
         &mut self,
         epoch: i32,
         settings: &ShareSettings,
@@ -155,19 +168,21 @@ impl Session {
     }
 }
 
-fn topics_of(partitions_to_send: BTreeMap<Key, Vec<Acknowledgement>>) -> Vec<FetchTopic> {
+/// Groups the partitions by topic. They are sorted, so those of one topic are adjacent.
+fn topics_of(partitions_to_send: BTreeMap<PartitionKey, Vec<Acknowledgement>>) -> Vec<FetchTopic> {
     let mut topics: Vec<FetchTopic> = Vec::new();
-    for ((topic_id, partition_index), mut list) in partitions_to_send {
-        list.sort_by_key(|(first, ..)| *first);
-        let batch = |(first_offset, last_offset, kind): Acknowledgement| AcknowledgementBatch {
-            first_offset,
-            last_offset,
-            acknowledge_types: vec![kind.number()],
+    for ((topic_id, partition_index), mut acks) in partitions_to_send {
+        acks.sort_by_key(|ack| ack.first_offset);
+        let batch = |ack: Acknowledgement| AcknowledgementBatch {
+            first_offset: ack.first_offset,
+            last_offset: ack.last_offset,
+            acknowledge_types: vec![ack.kind.number()],
         };
         let partition = FetchPartition {
             partition_index,
-            acknowledgement_batches: list.into_iter().map(batch).collect(),
+            acknowledgement_batches: acks.into_iter().map(batch).collect(),
         };
+
         match topics.last_mut().filter(|t| t.topic_id == topic_id) {
             Some(topic) => topic.partitions.push(partition),
             None => topics.push(FetchTopic {
@@ -179,7 +194,7 @@ fn topics_of(partitions_to_send: BTreeMap<Key, Vec<Acknowledgement>>) -> Vec<Fet
     topics
 }
 
-fn forgotten_topics(keys: &[Key]) -> Vec<ForgottenTopic> {
+fn forgotten_topics(keys: &[PartitionKey]) -> Vec<ForgottenTopic> {
     let mut topics: Vec<ForgottenTopic> = Vec::new();
     for (topic_id, partition) in keys {
         match topics.last_mut().filter(|t| t.topic_id == *topic_id) {
@@ -217,7 +232,7 @@ mod tests {
         ShareSettings::new(&connect).expect("valid properties")
     }
 
-    fn ask(session: &mut Session) -> ShareFetchRequest {
+    fn next_fetch(session: &mut Session) -> ShareFetchRequest {
         session.fetch(&settings(), &StrBytes::from_static_str("m"))
     }
 
@@ -233,10 +248,10 @@ mod tests {
     fn requests_name_only_new_acknowledged_and_forgotten_partitions() {
         let mut session = Session::new();
         session.set_partitions(&[topic_partition(0), topic_partition(1)]);
-        let first = ask(&mut session);
+        let first = next_fetch(&mut session);
         assert_eq!((first.share_session_epoch, named(&first)), (0, vec![(0, 0), (1, 0)]));
         session.advance_epoch();
-        assert!(named(&ask(&mut session)).is_empty());
+        assert!(named(&next_fetch(&mut session)).is_empty());
         session.advance_epoch();
         session.acknowledge(
             &topic_partition(1),
@@ -244,11 +259,11 @@ mod tests {
             Ack::Final(AcknowledgeType::Accept),
         );
         session.set_partitions(&[topic_partition(0), topic_partition(2)]);
-        let third = ask(&mut session);
+        let third = next_fetch(&mut session);
         assert_eq!((third.share_session_epoch, named(&third)), (2, vec![(1, 2), (2, 0)]));
         assert_eq!(third.forgotten_topics_data[0].partitions, [1]);
         session.advance_epoch();
-        assert!(named(&ask(&mut session)).is_empty(), "acknowledged only once");
+        assert!(named(&next_fetch(&mut session)).is_empty(), "acknowledged only once");
     }
 
     #[test]
@@ -260,11 +275,11 @@ mod tests {
         session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Final(AcknowledgeType::Accept));
         assert!(session.commit(&settings, &member).is_none(), "there is no session yet");
         assert!(session.finish(&settings, &member).is_none());
-        ask(&mut session);
+        next_fetch(&mut session);
         session.advance_epoch();
         session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Final(AcknowledgeType::Release));
         session.reset();
-        let again = ask(&mut session);
+        let again = next_fetch(&mut session);
         assert_eq!((again.share_session_epoch, named(&again)), (0, vec![(0, 0)]));
         session.advance_epoch();
         session.acknowledge(&topic_partition(0), &[(0, 9)], Ack::Final(AcknowledgeType::Release));
@@ -281,7 +296,7 @@ mod tests {
         let (settings, member) = (settings(), StrBytes::from_static_str("m"));
         let mut session = Session::new();
         session.set_partitions(&[topic_partition(0)]);
-        ask(&mut session);
+        next_fetch(&mut session);
         session.advance_epoch();
         assert!(
             session.commit(&settings, &member).is_none(),
@@ -291,6 +306,6 @@ mod tests {
         let commit = session.commit(&settings, &member).expect("an acknowledgement");
         assert_eq!((commit.share_session_epoch, commit.topics.len()), (1, 1));
         session.advance_epoch();
-        assert_eq!(ask(&mut session).share_session_epoch, 2);
+        assert_eq!(next_fetch(&mut session).share_session_epoch, 2);
     }
 }
