@@ -1,8 +1,12 @@
 //! A record batch, from when the caller pushes it to the producer until it has its outcome (Kafka: `ProducerBatch`).
 //!
-//! A batch that may have been written keeps its sequence numbers and its records, because a broker recognizes a retry
-//! only by them. The types enforce this: such a batch is an [`InDoubt`], which has no method that renumbers or splits
-//! it. Only an [`Absence`], the proof that the partition lacks the batch, turns it back into a [`Draft`].
+//! A batch starts as a [`Draft`], which may be split. Before it is sent, it is *stamped*: the producer writes its id
+//! and the batch's sequence number into the header.
+//!
+//! A *lost attempt* is a request that got no definite response. After one, the partition may or may not have the batch,
+//! so the batch is *in doubt*. It must then keep its sequence numbers and its records, because a broker recognizes a
+//! retry only by them. The types enforce this: such a batch is an [`InDoubt`], which has no method that renumbers or
+//! splits it. Only a [`ProofOfAbsence`], which shows that the partition lacks the batch, turns it back into a draft.
 
 use std::ops::Range;
 
@@ -10,7 +14,7 @@ use bytes::Bytes;
 use kt_formats::TopicPartition;
 use kt_formats::record::{self, BatchHeader, BatchOptions, Compression, RecordBatchBuilder, RecordError};
 
-use super::inquiry::Absence;
+use super::inquiry::ProofOfAbsence;
 use super::request::Rejection;
 use super::{BatchId, Part, Sequence, Written};
 
@@ -103,7 +107,7 @@ impl Batch {
     }
 
     /// The sequence under which the partition may have this batch. `None` unless the batch is in doubt.
-    pub fn doubtful_sequence(&self) -> Option<Sequence> {
+    pub fn sequence_in_doubt(&self) -> Option<Sequence> {
         match &self.content {
             Content::Draft(_) => None,
             Content::InDoubt(in_doubt) => Some(in_doubt.sequence),
@@ -111,7 +115,7 @@ impl Batch {
     }
 
     pub fn is_in_doubt(&self) -> bool {
-        self.doubtful_sequence().is_some()
+        self.sequence_in_doubt().is_some()
     }
 
     /// Whether the partition may have these records. Without idempotence a batch has no sequence, so after a lost
@@ -147,7 +151,7 @@ impl Batch {
     }
 
     /// Turns a batch in doubt back into a draft.
-    pub fn clear_doubt(&mut self, _proof: &Absence) {
+    pub fn clear_doubt(&mut self, _proof: &ProofOfAbsence) {
         if let Content::InDoubt(in_doubt) = &mut self.content {
             self.content = Content::Draft(Draft {
                 bytes: std::mem::take(&mut in_doubt.bytes),
@@ -203,7 +207,8 @@ impl Batch {
 
             let mut builder = RecordBatchBuilder::new(options.clone());
             for _ in start..end {
-                builder.append_record(&records.next().ok_or_else(truncated)??);
+                let record = records.next().ok_or_else(truncated)??;
+                builder.append_record(&record);
             }
 
             parts.push(Self {
@@ -241,13 +246,15 @@ impl Draft {
 
         // Without idempotence, the producer id, the epoch and the sequence number are all -1. That removes the numbers
         // that a batch had in the cluster from which it was copied.
-        let producer = sequence.map_or((-1, -1), |sequence| (sequence.producer.id, sequence.producer.epoch));
-        let number = sequence.map_or(-1, |sequence| sequence.number);
+        let (id_and_epoch, number) = match sequence {
+            Some(Sequence { producer, number }) => ((producer.id, producer.epoch), number),
+            None => ((-1, -1), -1),
+        };
 
         // `Vec::from` copies the bytes only if they are shared, for example with the caller that pushed the batch.
         let bytes = Vec::from(std::mem::take(&mut self.bytes));
         let base_offset = 0;
-        self.bytes = record::batch::stamped(bytes, base_offset, producer, number, is_transactional).into();
+        self.bytes = record::batch::stamped(bytes, base_offset, id_and_epoch, number, is_transactional).into();
         self.sequence = sequence;
         self.is_stamped = true;
         true

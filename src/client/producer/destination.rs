@@ -52,11 +52,16 @@ impl Destination {
     /// The requested partition does not exist.
     #[inline]
     pub fn choose(&self, requested: Option<i32>, key: Option<&[u8]>) -> Result<i32, Error> {
-        match (requested, key.filter(|_| !self.ignores_keys)) {
-            (Some(partition), _) if (0..self.topic.partitions()).contains(&partition) => Ok(partition),
-            (Some(partition), _) => Err(Error::NoPartition(TopicPartition::new(self.name.clone(), partition))),
-            (None, Some(key)) => Ok(i32::try_from(partition_of(key, self.partitions())).unwrap_or(0)),
-            (None, None) => Ok(self.keyless_partition),
+        if let Some(partition) = requested {
+            if !(0..self.topic.partitions()).contains(&partition) {
+                return Err(Error::NoPartition(TopicPartition::new(self.name.clone(), partition)));
+            }
+            return Ok(partition);
+        }
+
+        match key {
+            Some(key) if !self.ignores_keys => Ok(i32::try_from(partition_of(key, self.partitions())).unwrap_or(0)),
+            _ => Ok(self.keyless_partition),
         }
     }
 }
@@ -100,10 +105,12 @@ impl Destinations {
         self.0.admin.router.cache().invalidate_topic(name);
     }
 
+    /// Sends later metadata requests to another broker, in case the current one has stale metadata.
     pub(super) fn switch_broker(&self) {
         self.0.admin.router.switch_broker();
     }
 
+    /// Requests the metadata of these topics. With `creates`, a broker may auto-create the missing ones.
     pub(super) async fn look_up(&self, names: &[Arc<str>], creates: bool) -> Result<Metadata, ApiError> {
         let scope = if creates {
             TopicScope::NamedOrNew(names)
@@ -153,6 +160,7 @@ impl Destinations {
         .boxed()
     }
 
+    /// Polls the metadata until the topic exists. `timeout` limits how long the brokers may report it as unknown.
     async fn wait_for(&self, name: &Arc<str>, creates: bool, timeout: Duration) -> Result<Arc<Topic>, Error> {
         let lookup_error = |cause| Error::Lookup {
             topic: name.clone(),
@@ -185,6 +193,7 @@ impl Destinations {
         }
     }
 
+    /// Creates a destination whose keyless records go to the next partition, in round-robin order, that has a leader.
     pub(super) fn destination(&self, name: Arc<str>, topic: Arc<Topic>) -> Destination {
         let first = self.0.round_robin.fetch_add(1, Ordering::Relaxed) % topic.leaders.len();
         let first = i32::try_from(first).unwrap_or(0);

@@ -4,9 +4,12 @@
 //! id, a place in the transaction, a leader, or an `inquiry` about batches whose responses were lost. The batches for
 //! one leader are grouped into Produce requests, and partitions with the same need share one request too.
 //!
-//! Each partition has a *queue* of batches, and is *ready* if it may be able to send. A *link* is the flow control for
-//! one leader, and a *lane* is one of at most two connections to a leader. A batch is *in doubt* if its request got no
-//! definite response, and an *inquiry* finds out whether the leader has stored it.
+//! The producer's poll loop calls `dispatch`, which is the place to start reading. These terms are kt's:
+//!
+//! - Each partition has a *queue* of batches. The partition is *ready* if it may be able to send.
+//! - Each leader has a [`FlowControl`], which limits the size and the number of the requests to it.
+//! - A batch is *in doubt* if its request got no definite response, so the leader may or may not have stored it. An
+//!   *inquiry* asks the cluster which is the case.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,8 +22,9 @@ use tokio::time::Instant;
 
 use super::batch::State;
 use super::doubt::InquiryReason;
-use super::inquiry::Absence;
-use super::link::{Lane, Link};
+use super::inquiry::ProofOfAbsence;
+use super::link::{FlowControl, LeaderConnection};
+use super::queue::Queue;
 use super::request::{self, Delivery};
 use super::responses::{Produced, Response, SentBatch};
 use super::settings::Pacing;
@@ -40,7 +44,9 @@ pub(super) const BATCH_OVERHEAD: usize = 40;
 enum Need {
     Metadata,
     ProducerId,
+    /// The partition has to be added to the open transaction.
     Transaction,
+    /// The partition has no leader, so the producer backs off and looks it up again.
     Leader,
     Inquiry,
 }
@@ -55,16 +61,18 @@ enum Readiness {
 enum Step {
     /// Get what is missing first.
     Get(Need),
-    /// Send the batch with this index.
-    Send(usize, Lane),
+    /// Send the batch at this index of the queue.
+    Send { index: usize, connection: LeaderConnection },
     /// Do nothing. The next response makes the queue ready again.
     Wait,
 }
 
 /// A Produce request that is being filled with batches.
 #[derive(Default)]
-struct RequestDraft {
+struct RequestBuilder {
+    /// The encoded batches to send.
     deliveries: Vec<Delivery>,
+    /// Identifies the same batches in their queues, for when the response arrives.
     batches: Vec<SentBatch>,
     bytes: usize,
     /// The bytes in flight to the leader, up to and including this request.
@@ -76,12 +84,12 @@ impl Producer {
     /// carry only one batch for each partition.
     pub(super) fn dispatch(&mut self) {
         let mut needs = BTreeMap::<Need, Vec<TopicPartition>>::new();
-        let mut drafts = BTreeMap::<Lane, Vec<RequestDraft>>::new();
+        let mut requests = BTreeMap::<LeaderConnection, Vec<RequestBuilder>>::new();
 
         for partition in std::mem::take(&mut self.ready) {
             match self.next_step(&partition) {
-                Ok(Step::Send(index, lane)) => {
-                    self.add_to_request(&partition, index, lane, drafts.entry(lane).or_default());
+                Ok(Step::Send { index, connection }) => {
+                    self.add_to_request(&partition, index, connection, requests.entry(connection).or_default());
                     self.ready.insert(partition);
                 }
                 Ok(Step::Wait) => {}
@@ -90,8 +98,7 @@ impl Producer {
                 _ if self.queue(&partition).has_in_flight() => {}
                 Ok(Step::Get(need)) => {
                     let queue = self.queue(&partition);
-                    // This starts the clock of the delivery timeout.
-                    queue.attempt();
+                    queue.start_delivery_timer();
                     queue.is_waiting = true;
                     needs.entry(need).or_default().push(partition);
                 }
@@ -100,25 +107,31 @@ impl Producer {
         }
 
         for (need, partitions) in needs {
-            match need {
-                Need::Metadata => self.request_metadata(partitions),
-                Need::ProducerId => self.request_producer_id(partitions),
-                Need::Transaction => self.add_to_transaction(partitions),
-                Need::Inquiry => self.inquire(partitions),
-                Need::Leader => {
-                    let no_leader = |partition| (partition, ErrorCode::LEADER_NOT_AVAILABLE.into());
-                    self.retry(partitions.into_iter().map(no_leader).collect());
-                }
-            }
+            self.request_need(need, partitions);
         }
 
-        for (lane, drafts) in drafts {
-            for draft in drafts {
-                self.send(lane, draft);
+        for (connection, requests) in requests {
+            for builder in requests {
+                self.send(connection, builder);
             }
         }
     }
 
+    /// Starts the one request, or the backoff, that gets all these partitions what they need.
+    fn request_need(&mut self, need: Need, partitions: Vec<TopicPartition>) {
+        match need {
+            Need::Metadata => self.request_metadata(partitions),
+            Need::ProducerId => self.request_producer_id(partitions),
+            Need::Transaction => self.add_to_transaction(partitions),
+            Need::Inquiry => self.inquire(partitions),
+            Need::Leader => {
+                let no_leader = |partition| (partition, ErrorCode::LEADER_NOT_AVAILABLE.into());
+                self.retry(partitions.into_iter().map(no_leader).collect());
+            }
+        }
+    }
+
+    /// Decides what a partition does next. If that is to send a batch, the batch has been split to a size that fits.
     fn next_step(&mut self, partition: &TopicPartition) -> Result<Step, Error> {
         let max_in_flight = self.settings.max_in_flight;
         let cluster_changes = self.cluster_changes;
@@ -126,6 +139,7 @@ impl Producer {
         let Some(index) = queue.next_to_send(max_in_flight) else {
             return Ok(Step::Wait);
         };
+
         // `cluster_changes` counts how often the bootstrap servers have led to another cluster. A queue with an older
         // count is reset in `prepare`, which requires that none of its batches is in flight.
         if queue.has_in_flight() && queue.cluster_changes != cluster_changes {
@@ -134,24 +148,28 @@ impl Producer {
 
         // While batches are in flight, the next batch follows them to the same leader, without a look at the metadata.
         // Their responses will show whether the leader has changed.
-        let busy_lane = if queue.has_in_flight() { queue.lane } else { None };
-        let leader = match busy_lane {
-            Some(lane) => lane.leader,
+        let busy_connection = if queue.has_in_flight() {
+            queue.last_connection
+        } else {
+            None
+        };
+        let leader = match busy_connection {
+            Some(connection) => connection.leader,
             None => match self.prepare(partition)? {
                 Readiness::Ready { leader } => leader,
                 Readiness::Needs(need) => return Ok(Step::Get(need)),
             },
         };
 
-        let lane = self.choose_lane(partition, leader);
+        let connection = self.choose_connection(partition, leader);
         // On another connection, this batch could overtake those that are in flight.
-        if busy_lane.is_some_and(|busy| busy != lane) {
+        if busy_connection.is_some_and(|busy| busy != connection) {
             return Ok(Step::Wait);
         }
 
-        let link = self.link(leader);
-        if !link.has_room() {
-            link.blocked.insert(partition.clone());
+        let flow = self.flow_control(leader);
+        if !flow.has_room() {
+            flow.blocked.insert(partition.clone());
             return Ok(Step::Wait);
         }
 
@@ -159,7 +177,7 @@ impl Producer {
         if !self.queue(partition).batches[index].has_lost_attempt() {
             self.split_to_fit(partition, index, leader)?;
         }
-        Ok(Step::Send(index, lane))
+        Ok(Step::Send { index, connection })
     }
 
     /// Checks that a partition without batches in flight can be written to, and gives it a sequence if it has none.
@@ -173,19 +191,8 @@ impl Producer {
 
         let queue = self.queue(partition);
 
-        // The topic was deleted and created again. A batch in doubt may have reached the new topic, so the producer
-        // searches the new partition from its start before it fails the batch.
         if is_other_topic(queue.topic_id, topic.id) {
-            if partition.partition >= topic.partitions() {
-                queue.clear_doubt(&Absence::of_replaced_partition());
-            }
-            if !queue.has_doubt() {
-                return Err(Error::TopicRecreated(partition.topic.clone()));
-            }
-
-            queue.end_offset = 0;
-            queue.inquiry = Some(InquiryReason::Recreated);
-            return Ok(Readiness::Needs(Need::Inquiry));
+            return prepare_for_recreated_topic(queue, partition, topic.partitions());
         }
 
         // The partition may have been added after the metadata was cached.
@@ -204,9 +211,10 @@ impl Producer {
         }
 
         // After an unclean election, the new leader may not know this producer, and would accept batches in any order.
-        // Without `confirmed_at`, the queue waits for the leader to accept one batch before it pipelines again.
-        if queue.lane.is_some_and(|lane| lane.leader != leader.broker) {
-            queue.confirmed_at = None;
+        // So the queue waits for the new leader to accept one batch before it pipelines again.
+        let has_new_leader = queue.last_connection.is_some_and(|last| last.leader != leader.broker);
+        if has_new_leader {
+            queue.last_accepted_at = None;
         }
 
         if queue.sequence.is_none() && self.settings.is_idempotent {
@@ -225,8 +233,8 @@ impl Producer {
     /// Checks that the bootstrap servers still lead to the same cluster.
     ///
     /// Another cluster gives the same producer ids to other clients, and would discard this producer's batches as
-    /// duplicates. A producer with `follows_recreated` continues there under a new id. Any other producer fails, so
-    /// that its records do not end up in two clusters.
+    /// duplicates. A producer that may write to a recreated topic (`follows_recreated`) continues there under a new id.
+    /// Any other producer fails, so that its records do not end up in two clusters.
     fn check_cluster(&mut self, topic: &Arc<str>) -> Result<(), Error> {
         let Some(current) = self.admin.router.cache().cluster_id() else {
             return Ok(());
@@ -237,7 +245,8 @@ impl Producer {
         }
 
         let text = format!("the bootstrap servers now lead to another cluster ({current}, not {original})");
-        if !(self.settings.follows_recreated && self.settings.renews_ids()) {
+        let may_switch_cluster = self.settings.follows_recreated && self.settings.may_renew_producer_id();
+        if !may_switch_cluster {
             let cause = ApiError::with_text(ErrorCode::INCONSISTENT_CLUSTER_ID, text);
             return Err(Error::Lookup {
                 topic: topic.clone(),
@@ -260,48 +269,52 @@ impl Producer {
         if queue.cluster_changes != cluster_changes {
             queue.cluster_changes = cluster_changes;
             queue.requeue_skipped();
-            queue.clear_doubt(&Absence::of_replaced_partition());
+            queue.clear_doubt(&ProofOfAbsence::of_replaced_partition());
             queue.sequence = None;
-            queue.confirmed_at = None;
+            queue.last_accepted_at = None;
         }
     }
 
-    pub(super) fn link(&mut self, leader: i32) -> &mut Link {
-        self.links.entry(leader).or_insert_with(|| Link::new(&self.settings))
+    pub(super) fn flow_control(&mut self, leader: i32) -> &mut FlowControl {
+        self.flow_controls
+            .entry(leader)
+            .or_insert_with(|| FlowControl::new(&self.settings))
     }
 
     /// Chooses the connection for a partition. Once a fast, nearby leader gets much data, its partitions are spread
     /// over two connections.
-    fn choose_lane(&mut self, partition: &TopicPartition, leader: i32) -> Lane {
+    fn choose_connection(&mut self, partition: &TopicPartition, leader: i32) -> LeaderConnection {
         // To a distant broker, a second connection costs round trips, and the broker is not the bottleneck.
-        if self.queue(partition).connection.is_none()
+        if self.queue(partition).connection_index.is_none()
             && self.second_admin.is_some()
-            && self.link(leader).is_busy_and_fast()
+            && self.flow_control(leader).is_busy_and_fast()
             && self.admin.is_near()
         {
-            self.queue(partition).connection = Some(self.link(leader).assign_connection());
+            self.queue(partition).connection_index = Some(self.flow_control(leader).assign_connection());
         }
 
-        Lane {
+        LeaderConnection {
             leader,
-            connection: self.queue(partition).connection.unwrap_or(0),
+            index: self.queue(partition).connection_index.unwrap_or(0),
         }
     }
 
+    /// An upper bound for the size of a Produce request without any batches.
     pub(super) fn request_overhead(&self) -> usize {
         let client_id = self.admin.property("client.id").unwrap_or("adminclient-1");
         REQUEST_OVERHEAD + client_id.len() + self.settings.transactional_id().map_or(0, str::len)
     }
 
-    /// Splits a batch until the topic, the request and the link can take it.
+    /// Splits a batch until it is small enough for the topic, for a request, and for the speed of the network.
     fn split_to_fit(&mut self, partition: &TopicPartition, index: usize, leader: i32) -> Result<(), Error> {
-        if self.settings.splits {
+        if self.settings.may_split {
             let to_error = |e: RecordError| Error::Record {
                 partition: partition.clone(),
                 cause: e.into(),
             };
             self.split_to_limits(partition, index).map_err(to_error)?;
-            self.split_to_link(partition, index, leader).map_err(to_error)?;
+            self.split_for_slow_network(partition, index, leader)
+                .map_err(to_error)?;
         }
 
         let bytes = self.queue(partition).batches[index].bytes().len();
@@ -319,52 +332,74 @@ impl Producer {
     /// too large.
     fn split_to_limits(&mut self, partition: &TopicPartition, index: usize) -> Result<(), RecordError> {
         let overhead = self.request_overhead() + BATCH_OVERHEAD + partition.topic.len();
-        let room = self
-            .settings
-            .max_request_bytes
-            .unwrap_or(usize::MAX)
-            .saturating_sub(overhead);
+        let max_request_bytes = self.settings.max_request_bytes.unwrap_or(usize::MAX);
+        let room_in_request = max_request_bytes.saturating_sub(overhead);
 
         let queue = self.queue(partition);
-        let too_large = queue.too_large_bytes.min(room).max(1);
+        let too_large_bytes = queue.too_large_bytes.min(room_in_request).max(1);
+
+        // Records differ in size, so the first part may be too large again.
         loop {
             let bytes = queue.batches[index].bytes().len();
-            if bytes < too_large || !queue.split_evenly(index, bytes / too_large + 1)? {
+            if bytes < too_large_bytes {
+                return Ok(());
+            }
+
+            let parts = bytes / too_large_bytes + 1;
+            let was_split = queue.split_evenly(index, parts)?;
+            if !was_split {
                 return Ok(());
             }
         }
     }
 
-    /// Splits off as much of a batch as a slow link should carry in one request.
-    fn split_to_link(&mut self, partition: &TopicPartition, index: usize, leader: i32) -> Result<(), RecordError> {
-        let link = self.link(leader);
-        if !link.is_limiting() {
+    /// Splits off as much of a batch as a slow network should carry in one request.
+    fn split_for_slow_network(
+        &mut self,
+        partition: &TopicPartition,
+        index: usize,
+        leader: i32,
+    ) -> Result<(), RecordError> {
+        let flow = self.flow_control(leader);
+        if !flow.is_limited_by_network() {
             return Ok(());
         }
-        let request_bytes = link.request_bytes;
-        let may_be_slow = link.is_measured() || !self.admin.is_near();
 
-        // Splitting a compressed batch means compressing it again, which is only worth it if the link may be slow. A
-        // batch that an earlier producer may have sent (`inherited_records`) stays whole, because the broker only
-        // recognizes it as a duplicate if it has the same records.
+        // Until the first response, the limit is only a cautious guess, which is probably wrong for a nearby broker.
+        let request_bytes = flow.request_bytes;
+        let may_be_slow = flow.is_measured() || !self.admin.is_near();
+
         let queue = self.queue(partition);
         let batch = &queue.batches[index];
-        if batch.bytes().len() > request_bytes
-            && (may_be_slow || !batch.is_compressed())
-            && queue.inherited_records == 0
-        {
+        if batch.bytes().len() <= request_bytes {
+            return Ok(());
+        }
+
+        // Splitting a compressed batch means compressing it again, which is only worth it if the network may be slow.
+        let is_worth_splitting = may_be_slow || !batch.is_compressed();
+        // If this producer has resumed the sequence of an earlier one, that producer may have sent this batch already.
+        // The broker only recognizes the duplicate if it has the same records.
+        let must_stay_whole = queue.resumed_unconfirmed_records > 0;
+
+        if is_worth_splitting && !must_stay_whole {
             queue.split_off(index, request_bytes)?;
         }
         Ok(())
     }
 
-    /// Gives a batch its sequence number, and adds it to the last request of its lane, or to a new request if that is
-    /// full.
-    fn add_to_request(&mut self, partition: &TopicPartition, index: usize, lane: Lane, drafts: &mut Vec<RequestDraft>) {
+    /// Gives a batch its sequence number, and adds it to the last request for its connection, or to a new request if
+    /// that is full.
+    fn add_to_request(
+        &mut self,
+        partition: &TopicPartition,
+        index: usize,
+        connection: LeaderConnection,
+        requests: &mut Vec<RequestBuilder>,
+    ) {
         let is_transactional = self.is_transactional();
         let queue = self.queue(partition);
-        queue.attempt();
-        queue.lane = Some(lane);
+        queue.start_delivery_timer();
+        queue.last_connection = Some(connection);
 
         let topic_id = queue.topic_id;
         let sequence = queue.sequence_of(index);
@@ -376,25 +411,28 @@ impl Producer {
         let bytes = BATCH_OVERHEAD + partition.topic.len() + part.bytes.len();
         let overhead = self.request_overhead();
         let max_batches = match self.settings.pacing {
-            Pacing::ByLink => MAX_REQUEST_BATCHES,
+            Pacing::ByNetworkSpeed => MAX_REQUEST_BATCHES,
             Pacing::ByRequests => usize::MAX,
         };
-        let link = self.link(lane.leader);
-        link.bytes_in_flight += bytes;
+        let flow = self.flow_control(connection.leader);
+        flow.bytes_in_flight += bytes;
 
-        let has_room = |draft: &mut RequestDraft| {
-            overhead + draft.bytes + bytes <= link.request_bytes && draft.batches.len() < max_batches
+        // The last request is taken out of the list, filled, and put back.
+        let has_room = |builder: &mut RequestBuilder| {
+            overhead + builder.bytes + bytes <= flow.request_bytes && builder.batches.len() < max_batches
         };
-        let mut draft = drafts.pop_if(has_room).unwrap_or_default();
-        draft.bytes += bytes;
-        draft.backlog_bytes = link.bytes_in_flight;
-        draft.deliveries.push((partition.clone(), topic_id, part.bytes.clone()));
-        draft.batches.push(SentBatch {
+        let mut builder = requests.pop_if(has_room).unwrap_or_default();
+        builder.bytes += bytes;
+        builder.backlog_bytes = flow.bytes_in_flight;
+        builder
+            .deliveries
+            .push((partition.clone(), topic_id, part.bytes.clone()));
+        builder.batches.push(SentBatch {
             partition: partition.clone(),
             id: part.batch,
             first_record: part.records.start,
         });
-        drafts.push(draft);
+        requests.push(builder);
 
         // A batch whose header did not have to change has been sent before.
         if is_renumbered {
@@ -404,16 +442,16 @@ impl Producer {
         }
     }
 
-    fn send(&mut self, lane: Lane, draft: RequestDraft) {
-        self.traffic.count_request(lane.leader, draft.bytes);
+    fn send(&mut self, connection: LeaderConnection, builder: RequestBuilder) {
+        self.traffic.count_request(connection.leader, builder.bytes);
 
-        let link = self.link(lane.leader);
-        link.requests_in_flight += 1;
-        // Each request is a separate future. Its turn makes it wait until the connection's previous request is sent.
-        let turn = link.next_turn(lane.connection);
+        let flow = self.flow_control(connection.leader);
+        flow.requests_in_flight += 1;
+        // Each request is a separate future, which has to wait until the connection's previous request is sent.
+        let send_order = flow.next_send_order(connection.index);
 
         let admin = match &self.second_admin {
-            Some(second_admin) if lane.connection > 0 => second_admin,
+            Some(second_admin) if connection.index > 0 => second_admin,
             _ => &self.admin,
         };
         // The request is tried only once, because after a failure the producer has to look up the leader again.
@@ -427,14 +465,15 @@ impl Producer {
                 transactional_id: transactional_id.as_deref(),
                 acks,
             };
-            let results = request::produce_in_turn(&admin, header, lane.leader, &draft.deliveries, turn).await;
+            let results =
+                request::produce_in_order(&admin, header, connection.leader, &builder.deliveries, send_order).await;
 
             Response::Produced(Produced {
-                leader: lane.leader,
-                bytes: draft.bytes,
-                backlog_bytes: draft.backlog_bytes,
+                leader: connection.leader,
+                bytes: builder.bytes,
+                backlog_bytes: builder.backlog_bytes,
                 latency: sent_at.elapsed(),
-                batches: draft.batches,
+                batches: builder.batches,
                 results,
             })
         };
@@ -466,4 +505,26 @@ impl Producer {
             self.pending.push(call.boxed());
         }
     }
+}
+
+/// Handles a queue whose topic was deleted and created again, now with `partition_count` partitions.
+///
+/// The queue's batches fail. But a batch in doubt may have reached the new topic, so the producer first searches the
+/// new partition from its start.
+fn prepare_for_recreated_topic(
+    queue: &mut Queue,
+    partition: &TopicPartition,
+    partition_count: i32,
+) -> Result<Readiness, Error> {
+    let is_partition_gone = partition.partition >= partition_count;
+    if is_partition_gone {
+        queue.clear_doubt(&ProofOfAbsence::of_replaced_partition());
+    }
+    if !queue.has_doubt() {
+        return Err(Error::TopicRecreated(partition.topic.clone()));
+    }
+
+    queue.end_offset = 0;
+    queue.inquiry = Some(InquiryReason::Recreated);
+    Ok(Readiness::Needs(Need::Inquiry))
 }

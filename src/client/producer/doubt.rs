@@ -16,6 +16,12 @@
 //! that was rejected as out of order, and retries the later batches in doubt one by one. The leader recognizes the last
 //! batch that it has stored, and it cannot have accepted that batch without the skipped ones before it. Batches that
 //! are still in doubt after that fail with an unknown outcome.
+//!
+//! For example, the responses to batches A, B and C are lost, and the leader restarts after it has stored A and B:
+//!
+//! 1. The retry of A is rejected as out of order, because the leader remembers only B. The producer skips A.
+//! 2. The retry of B is acknowledged as a duplicate. That proves that A is written, too.
+//! 3. The retry of C is appended as usual.
 
 use std::collections::HashMap;
 
@@ -24,9 +30,9 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
 use super::batch::{Batch, State};
-use super::inquiry::{self, Absence, Finding, Query, StoredBatch};
+use super::inquiry::{self, Finding, ProofOfAbsence, Query, StoredBatch};
 use super::queue::Queue;
-use super::responses::{Next, Response};
+use super::responses::{Decision, Response};
 use super::{Error, Producer, Written};
 use crate::error::ApiError;
 
@@ -57,85 +63,93 @@ impl Producer {
         self.pending.push(call.boxed());
     }
 
+    /// Decides how each partition continues after an inquiry. A partition without a finding had no batch in doubt.
     pub(super) fn on_findings(
         &mut self,
         partitions: Vec<TopicPartition>,
         mut findings: HashMap<TopicPartition, Finding>,
-    ) -> Vec<(TopicPartition, Next)> {
+    ) -> Vec<(TopicPartition, Decision)> {
         let mut decisions = Vec::new();
         for partition in partitions {
-            let next = match findings.remove(&partition) {
+            let decision = match findings.remove(&partition) {
                 Some(finding) => self.on_finding(&partition, finding),
-                None => Next::Continue,
+                None => Decision::Continue,
             };
-            decisions.push((partition, next));
+            decisions.push((partition, decision));
         }
         decisions
     }
 
     /// Decides how a partition continues, from what the inquiry has found and why it was made.
-    fn on_finding(&mut self, partition: &TopicPartition, finding: Finding) -> Next {
+    fn on_finding(&mut self, partition: &TopicPartition, finding: Finding) -> Decision {
         let queue = self.queue(partition);
-        let trigger = queue.inquiry.take().unwrap_or(InquiryReason::Retry);
+        let inquiry_reason = queue.inquiry.take().unwrap_or(InquiryReason::Retry);
 
-        match (finding, trigger) {
-            (Finding::RetriableError(cause), trigger) => {
-                queue.inquiry = Some(trigger);
-                Next::Retry(cause)
+        match (finding, inquiry_reason) {
+            (Finding::RetriableError(cause), inquiry_reason) => {
+                queue.inquiry = Some(inquiry_reason);
+                Decision::Retry(cause)
             }
             // The lost request may still arrive, so the batches stay in doubt, and keep their numbers.
-            (Finding::RetryIsSafe, _) | (Finding::Absent(_), InquiryReason::Retry) => Next::Continue,
+            (Finding::RetryIsSafe, _) | (Finding::Absent(_), InquiryReason::Retry) => Decision::Continue,
             // The partition has none of the batches, so they may be split or get new sequence numbers again.
             (Finding::Absent(proof), InquiryReason::Rejected(_) | InquiryReason::Recreated) => {
                 queue.clear_doubt(&proof);
-                Next::Continue
+                Decision::Continue
             }
-            (Finding::Stored(stored), trigger) => {
-                if !queue.mark_stored(&stored) {
-                    let reason = ApiError::kafka("its log has other batches with their sequence numbers");
-                    return self.proceed_without_evidence(partition, trigger, &reason);
+            (Finding::Stored(stored), inquiry_reason) => {
+                queue.mark_stored(&stored);
+                if queue.first_if_written().is_none() {
+                    let search_error = ApiError::kafka("its log has other batches with their sequence numbers");
+                    return self.proceed_without_evidence(partition, inquiry_reason, &search_error);
                 }
 
                 // Any batches that are still in doubt need another inquiry before their retry.
                 queue.inquiry = Some(InquiryReason::Retry);
-                self.settle(partition)
+                self.process_results(partition)
             }
-            (Finding::ProducerExpired(reason), InquiryReason::Retry) => {
+            (Finding::ProducerExpired(search_error), InquiryReason::Retry) => {
                 let why = "the broker would not recognize a retry";
-                unknown_outcome(partition, ErrorCode::UNKNOWN_PRODUCER_ID, why, Some(&reason))
+                unknown_outcome(partition, ErrorCode::UNKNOWN_PRODUCER_ID, why, Some(&search_error))
             }
-            (Finding::Inconclusive(reason) | Finding::ProducerExpired(reason), trigger) => {
-                self.proceed_without_evidence(partition, trigger, &reason)
+            (Finding::Inconclusive(search_error) | Finding::ProducerExpired(search_error), inquiry_reason) => {
+                self.proceed_without_evidence(partition, inquiry_reason, &search_error)
             }
         }
     }
 
-    /// Decides how a partition continues after an inconclusive inquiry. `reason` says why the log did not help.
+    /// Decides how a partition continues after an inconclusive inquiry. `search_error` says why the log did not help.
     fn proceed_without_evidence(
         &mut self,
         partition: &TopicPartition,
-        trigger: InquiryReason,
-        reason: &ApiError,
-    ) -> Next {
+        inquiry_reason: InquiryReason,
+        search_error: &ApiError,
+    ) -> Decision {
         let queue = self.queue(partition);
-        let may_be_forgotten = queue.query(partition).is_some_and(|query| query.may_be_forgotten());
+        let producer_may_be_expired = queue
+            .query(partition)
+            .is_some_and(|query| query.producer_may_be_expired());
 
-        match trigger {
-            InquiryReason::Retry if !may_be_forgotten => Next::Continue,
+        match inquiry_reason {
+            InquiryReason::Retry if !producer_may_be_expired => Decision::Continue,
             InquiryReason::Retry => {
                 let why = "their timestamps are so old that the broker may not recognize a retry";
-                unknown_outcome(partition, ErrorCode::UNKNOWN_PRODUCER_ID, why, Some(reason))
+                unknown_outcome(partition, ErrorCode::UNKNOWN_PRODUCER_ID, why, Some(search_error))
             }
             InquiryReason::Rejected(cause) if is_out_of_order(&cause) => self.skip_rejected_batch(partition, &cause),
-            InquiryReason::Rejected(cause) => {
-                unknown_outcome(partition, cause.code, &describe_rejected_retry(&cause), Some(reason))
-            }
-            InquiryReason::Recreated => Next::Fail(Error::TopicRecreated(partition.topic.clone())),
+            InquiryReason::Rejected(cause) => unknown_outcome(
+                partition,
+                cause.code,
+                &describe_rejected_retry(&cause),
+                Some(search_error),
+            ),
+            InquiryReason::Recreated => Decision::Fail(Error::TopicRecreated(partition.topic.clone())),
         }
     }
 
-    /// Handles a rejection that would lead to new sequence numbers if no batch were in doubt.
-    pub(super) fn on_rejection_in_doubt(&mut self, partition: &TopicPartition, cause: ApiError) -> Next {
+    /// Handles a rejection after which the producer would normally split or renumber the batches. That is not safe
+    /// while one is in doubt, so an inquiry comes first. If batches have been skipped, an inquiry has already failed.
+    pub(super) fn on_rejection_in_doubt(&mut self, partition: &TopicPartition, cause: ApiError) -> Decision {
         let queue = self.queue(partition);
         if queue.skipped_count() > 0 && is_out_of_order(&cause) {
             return self.skip_rejected_batch(partition, &cause);
@@ -145,22 +159,27 @@ impl Producer {
         }
 
         queue.inquiry = Some(InquiryReason::Rejected(cause));
-        Next::Continue
+        Decision::Continue
     }
 
     /// Skips a batch in doubt that the leader has rejected as out of order, so that the next batch is retried first. If
     /// no later batch can prove that the skipped batch was written, the outcome is unknown.
-    fn skip_rejected_batch(&mut self, partition: &TopicPartition, cause: &ApiError) -> Next {
+    fn skip_rejected_batch(&mut self, partition: &TopicPartition, cause: &ApiError) -> Decision {
         let queue = self.queue(partition);
         let index = queue.skipped_count();
 
-        let can_prove_write = |later: &Batch| later.is_in_doubt() || matches!(later.state, State::Written(_));
-        if !queue.batches[index].is_in_doubt() || !queue.batches.get(index + 1).is_some_and(can_prove_write) {
+        // The next batch can prove the write only if the leader has stored it, or may have.
+        let next_can_prove_write = match queue.batches.get(index + 1) {
+            Some(later) => later.is_in_doubt() || matches!(later.state, State::Written(_)),
+            None => false,
+        };
+        let can_skip = queue.batches[index].is_in_doubt() && next_can_prove_write;
+        if !can_skip {
             return unknown_outcome(partition, cause.code, &describe_rejected_retry(cause), None);
         }
 
         queue.batches[index].state = State::Skipped;
-        self.settle(partition)
+        self.process_results(partition)
     }
 }
 
@@ -177,7 +196,12 @@ fn describe_rejected_retry(cause: &ApiError) -> String {
 
 /// Fails a partition's batches with an error that says that they may have been written. `search_error` is why the
 /// partition's log could not be searched.
-fn unknown_outcome(partition: &TopicPartition, code: ErrorCode, why: &str, search_error: Option<&ApiError>) -> Next {
+fn unknown_outcome(
+    partition: &TopicPartition,
+    code: ErrorCode,
+    why: &str,
+    search_error: Option<&ApiError>,
+) -> Decision {
     let mut text = format!("records may have been written: their response was lost, and {why}");
     match search_error {
         Some(e) if e.is_authorization() => text += "; with the Read permission on the topic, kt could look for them",
@@ -185,7 +209,7 @@ fn unknown_outcome(partition: &TopicPartition, code: ErrorCode, why: &str, searc
         None => {}
     }
 
-    Next::Fail(Error::Refused {
+    Decision::Fail(Error::Refused {
         partition: partition.clone(),
         cause: ApiError::with_text(code, text),
         may_be_written: true,
@@ -197,7 +221,7 @@ impl Queue {
         self.window().any(Batch::is_in_doubt)
     }
 
-    pub(super) fn clear_doubt(&mut self, proof: &Absence) {
+    pub(super) fn clear_doubt(&mut self, proof: &ProofOfAbsence) {
         self.inquiry = None;
         self.batches.iter_mut().for_each(|batch| batch.clear_doubt(proof));
     }
@@ -205,23 +229,24 @@ impl Queue {
     /// Describes the batches in doubt for an inquiry. Returns `None` if there are none.
     fn query(&self, partition: &TopicPartition) -> Option<Query> {
         let in_doubt = || self.window().filter(|batch| batch.is_in_doubt());
+        let first_batch = in_doubt().next()?;
+        let last_batch = in_doubt().last()?;
 
         Some(Query {
             partition: partition.clone(),
-            first: in_doubt().next()?.doubtful_sequence()?,
-            last: in_doubt().last()?.doubtful_sequence()?,
-            first_record_count: in_doubt().next()?.record_count(),
+            first_sequence: first_batch.sequence_in_doubt()?,
+            last_sequence: last_batch.sequence_in_doubt()?,
+            first_record_count: first_batch.record_count(),
             timestamp_ms: in_doubt().map(Batch::max_timestamp_ms).min()?,
             acknowledged_end: (self.end_offset > 0).then_some(self.end_offset),
             can_retry: matches!(self.inquiry, Some(InquiryReason::Retry)),
         })
     }
 
-    /// Marks the batches in doubt that were found in the log as written. Returns whether the queue's first batch is
-    /// written now.
-    fn mark_stored(&mut self, stored: &[StoredBatch]) -> bool {
+    /// Marks the batches in doubt that were found in the log as written.
+    fn mark_stored(&mut self, stored: &[StoredBatch]) {
         for batch in &mut self.batches {
-            let Some(sequence) = batch.doubtful_sequence() else {
+            let Some(sequence) = batch.sequence_in_doubt() else {
                 continue;
             };
 
@@ -232,8 +257,6 @@ impl Queue {
                 batch.state = State::Written(found.written);
             }
         }
-
-        matches!(self.batches.front().map(|first| &first.state), Some(State::Written(_)))
     }
 
     /// How many batches at the front of the queue were skipped, and wait for the response to a later batch.
@@ -259,7 +282,8 @@ impl Queue {
             return;
         };
 
-        // Their offsets are known only if no other producer has written in between.
+        // The offsets of the skipped batches are known only if they exactly fill the space between the last
+        // acknowledged record and the later batch. Otherwise another producer has written in between.
         let records: usize = self.batches.iter().take(count).map(|batch| batch.records.len()).sum();
         let are_adjacent = self.end_offset + records as i64 == later.offset;
 

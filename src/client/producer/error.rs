@@ -1,4 +1,4 @@
-//! The producer's [`Error`], and the table that says what each broker error code means for a batch (`meaning`).
+//! The producer's [`Error`], and the table that says what each broker error code means for a batch (`classify`).
 
 use std::sync::Arc;
 
@@ -83,7 +83,7 @@ impl Error {
     }
 
     /// The error that Java's producer has for the same cause.
-    pub(super) fn as_in_java(&self) -> ApiError {
+    pub(super) fn to_java_error(&self) -> ApiError {
         match self {
             Self::TimedOut { cause, .. } => {
                 record::expired().caused_by(ApiError::with_text(cause.code, wording::obstacle(cause)))
@@ -102,7 +102,7 @@ impl Error {
 
     pub fn is_too_large(&self) -> bool {
         match self {
-            Self::Record { cause, .. } => meaning(cause) == Meaning::TooLarge,
+            Self::Record { cause, .. } => classify(cause) == ErrorClass::TooLarge,
             other => matches!(other, Self::ExceedsRequestSize { .. }),
         }
     }
@@ -137,7 +137,7 @@ impl From<Error> for ApiError {
 
 /// What a broker's error says about a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Meaning {
+pub(super) enum ErrorClass {
     /// The batch was not written. Smaller batches may be accepted.
     TooLarge,
     /// The batch was not written, because one of its records is invalid.
@@ -159,7 +159,7 @@ pub(super) enum Meaning {
     },
 }
 
-impl Meaning {
+impl ErrorClass {
     pub fn may_be_written(self) -> bool {
         match self {
             Self::Retriable { may_be_written } | Self::Fatal { may_be_written } => may_be_written,
@@ -168,24 +168,24 @@ impl Meaning {
     }
 }
 
-pub(super) fn meaning(error: &ApiError) -> Meaning {
+pub(super) fn classify(error: &ApiError) -> ErrorClass {
     use ErrorCode as E;
     match error.code {
-        E::MESSAGE_TOO_LARGE | E::RECORD_LIST_TOO_LARGE => Meaning::TooLarge,
+        E::MESSAGE_TOO_LARGE | E::RECORD_LIST_TOO_LARGE => ErrorClass::TooLarge,
         // Older brokers return CORRUPT_MESSAGE for a record without a key in a compacted topic.
-        E::INVALID_RECORD | E::INVALID_TIMESTAMP | E::CORRUPT_MESSAGE => Meaning::BadRecord,
-        E::UNKNOWN_PRODUCER_ID => Meaning::UnknownProducerId,
-        E::OUT_OF_ORDER_SEQUENCE_NUMBER | E::INVALID_PRODUCER_EPOCH => Meaning::OutOfOrderSequence,
+        E::INVALID_RECORD | E::INVALID_TIMESTAMP | E::CORRUPT_MESSAGE => ErrorClass::BadRecord,
+        E::UNKNOWN_PRODUCER_ID => ErrorClass::UnknownProducerId,
+        E::OUT_OF_ORDER_SEQUENCE_NUMBER | E::INVALID_PRODUCER_EPOCH => ErrorClass::OutOfOrderSequence,
         E::PRODUCER_FENCED | E::INVALID_PRODUCER_ID_MAPPING | E::INVALID_TXN_STATE | E::TRANSACTION_ABORTABLE => {
-            Meaning::Fenced
+            ErrorClass::Fenced
         }
-        E::DUPLICATE_SEQUENCE_NUMBER => Meaning::DuplicateSequence,
+        E::DUPLICATE_SEQUENCE_NUMBER => ErrorClass::DuplicateSequence,
         // The broker returns these errors before it appends the batch.
         E::UNKNOWN_TOPIC_OR_PARTITION | E::UNKNOWN_TOPIC_ID | E::NOT_ENOUGH_REPLICAS => {
-            Meaning::Retriable { may_be_written: false }
+            ErrorClass::Retriable { may_be_written: false }
         }
-        _ if error.is_retriable() => Meaning::Retriable { may_be_written: true },
-        code => Meaning::Fatal {
+        _ if error.is_retriable() => ErrorClass::Retriable { may_be_written: true },
+        code => ErrorClass::Fatal {
             may_be_written: code == E::UNKNOWN_SERVER_ERROR,
         },
     }
@@ -194,7 +194,10 @@ pub(super) fn meaning(error: &ApiError) -> Meaning {
 /// Whether an error is about the producer's id, epoch or transaction, so that a new producer would not get it.
 pub fn is_about_the_producer(error: &ApiError) -> bool {
     matches!(
-        meaning(error),
-        Meaning::UnknownProducerId | Meaning::OutOfOrderSequence | Meaning::DuplicateSequence | Meaning::Fenced
+        classify(error),
+        ErrorClass::UnknownProducerId
+            | ErrorClass::OutOfOrderSequence
+            | ErrorClass::DuplicateSequence
+            | ErrorClass::Fenced
     )
 }

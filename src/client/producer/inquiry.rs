@@ -25,16 +25,16 @@ use crate::error::ApiError;
 
 /// How long a broker can be trusted to remember a producer. It expires a producer whose last batch has timestamps older
 /// than `producer.id.expiration.ms`. That is one day by default, and this leaves an hour for retries and clock skew.
-const REMEMBERED_FOR: Duration = Duration::from_secs(23 * 60 * 60);
+const PRODUCER_STATE_LIFETIME: Duration = Duration::from_secs(23 * 60 * 60);
 
 /// How far a broker's clock may be behind the client's. This matters for topics with `LogAppendTime`.
 const CLOCK_SKEW_MS: i64 = 60 * 60 * 1000;
 
 /// Proof that a partition has none of the batches in doubt.
 #[derive(Debug)]
-pub(super) struct Absence(());
+pub(super) struct ProofOfAbsence(());
 
-impl Absence {
+impl ProofOfAbsence {
     /// The batches were sent to another cluster, or to a partition that no longer exists.
     pub fn of_replaced_partition() -> Self {
         Self(())
@@ -46,16 +46,16 @@ impl Absence {
 pub(super) struct Query {
     pub partition: TopicPartition,
     /// The sequence of the first batch in doubt.
-    pub first: Sequence,
+    pub first_sequence: Sequence,
     /// The sequence of the last batch in doubt. The search ends when it finds this batch.
-    pub last: Sequence,
+    pub last_sequence: Sequence,
     /// The number of records in the first batch.
     pub first_record_count: i32,
     /// The lowest of the batches' maximum timestamps.
     pub timestamp_ms: i64,
     /// The offset after the last record that was acknowledged, if one was.
     pub acknowledged_end: Option<i64>,
-    /// Whether a retry would settle the doubt, provided that the leader remembers the producer.
+    /// Whether a retry would resolve the doubt, provided that the leader remembers the producer.
     pub can_retry: bool,
 }
 
@@ -75,7 +75,7 @@ pub(super) enum Finding {
     /// All in-sync replicas have these batches of the producer. There is at least one.
     Stored(Vec<StoredBatch>),
     /// The partition has none of the batches.
-    Absent(Absence),
+    Absent(ProofOfAbsence),
     /// The leader has failed or moved. Another inquiry may succeed.
     RetriableError(ApiError),
     /// The log could not show whether the batches were written, for this reason.
@@ -97,20 +97,20 @@ impl Finding {
 
 impl Query {
     /// Whether the batches' timestamps are so old that the broker may have expired the producer's state.
-    pub fn may_be_forgotten(&self) -> bool {
+    pub fn producer_may_be_expired(&self) -> bool {
         let age_ms = now_ms().saturating_sub(self.timestamp_ms);
-        u128::try_from(age_ms).is_ok_and(|age_ms| age_ms > REMEMBERED_FOR.as_millis())
+        u128::try_from(age_ms).is_ok_and(|age_ms| age_ms > PRODUCER_STATE_LIFETIME.as_millis())
     }
 
     fn is_same_producer(&self, producer_id: i64, epoch: i32) -> bool {
-        let producer = self.first.producer;
+        let producer = self.first_sequence.producer;
         producer.id == producer_id && i32::from(producer.epoch) == epoch
     }
 
     /// Whether `sequence_number` is that of the first batch in doubt, or a later one. Sequence numbers wrap around, so
     /// "later" means less than half of their range ahead.
     fn starts_at_or_before(&self, sequence_number: i32) -> bool {
-        decrement_sequence(sequence_number, self.first.number) < i32::MAX / 2
+        decrement_sequence(sequence_number, self.first_sequence.number) < i32::MAX / 2
     }
 }
 
@@ -124,6 +124,12 @@ enum LeaderState {
     NotAvailable,
 }
 
+/// What follows from the response to DescribeProducers.
+enum ProducerCheck {
+    Decided(Finding),
+    NeedsSearch(LeaderState),
+}
+
 /// Returns a finding for each query.
 pub(super) async fn investigate(admin: &Admin, queries: &[Query]) -> HashMap<TopicPartition, Finding> {
     // Each request is tried only once, because after a failure the producer has to look up the leader again.
@@ -135,10 +141,10 @@ pub(super) async fn investigate(admin: &Admin, queries: &[Query]) -> HashMap<Top
     let mut undecided = Vec::new();
     for (query, (partition, producers)) in queries.iter().zip(described) {
         match decide_by_producer_state(admin, query, producers) {
-            Ok(finding) => {
+            ProducerCheck::Decided(finding) => {
                 findings.insert(partition, finding);
             }
-            Err(leader_state) => undecided.push((query, leader_state)),
+            ProducerCheck::NeedsSearch(leader_state) => undecided.push((query, leader_state)),
         }
     }
 
@@ -148,38 +154,54 @@ pub(super) async fn investigate(admin: &Admin, queries: &[Query]) -> HashMap<Top
     findings
 }
 
-/// Returns a finding if the response to DescribeProducers is enough for one. Otherwise returns the leader's state as
-/// the `Err`, and the log has to be searched.
+/// Returns a finding if the response to DescribeProducers is enough for one. Otherwise the log has to be searched.
 fn decide_by_producer_state(
     admin: &Admin,
     query: &Query,
     producers: Result<Vec<ProducerState>, ApiError>,
-) -> Result<Finding, LeaderState> {
+) -> ProducerCheck {
     let producers = match producers {
         Ok(producers) => producers,
-        Err(cause) if !admin.tolerates(&cause) && cause.is_retriable() => return Ok(Finding::RetriableError(cause)),
-        // Without evidence, assume that the leader still remembers a recent producer, as every Kafka producer does.
-        Err(_) if query.can_retry && !query.may_be_forgotten() => return Ok(Finding::RetryIsSafe),
-        Err(_) => return Err(LeaderState::NotAvailable),
+        Err(cause) => return decide_without_producer_state(admin, query, cause),
     };
 
     // A last sequence of -1 means that the leader knows the producer, but none of its sequence numbers.
     let our_state = producers
         .iter()
         .find(|state| query.is_same_producer(state.producer_id, state.producer_epoch) && state.last_sequence >= 0);
+    let Some(our_state) = our_state else {
+        return ProducerCheck::NeedsSearch(LeaderState::DoesNotKnowProducer);
+    };
 
-    match our_state {
-        None => Err(LeaderState::DoesNotKnowProducer),
-        Some(_) if query.can_retry => Ok(Finding::RetryIsSafe),
-        Some(state) if query.starts_at_or_before(state.last_sequence) => Err(LeaderState::HasFirstBatch),
-        Some(_) => Ok(Finding::Absent(Absence(()))),
+    if query.can_retry {
+        ProducerCheck::Decided(Finding::RetryIsSafe)
+    } else if query.starts_at_or_before(our_state.last_sequence) {
+        ProducerCheck::NeedsSearch(LeaderState::HasFirstBatch)
+    } else {
+        // The last record that the leader has from this producer comes before the first batch in doubt.
+        ProducerCheck::Decided(Finding::Absent(ProofOfAbsence(())))
     }
+}
+
+/// Decides what to do after DescribeProducers has failed with `cause`.
+fn decide_without_producer_state(admin: &Admin, query: &Query, cause: ApiError) -> ProducerCheck {
+    let is_broker_too_old = admin.tolerates(&cause);
+    if !is_broker_too_old && cause.is_retriable() {
+        return ProducerCheck::Decided(Finding::RetriableError(cause));
+    }
+
+    // Without evidence, assume that the leader still remembers a recent producer, as every Kafka producer does.
+    if query.can_retry && !query.producer_may_be_expired() {
+        return ProducerCheck::Decided(Finding::RetryIsSafe);
+    }
+    ProducerCheck::NeedsSearch(LeaderState::NotAvailable)
 }
 
 /// The search in one partition's log.
 struct Search<'a> {
     query: &'a Query,
     leader_state: LeaderState,
+    /// The producer's batches that have been found so far, starting at the first sequence number in doubt.
     stored: Vec<StoredBatch>,
     /// The offsets that have not been read yet.
     unread: Range<i64>,
@@ -188,18 +210,22 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// Plans a search from the earliest offset at which the first batch can be, to the end of the log. `by_time` is the
-    /// offset that was listed for [`spec_of_first_record`].
-    fn new(query: &'a Query, leader_state: LeaderState, log: Range<i64>, by_time: i64) -> Self {
+    /// Plans a search from the earliest offset at which the first batch can be, to the end of the log.
+    /// `timestamp_offset` is the offset that was listed for [`spec_of_first_record`].
+    fn new(query: &'a Query, leader_state: LeaderState, log: Range<i64>, timestamp_offset: i64) -> Self {
         // The offset is -1 if no record has so late a timestamp.
-        let by_time = if by_time < 0 { log.end } else { by_time };
+        let timestamp_offset = if timestamp_offset < 0 {
+            log.end
+        } else {
+            timestamp_offset
+        };
 
-        // The batches come after the last acknowledged record. Without one, the search starts at their timestamp, if
-        // the log has an earlier record. If it has none, the batches could have been anywhere from offset 0 on, so they
-        // may be among the records that were deleted.
+        // The batches come after the last acknowledged record. If no record was acknowledged, the search starts at the
+        // batches' timestamp, provided that the log has an older record. If the log has none, retention may have
+        // deleted the batches, so all offsets from 0 on would have to be searched.
         let start = match query.acknowledged_end {
             Some(offset) => offset,
-            None if by_time > log.start => by_time,
+            None if timestamp_offset > log.start => timestamp_offset,
             None => 0,
         };
         let is_truncated = start < log.start;
@@ -214,7 +240,7 @@ impl<'a> Search<'a> {
     }
 
     fn is_done(&self) -> bool {
-        let has_last = |batch: &StoredBatch| batch.base_sequence == self.query.last.number;
+        let has_last = |batch: &StoredBatch| batch.base_sequence == self.query.last_sequence.number;
         self.unread.is_empty() || self.stored.last().is_some_and(has_last)
     }
 
@@ -241,7 +267,8 @@ impl<'a> Search<'a> {
         let is_ours = self
             .query
             .is_same_producer(header.producer_id, header.producer_epoch.into());
-        if !is_ours || header.base_sequence < 0 || !self.query.starts_at_or_before(header.base_sequence) {
+        let is_in_doubt_or_later = header.base_sequence >= 0 && self.query.starts_at_or_before(header.base_sequence);
+        if !is_ours || !is_in_doubt_or_later {
             return;
         }
 
@@ -260,8 +287,8 @@ impl<'a> Search<'a> {
     /// Turns the search into a finding. The batches count as absent only if the whole range was read without a problem.
     fn finish(self) -> Finding {
         // A sequence number above 0 means that the partition has had earlier batches of this producer.
-        let is_expired = self.leader_state == LeaderState::DoesNotKnowProducer && self.query.first.number > 0;
-        let has_first = |batch: &StoredBatch| batch.base_sequence == self.query.first.number;
+        let is_expired = self.leader_state == LeaderState::DoesNotKnowProducer && self.query.first_sequence.number > 0;
+        let has_first = |batch: &StoredBatch| batch.base_sequence == self.query.first_sequence.number;
 
         if self.stored.first().is_some_and(has_first) {
             return Finding::Stored(self.stored);
@@ -275,7 +302,7 @@ impl<'a> Search<'a> {
             None if self.leader_state == LeaderState::HasFirstBatch => {
                 ApiError::kafka("the leader has records that consumers cannot read yet")
             }
-            None => return Finding::Absent(Absence(())),
+            None => return Finding::Absent(ProofOfAbsence(())),
         };
 
         if is_expired {
@@ -300,16 +327,18 @@ async fn search_logs(admin: &Admin, undecided: &[(&Query, LeaderState)]) -> Vec<
         list(|_| OffsetSpec::Latest),
         list(spec_of_first_record)
     );
+
+    // Each list has one `(partition, result)` for each undecided partition, in the same order.
     let offsets = starts.into_iter().zip(ends).zip(offsets_by_time);
 
     let mut findings = Vec::new();
     let mut searches = HashMap::new();
     for (&(query, leader_state), listed) in undecided.iter().zip(offsets) {
-        let (((partition, start), (_, end)), (_, by_time)) = listed;
+        let (((partition, start), (_, end)), (_, timestamp_offset)) = listed;
 
-        match (start, end, by_time) {
-            (Ok(start), Ok(end), Ok(by_time)) => {
-                let search = Search::new(query, leader_state, start.offset..end.offset, by_time.offset);
+        match (start, end, timestamp_offset) {
+            (Ok(start), Ok(end), Ok(timestamp_offset)) => {
+                let search = Search::new(query, leader_state, start.offset..end.offset, timestamp_offset.offset);
                 searches.insert(partition, search);
             }
             (Err(cause), ..) | (_, Err(cause), _) | (.., Err(cause)) => {
@@ -325,11 +354,9 @@ async fn search_logs(admin: &Admin, undecided: &[(&Query, LeaderState)]) -> Vec<
         }
     }
 
-    findings.extend(
-        searches
-            .into_iter()
-            .map(|(partition, search)| (partition, search.finish())),
-    );
+    for (partition, search) in searches {
+        findings.push((partition, search.finish()));
+    }
     findings
 }
 
@@ -368,9 +395,12 @@ async fn read_logs(admin: &Admin, searches: &mut HashMap<TopicPartition, Search<
     while unfinished > 0 {
         match consumer.next().await? {
             Event::Records(chunk) => {
-                let Some(search) = searches.get_mut(chunk.partition()).filter(|search| !search.is_done()) else {
+                let Some(search) = searches.get_mut(chunk.partition()) else {
                     continue;
                 };
+                if search.is_done() {
+                    continue;
+                }
 
                 for bytes in chunk.batches()? {
                     if let Some(header) = bytes.first_chunk() {

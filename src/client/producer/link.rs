@@ -1,9 +1,11 @@
 //! Flow control for the Produce requests to one leader: their size, how many are in flight, and their order on a
 //! connection.
 //!
-//! A request that is too large for a slow network would time out on every attempt. So a [`Link`] starts with a cautious
-//! request size, and adapts it to the latency of the responses. With [`Pacing::ByRequests`], it limits only the number
-//! of requests, as Java's producer does.
+//! The producer has one [`FlowControl`] for each leader. A request that is too large for a slow network would time out
+//! on every attempt. So the request size starts small, and adapts to the latency of the responses. With the default
+//! `request.timeout.ms` of 30 s, a request should take 3.75 s. If 240 KiB took 7.5 s, the next request gets 120 KiB.
+//!
+//! With [`Pacing::ByRequests`], nothing adapts. Only the number of requests is limited, as in Java's producer.
 
 use std::time::Duration;
 
@@ -22,36 +24,37 @@ const MIN_REQUEST_BYTES: usize = 16 << 10;
 const SHARE_OF_TIMEOUT: f64 = 0.125;
 /// How many requests of full size may be in flight.
 const WINDOW_REQUESTS: usize = 12;
-/// The same limit on a slow link, where this many requests take most of `request.timeout.ms`.
+/// The same limit on a slow network, where this many requests take most of `request.timeout.ms`.
 const SLOW_WINDOW_REQUESTS: usize = 6;
 /// A leader gets a second connection only after this many bytes have been delivered to it.
 const SECOND_CONNECTION_BYTES: usize = 2 << 20;
 
-/// The leader and the connection that a partition's batches are sent to. A partition changes its lane only while none
-/// of its batches is in flight.
+/// The leader and the connection that a partition's batches are sent to. A partition changes its connection only while
+/// none of its batches is in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Lane {
+pub(super) struct LeaderConnection {
     pub leader: i32,
     /// 0 or 1. A broker handles one request of a connection at a time. With two, it reads one while it appends another.
-    pub connection: usize,
+    pub index: usize,
 }
 
 /// A request's place in the order of its connection. Each request is a separate future, so it waits for a signal from
 /// the previous request before it is sent.
-pub(super) struct Turn {
+pub(super) struct SendOrder {
     /// Resolves when the previous request has been sent, or could not be sent.
     pub previous: Option<oneshot::Receiver<Result<(), ApiError>>>,
     /// Gives the same signal to the next request.
     pub sent: oneshot::Sender<Result<(), ApiError>>,
 }
 
+/// The limits on the requests to one leader, and how much of them is used.
 #[derive(Debug)]
-pub(super) struct Link {
-    /// How many bytes one request should carry at the link's current speed.
+pub(super) struct FlowControl {
+    /// How many bytes one request should carry at the network's current speed.
     pub request_bytes: usize,
     pub bytes_in_flight: usize,
     pub requests_in_flight: usize,
-    /// The limit on the requests in flight. `None` if the link limits the bytes in flight instead.
+    /// The limit on the requests in flight. `None` if the bytes in flight are limited instead.
     max_requests: Option<usize>,
     /// The partitions that wait for room, the oldest first.
     pub blocked: IndexSet<TopicPartition>,
@@ -61,14 +64,15 @@ pub(super) struct Link {
     delivered_bytes: usize,
     /// For each connection, the signal of its latest request.
     last_sent: [Option<oneshot::Receiver<Result<(), ApiError>>>; 2],
+    /// How many partitions have been given one of the two connections.
     assigned_partitions: usize,
 }
 
-impl Link {
+impl FlowControl {
     pub fn new(settings: &Settings) -> Self {
         let initial_bytes = settings.request_timeout.as_secs_f64() * SLOWEST_BYTES_PER_SECOND;
 
-        let mut link = Self {
+        let mut flow = Self {
             request_bytes: 0,
             bytes_in_flight: 0,
             requests_in_flight: 0,
@@ -80,11 +84,11 @@ impl Link {
             last_sent: [None, None],
             assigned_partitions: 0,
         };
-        link.resize(initial_bytes as usize);
-        link
+        flow.set_request_bytes(initial_bytes as usize);
+        flow
     }
 
-    fn resize(&mut self, bytes: usize) {
+    fn set_request_bytes(&mut self, bytes: usize) {
         self.request_bytes = match self.max_requests {
             Some(_) => self.max_request_bytes,
             None => bytes.max(MIN_REQUEST_BYTES).min(self.max_request_bytes),
@@ -93,30 +97,32 @@ impl Link {
 
     /// Whether another request may be sent now.
     pub fn has_room(&self) -> bool {
-        let full_request = self.request_bytes.max(MIN_REQUEST_BYTES);
-        let window = if self.is_limiting() {
+        if let Some(max_requests) = self.max_requests {
+            return self.requests_in_flight < max_requests;
+        }
+
+        let full_request_bytes = self.request_bytes.max(MIN_REQUEST_BYTES);
+        let full_requests = if self.is_limited_by_network() {
             SLOW_WINDOW_REQUESTS
         } else {
             WINDOW_REQUESTS
         };
-
-        match self.max_requests {
-            Some(max_requests) => self.requests_in_flight < max_requests,
-            None => self.bytes_in_flight < full_request.saturating_mul(window),
-        }
+        self.bytes_in_flight < full_request_bytes.saturating_mul(full_requests)
     }
 
+    /// Whether a response has arrived, so that the request size is no longer a guess.
     pub fn is_measured(&self) -> bool {
         self.delivered_bytes > 0
     }
 
-    /// Whether the link's speed, and not the configuration, limits the size of requests.
-    pub fn is_limiting(&self) -> bool {
+    /// Whether the network's speed, and not the configuration, limits the size of requests.
+    pub fn is_limited_by_network(&self) -> bool {
         self.request_bytes < self.max_request_bytes
     }
 
+    /// Whether the leader gets enough data, over a network that is fast enough, to gain from a second connection.
     pub fn is_busy_and_fast(&self) -> bool {
-        self.delivered_bytes >= SECOND_CONNECTION_BYTES && !self.is_limiting()
+        self.delivered_bytes >= SECOND_CONNECTION_BYTES && !self.is_limited_by_network()
     }
 
     /// Returns the connection for one more partition, alternating between the two.
@@ -125,24 +131,30 @@ impl Link {
         (self.assigned_partitions - 1) % 2
     }
 
-    pub fn next_turn(&mut self, connection: usize) -> Turn {
-        let (sent, is_sent) = oneshot::channel();
-        let mut previous = self.last_sent[connection].replace(is_sent);
+    /// Returns the place of a new request on a connection, which is behind that connection's latest request.
+    pub fn next_send_order(&mut self, connection_index: usize) -> SendOrder {
+        let (sent, sent_receiver) = oneshot::channel();
+        let mut previous = self.last_sent[connection_index].replace(sent_receiver);
 
         // There is no need to wait for a request that has already signalled. If it has failed, its error must not fail
         // its own retry.
-        previous.take_if(|previous| previous.try_recv() != Err(oneshot::error::TryRecvError::Empty));
-        Turn { previous, sent }
+        if let Some(receiver) = &mut previous {
+            let is_pending = receiver.try_recv() == Err(oneshot::error::TryRecvError::Empty);
+            if !is_pending {
+                previous = None;
+            }
+        }
+        SendOrder { previous, sent }
     }
 
     /// Adapts the size of requests to a response. `bytes` were in flight up to and including its request.
     pub fn note_response(&mut self, bytes: usize, latency: Duration) {
         self.delivered_bytes = self.delivered_bytes.saturating_add(bytes);
-        let fitting_bytes = (bytes as f64 * self.target_time.div_duration_f64(latency)) as usize;
+        let bytes_in_target_time = (bytes as f64 * self.target_time.div_duration_f64(latency)) as usize;
 
-        // A quick response to a small request does not show that the link is slow.
-        if latency > self.target_time || fitting_bytes > self.request_bytes {
-            self.resize(fitting_bytes);
+        // A quick response to a small request does not show that the network is slow.
+        if latency > self.target_time || bytes_in_target_time > self.request_bytes {
+            self.set_request_bytes(bytes_in_target_time);
         }
     }
 }

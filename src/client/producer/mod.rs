@@ -71,7 +71,7 @@ use uuid::Uuid;
 use self::batch::Batch;
 pub use self::destination::{Destination, Destinations, partition_of};
 pub use self::error::{Error, is_about_the_producer};
-use self::link::Link;
+use self::link::FlowControl;
 pub use self::outbox::{OnRefusal, Outbox, Outgoing, Receipt};
 use self::queue::Queue;
 use self::responses::Response;
@@ -190,8 +190,8 @@ pub struct Producer {
     admin: Admin,
     /// A client with separate connections. It is set if the producer may open a second connection to a leader.
     second_admin: Option<Admin>,
-    /// The state of the requests to each leader, by broker id.
-    links: HashMap<i32, Link>,
+    /// The limits on the requests to each leader, by broker id.
+    flow_controls: HashMap<i32, FlowControl>,
     settings: Settings,
     destinations: Destinations,
     /// The producer id for partitions that have no sequence yet. A partition that has a sequence keeps its own id.
@@ -242,7 +242,7 @@ impl Producer {
                 queues: HashMap::new(),
                 ready: IndexSet::new(),
                 second_admin: None,
-                links: HashMap::new(),
+                flow_controls: HashMap::new(),
                 pending: FuturesUnordered::new(),
                 partitions_in_transaction: HashSet::new(),
                 numbered: Vec::new(),
@@ -287,7 +287,7 @@ impl Producer {
     pub fn resume_with_unconfirmed(&mut self, partition: &TopicPartition, sequence: Sequence, records: usize) {
         let queue = self.queue(partition);
         queue.sequence = Some(sequence);
-        queue.inherited_records = records;
+        queue.resumed_unconfirmed_records = records;
     }
 
     /// Lets the producer open a second connection to a nearby leader that gets much data.
@@ -333,7 +333,7 @@ impl Producer {
     /// Drops all queues, unless they hold state that the producer cannot rebuild: sequence numbers that the caller or a
     /// transaction depends on, or the topic ids that writes are checked against.
     fn forget_partitions(&mut self) {
-        if self.settings.renews_ids() && self.settings.follows_recreated {
+        if self.settings.may_renew_producer_id() && self.settings.follows_recreated {
             self.queues.clear();
             self.id = None;
         }

@@ -1,5 +1,8 @@
 //! The simplest way to use the producer: add records to an [`Outbox`], which groups them into batches by partition, and
 //! then write them all with [`Producer::write`].
+//!
+//! The producer reports an [`Outcome`] for each *part*, which is a batch or a piece of a batch that it had to split. A
+//! write turns each outcome into a [`Receipt`], which names the records by their numbers in the outbox.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -44,9 +47,12 @@ impl<'a> Outgoing<'a> {
 
     fn size(&self) -> usize {
         let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
-        let headers = self.headers.iter();
-        let headers = headers.map(|(name, value)| HEADER_OVERHEAD + name.len() + length(*value));
-        RECORD_OVERHEAD + length(self.key) + length(self.value) + headers.sum::<usize>()
+
+        let mut bytes = RECORD_OVERHEAD + length(self.key) + length(self.value);
+        for (name, value) in self.headers {
+            bytes += HEADER_OVERHEAD + name.len() + length(*value);
+        }
+        bytes
     }
 }
 
@@ -56,7 +62,7 @@ struct RecordInfo {
     /// The position of the record in the outbox, counted from 0.
     number: usize,
     /// Whether the caller has chosen the record's partition.
-    is_pinned: bool,
+    has_explicit_partition: bool,
 }
 
 #[derive(Debug)]
@@ -91,7 +97,7 @@ impl Outbox {
         let partition = to.choose(record.partition, record.key)?;
         let info = RecordInfo {
             number: self.count,
-            is_pinned: record.partition.is_some(),
+            has_explicit_partition: record.partition.is_some(),
         };
 
         let timestamp = record.timestamp.unwrap_or_else(now_ms);
@@ -185,6 +191,7 @@ impl Producer {
         async move {
             let mut pushed = RecordsByBatch::new();
             let mut receipts = Vec::<Receipt>::new();
+            // The parts whose topic was created again. They are resent together, once nothing else is in flight.
             let mut to_resend = Vec::new();
             self.push_outbox(outbox, &mut pushed);
 
@@ -308,9 +315,9 @@ fn move_records(
 
     while let (Some(record), Some(info)) = (records.next(), infos.next()) {
         let record = record.map_err(to_error)?;
-        let pinned_partition = info.is_pinned.then_some(partition.partition);
+        let explicit_partition = info.has_explicit_partition.then_some(partition.partition);
 
-        match to.choose(pinned_partition, record.key) {
+        match to.choose(explicit_partition, record.key) {
             Ok(chosen) => outbox
                 .batch_for(to, chosen, *info, record.size_in_bytes)
                 .append_record(&record),

@@ -1,10 +1,13 @@
-//! The batches of one partition, and their sequence numbers.
+//! The producer's queue for one partition: the batches that have no outcome yet, and their sequence numbers.
 //!
 //! Up to five batches are in flight, which is as many as a broker can deduplicate. Until the leader has acknowledged a
 //! batch, the limit is one; `pipeline_depth` says why.
 //!
 //! If a batch fails, the broker rejects the later batches too, because their sequence numbers leave a gap. The queue
 //! waits for all responses, and then resumes at the batch that failed.
+//!
+//! A batch is *in doubt* if a request with it got no definite response (a *lost attempt*), so that the partition may or
+//! may not have it. Such a batch keeps its sequence numbers. The module `doubt` has the methods that deal with it.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -15,11 +18,11 @@ use kt_formats::record::batch::increment_sequence;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::Sequence;
 use super::batch::{Batch, State};
 use super::doubt::InquiryReason;
-use super::link::Lane;
+use super::link::LeaderConnection;
 use super::request::Rejection;
+use super::{Sequence, Written};
 use crate::diagnostics::pending_calls::Wait;
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
@@ -29,11 +32,11 @@ pub(super) const MAX_IN_FLIGHT: usize = 5;
 /// After so long without a write, the broker may have expired the producer's state.
 const CONFIRMATION_TIME: Duration = Duration::from_secs(10);
 
-/// The attempts to write the first batch of a queue.
+/// The delivery timeout and the retries of the first batch of a queue.
 #[derive(Debug)]
-pub(super) struct Attempt {
+pub(super) struct RetryState {
     /// When the first attempt began. The delivery timeout counts from here.
-    pub since: Instant,
+    pub started_at: Instant,
     /// When the brokers first reported the topic or the partition as unknown.
     pub missing_since: Option<Instant>,
     /// The last retriable error.
@@ -50,20 +53,22 @@ pub(super) struct Attempt {
 #[derive(Debug)]
 pub(super) struct Queue {
     pub batches: VecDeque<Batch>,
-    pub attempt: Option<Attempt>,
+    /// `None` until the producer starts to work on the first batch.
+    pub retry_state: Option<RetryState>,
     /// Whether the queue waits for metadata, a producer id, the transaction coordinator, an inquiry or the end of a
     /// backoff.
     pub is_waiting: bool,
     /// Where the last batch was sent.
-    pub lane: Option<Lane>,
+    pub last_connection: Option<LeaderConnection>,
     /// Which of the leader's two connections this partition uses, once there are two.
-    pub connection: Option<usize>,
+    pub connection_index: Option<usize>,
     /// The sequence of the first batch in the queue. The later batches' sequences follow from it.
     pub sequence: Option<Sequence>,
     /// When the leader last accepted a batch, unless an error has occurred since.
-    pub confirmed_at: Option<Instant>,
-    /// How many of the next sequence numbers an earlier producer may have used for other batches.
-    pub inherited_records: usize,
+    pub last_accepted_at: Option<Instant>,
+    /// Above 0 only if this producer has resumed the sequence of an earlier one, whose last batches may still be in
+    /// flight. It is how many of the next sequence numbers those batches may have used.
+    pub resumed_unconfirmed_records: usize,
     /// Set if batches whose responses were lost (they are *in doubt*) must not be sent again yet. The producer first
     /// makes an *inquiry*: it asks the cluster whether they were written.
     pub inquiry: Option<InquiryReason>,
@@ -71,6 +76,7 @@ pub(super) struct Queue {
     pub cluster_changes: u32,
     /// The id of the topic. It is nil until it is known, and before Kafka 2.8.
     pub topic_id: Uuid,
+    /// Whether the topic has existed in some metadata. If it is missing later, it was deleted.
     pub has_seen_topic: bool,
     /// The size of the smallest batch that was too large.
     pub too_large_bytes: usize,
@@ -86,13 +92,13 @@ impl Queue {
         Self {
             window_size: max_in_flight.max(MAX_IN_FLIGHT),
             batches: VecDeque::new(),
-            attempt: None,
+            retry_state: None,
             is_waiting: false,
-            lane: None,
-            connection: None,
+            last_connection: None,
+            connection_index: None,
             sequence: None,
-            confirmed_at: None,
-            inherited_records: 0,
+            last_accepted_at: None,
+            resumed_unconfirmed_records: 0,
             inquiry: None,
             cluster_changes,
             topic_id: Uuid::nil(),
@@ -103,10 +109,15 @@ impl Queue {
         }
     }
 
-    /// Returns the state of the attempts to write the first batch, and starts their clock if it is not running.
-    pub fn attempt(&mut self) -> &mut Attempt {
-        self.attempt.get_or_insert_with(|| Attempt {
-            since: Instant::now(),
+    /// Starts the delivery timeout of the first batch, unless it is already running.
+    pub fn start_delivery_timer(&mut self) {
+        self.retry_state();
+    }
+
+    /// Returns the retry state of the first batch. The first call starts that batch's delivery timeout.
+    pub fn retry_state(&mut self) -> &mut RetryState {
+        self.retry_state.get_or_insert_with(|| RetryState {
+            started_at: Instant::now(),
             missing_since: None,
             last_error: None,
             failed_requests: 0,
@@ -115,7 +126,7 @@ impl Queue {
         })
     }
 
-    /// The batches that may have been sent.
+    /// The batches at the front of the queue. All batches that may have been sent are among them.
     pub fn window(&self) -> impl Iterator<Item = &Batch> {
         self.batches.iter().take(self.window_size)
     }
@@ -131,9 +142,23 @@ impl Queue {
             .any(|batch| matches!(batch.state, State::Written(_)))
     }
 
+    /// The broker's acknowledgement of the first batch, if that batch is written.
+    pub fn first_if_written(&self) -> Option<Written> {
+        match self.batches.front()?.state {
+            State::Written(written) => Some(written),
+            _ => None,
+        }
+    }
+
     /// The index of the batch that can be sent now.
     pub fn next_to_send(&self, max_in_flight: usize) -> Option<usize> {
-        if self.is_waiting || self.window().any(|batch| matches!(batch.state, State::Rejected(_))) {
+        if self.is_waiting {
+            return None;
+        }
+
+        // After a rejection, nothing is sent until all responses have arrived and the rejection has been handled.
+        let has_rejection = self.window().any(|batch| matches!(batch.state, State::Rejected(_)));
+        if has_rejection {
             return None;
         }
 
@@ -143,7 +168,7 @@ impl Queue {
     }
 
     /// Whether a batch that is pushed now would be sent without waiting.
-    pub fn is_open(&self, max_in_flight: usize) -> bool {
+    pub fn can_send_now(&self, max_in_flight: usize) -> bool {
         !self.is_waiting
             && self.batches.len() < self.pipeline_depth(max_in_flight)
             && self.batches.iter().all(|batch| matches!(batch.state, State::InFlight))
@@ -153,9 +178,9 @@ impl Queue {
     fn pipeline_depth(&self, max_in_flight: usize) -> usize {
         // A broker without state for a producer accepts any sequence number, so the second batch could overtake a first
         // one that fails (KAFKA-14312).
-        let is_confirmed = self.confirmed_at.is_some_and(|at| at.elapsed() < CONFIRMATION_TIME);
+        let leader_knows_producer = self.last_accepted_at.is_some_and(|at| at.elapsed() < CONFIRMATION_TIME);
 
-        if is_confirmed {
+        if leader_knows_producer {
             max_in_flight
         } else {
             // Only one batch is sent. Skipped batches stay at the front without being sent: the leader has rejected
@@ -164,14 +189,13 @@ impl Queue {
         }
     }
 
+    /// The sequence of the batch at `index`. It follows the records of the batches before it.
     pub fn sequence_of(&self, index: usize) -> Option<Sequence> {
-        let first = self.sequence?;
-        let counts = self.batches.iter().take(index).map(Batch::record_count);
-
-        Some(Sequence {
-            number: counts.fold(first.number, increment_sequence),
-            ..first
-        })
+        let mut sequence = self.sequence?;
+        for earlier in self.batches.iter().take(index) {
+            sequence.number = increment_sequence(sequence.number, earlier.record_count());
+        }
+        Some(sequence)
     }
 
     /// Returns the first rejection, and queues all rejected batches again. The later rejections are consequences of the
@@ -197,8 +221,9 @@ impl Queue {
         self.batches.iter().any(Batch::has_lost_attempt)
     }
 
+    /// Removes the first batch. The next batch gets its own delivery timeout and backoff.
     pub fn pop(&mut self) -> Option<Batch> {
-        self.attempt = None;
+        self.retry_state = None;
         self.backoff.reset();
         self.batches.pop_front()
     }
@@ -234,11 +259,11 @@ impl Queue {
     /// Removes and returns the batches behind the last batch that a broker has or may have received.
     pub fn take_unsent(&mut self) -> VecDeque<Batch> {
         let is_sent = |batch: &Batch| batch.has_lost_attempt() || !matches!(batch.state, State::Queued);
-        let kept = self.batches.iter().rposition(is_sent).map_or(0, |last| last + 1);
+        let sent_count = self.batches.iter().rposition(is_sent).map_or(0, |last| last + 1);
 
-        if kept == 0 {
-            self.attempt = None;
+        if sent_count == 0 {
+            self.retry_state = None;
         }
-        self.batches.split_off(kept)
+        self.batches.split_off(sent_count)
     }
 }

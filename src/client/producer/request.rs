@@ -1,4 +1,7 @@
 //! Builds and sends the Produce and InitProducerId requests, and parses their responses.
+//!
+//! The producer calls [`produce_in_order`] for each of its Produce requests. The methods on [`Admin`] are for callers
+//! that manage their sequence numbers themselves.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -10,9 +13,10 @@ use kt_formats::wire::messages::produce_response::PartitionProduceResponse;
 use kt_formats::wire::messages::{InitProducerIdResponse, ProduceRequest, ProduceResponse, TopicName, TransactionalId};
 use kt_formats::wire::protocol::StrBytes;
 use parking_lot::Mutex;
+use tokio::sync::oneshot;
 use uuid::Uuid;
 
-use super::link::Turn;
+use super::link::SendOrder;
 use super::{InvalidRecord, Written};
 use crate::ApiError;
 use crate::admin::Admin;
@@ -75,6 +79,7 @@ impl Admin {
     /// # Errors
     /// The cluster refuses the request, or does not respond.
     pub async fn new_producer(&self) -> Result<(i64, i16), ApiError> {
+        // The client may have requested an id along with its first metadata, to save a round trip.
         let prefetched = self.router.take_prefetched_producer_id();
         let response = match prefetched.filter(|response| response.error_code == ErrorCode::NONE.code()) {
             Some(response) => response,
@@ -108,7 +113,8 @@ impl Admin {
             acks: Acks::InSyncReplicas,
         };
 
-        match produce(self, header, leader, batches, &|| {}).await {
+        let on_send = || {};
+        match produce(self, header, leader, batches, &on_send).await {
             Ok(results) => results.batches.into_iter().map(offset).collect(),
             Err(e) => vec![Err(e); batches.len()],
         }
@@ -161,37 +167,54 @@ fn parse_result(response: &PartitionProduceResponse) -> Result<Written, Rejectio
 
 /// Sends a request after the previous request of its connection. If the previous request could not be sent, this
 /// request fails with the same error.
-pub(super) async fn produce_in_turn(
+pub(super) async fn produce_in_order(
     admin: &Admin,
     header: Header<'_>,
     leader: i32,
     batches: &[Delivery],
-    turn: Turn,
+    send_order: SendOrder,
 ) -> Result<Results, Rejection> {
-    // `pass_turn` signals the next request. Only its first call does so, and returns true.
-    let sent = Mutex::new(Some(turn.sent));
-    let pass_turn = |result| sent.lock().take().map(|sent| sent.send(result)).is_some();
+    let next_request = SignalOnce(Mutex::new(Some(send_order.sent)));
 
-    let previous = match turn.previous {
+    // If the previous request was dropped without a signal, this request goes ahead.
+    let previous = match send_order.previous {
         Some(previous) => previous.await.unwrap_or(Ok(())),
         None => Ok(()),
     };
-    let on_send = || {
-        pass_turn(Ok(()));
-    };
+
+    let on_send = || next_request.signal(Ok(()));
     let results = match previous {
         Ok(()) => produce(admin, header, leader, batches, &on_send).await,
         Err(e) => Err(e),
     };
 
     results.map_err(|cause| {
-        // If the turn has not been passed on yet, `on_send` was never called.
-        let was_never_sent = pass_turn(Err(cause.clone()));
+        // A request that never left the client passes its error on to the next request.
+        let was_sent = next_request.has_signalled();
+        next_request.signal(Err(cause.clone()));
+
         Rejection {
-            was_sent: !was_never_sent,
+            was_sent,
             ..cause.into()
         }
     })
+}
+
+/// Tells the next request of a connection whether this request was sent. Only the first signal counts.
+struct SignalOnce(Mutex<Option<oneshot::Sender<Result<(), ApiError>>>>);
+
+impl SignalOnce {
+    fn signal(&self, result: Result<(), ApiError>) {
+        let sender = self.0.lock().take();
+        if let Some(sender) = sender {
+            // This fails if no request is waiting, which is fine.
+            let _ = sender.send(result);
+        }
+    }
+
+    fn has_signalled(&self) -> bool {
+        self.0.lock().is_none()
+    }
 }
 
 /// Sends one Produce request. Calls `on_send` when the request takes its place on the connection.
@@ -230,6 +253,7 @@ async fn produce(
         });
     }
 
+    // The router does not retry after any response, because the caller handles the error of each partition.
     let response = admin.router.call(spec, build_request, |_| Verdict::Done).await?;
 
     Ok(match_results(&response, batches))

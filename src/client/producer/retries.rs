@@ -1,4 +1,8 @@
-//! Backs off after retriable errors, and fails the batches that cannot be written.
+//! Backs off after the producer's retriable errors, and fails the batches that cannot be written.
+//!
+//! Each partition has a queue of batches. A batch has had a *lost attempt* if a request with it got no definite
+//! response. That request may still reach the broker, so the batch's sequence numbers must never be used for other
+//! records under the same producer id. Until the producer knows whether the batch was written, it is *in doubt*.
 
 use std::time::Duration;
 
@@ -25,7 +29,7 @@ impl Producer {
         let request_timeout = self.settings.request_timeout;
         let mut waiting = Vec::new();
         let mut slow = Vec::new();
-        let mut backoff = Duration::MAX;
+        let mut shortest_pause = Duration::MAX;
         let mut first_cause = None;
         let mut is_persistent = false;
 
@@ -41,19 +45,19 @@ impl Producer {
                 queue.inquiry.get_or_insert(InquiryReason::Retry);
             }
 
-            let attempt = queue.attempt();
-            if attempt.since.elapsed() >= timeout {
+            let state = queue.retry_state();
+            if state.started_at.elapsed() >= timeout {
                 self.fail(&partition.clone(), Error::TimedOut { partition, cause });
                 continue;
             }
-            if attempt.since.elapsed() >= SLOW_WRITE && !attempt.is_logged {
-                attempt.is_logged = true;
+            if state.started_at.elapsed() >= SLOW_WRITE && !state.is_logged {
+                state.is_logged = true;
                 slow.push(partition.clone());
             }
 
-            attempt.last_error = Some(cause.clone());
-            is_persistent |= attempt.since.elapsed() >= request_timeout || queue.backoff.is_persistent();
-            backoff = backoff.min(queue.backoff.next_pause(Some(&cause)));
+            state.last_error = Some(cause.clone());
+            is_persistent |= state.started_at.elapsed() >= request_timeout || queue.backoff.is_persistent();
+            shortest_pause = shortest_pause.min(queue.backoff.next_pause(Some(&cause)));
             queue.is_waiting = true;
             waiting.push(partition);
             first_cause.get_or_insert(cause);
@@ -65,34 +69,33 @@ impl Producer {
         if is_persistent {
             self.destinations.switch_broker();
         }
-        if !slow.is_empty() {
-            slow.sort();
-            let partitions = wording::list("partition", &slow);
-            tracing::warn!(
-                "cannot write to {partitions}: {}; trying again",
-                wording::obstacle(&cause)
-            );
-        }
+        warn_of_slow_writes(slow, &cause);
+        self.report_wait(&waiting, &cause);
 
-        // Show the user which partitions the producer is waiting for, and why.
-        let earlier = self.queue(&waiting[0]).attempt().wait.clone();
-        let wait = Wait::for_partitions(earlier, self.admin.observer(), waiting.iter().collect(), &cause);
-        for partition in &waiting {
-            self.queue(partition).attempt().wait = Some(wait.clone());
-        }
-
-        let call = tokio::time::sleep(backoff).map(|()| Response::BackedOff(waiting));
+        let call = tokio::time::sleep(shortest_pause).map(|()| Response::BackedOff(waiting));
         self.pending.push(call.boxed());
+    }
+
+    /// Shows the user which partitions the producer is waiting for, and why. `waiting` must not be empty.
+    fn report_wait(&mut self, waiting: &[TopicPartition], cause: &ApiError) {
+        // Reusing the entry of an earlier retry keeps its start time.
+        let earlier = self.queue(&waiting[0]).retry_state().wait.clone();
+        let wait = Wait::for_partitions(earlier, self.admin.observer(), waiting.iter().collect(), cause);
+
+        for partition in waiting {
+            self.queue(partition).retry_state().wait = Some(wait.clone());
+        }
     }
 
     /// Drops a partition's sequence. Its next batch then starts under a new producer id, so that no broker mistakes it
     /// for an earlier batch.
     pub(super) fn forget_sequence(&mut self, partition: &TopicPartition) {
         let queue = self.queue(partition);
-        queue.inherited_records = 0;
-        queue.confirmed_at = None;
+        queue.resumed_unconfirmed_records = 0;
+        queue.last_accepted_at = None;
         queue.batches.iter_mut().for_each(Batch::forget_numbers);
 
+        // Without an id, the producer requests a new one before it sends this partition's next batch.
         if queue.sequence.take().is_some() {
             self.id = None;
         }
@@ -108,6 +111,7 @@ impl Producer {
         }
     }
 
+    /// Fails the first batch of a queue, which must be known not to be written. The later batches continue.
     pub(super) fn fail_first(&mut self, partition: &TopicPartition, error: Error, record_errors: Vec<InvalidRecord>) {
         let queue = self.queue(partition);
         let has_lost_attempt = queue.has_lost_attempt();
@@ -123,15 +127,17 @@ impl Producer {
 
         // The later batches take over the failed batch's sequence numbers, while a lost request may still arrive with
         // their old numbers. A new producer id keeps the two apart.
-        if has_lost_attempt && self.settings.renews_ids() {
+        if has_lost_attempt && self.settings.may_renew_producer_id() {
             self.forget_sequence(partition);
         }
-        self.release(partition);
+        self.stop_waiting(partition);
     }
 
+    /// Empties a queue. Its batches fail with `error`, except those that the broker has already acknowledged.
     fn fail_all(&mut self, partition: &TopicPartition, error: &Error) {
         let is_recreated = matches!(error, Error::TopicRecreated(_));
         let queue = self.queue(partition);
+        // The broker may have seen the sequence numbers that the next pushed batch would get.
         let sequence_may_be_used = queue.has_lost_attempt() || queue.has_later_write();
         queue.inquiry = None;
 
@@ -148,29 +154,30 @@ impl Producer {
             });
         }
 
-        if self.settings.renews_ids() && (is_recreated || sequence_may_be_used) {
+        if self.settings.may_renew_producer_id() && (is_recreated || sequence_may_be_used) {
             self.forget_sequence(partition);
         }
         if is_recreated {
             self.queues.remove(partition);
             self.partitions_in_transaction.remove(partition);
         }
-        self.release(partition);
+        self.stop_waiting(partition);
     }
 
     /// Fails all batches with [`Error::TimedOut`], including those in flight.
     pub(super) fn time_out(&mut self) {
         self.pending.clear();
         self.ready.clear();
-        self.links.clear();
+        self.flow_controls.clear();
 
-        let busy = self
-            .queues
-            .iter()
-            .filter(|(_, queue)| queue.is_waiting || !queue.batches.is_empty());
-        let busy: Vec<_> = busy.map(|(partition, _)| partition.clone()).collect();
+        let mut unfinished = Vec::new();
+        for (partition, queue) in &self.queues {
+            if queue.is_waiting || !queue.batches.is_empty() {
+                unfinished.push(partition.clone());
+            }
+        }
 
-        for partition in busy {
+        for partition in unfinished {
             let queue = self.queue(&partition);
             for batch in &mut queue.batches {
                 if matches!(batch.state, State::InFlight) {
@@ -178,9 +185,22 @@ impl Producer {
                 }
             }
 
-            let last_error = queue.attempt().last_error.take();
+            let last_error = queue.retry_state().last_error.take();
             let cause = last_error.unwrap_or_else(|| ErrorCode::REQUEST_TIMED_OUT.into());
             self.fail(&partition.clone(), Error::TimedOut { partition, cause });
         }
     }
+}
+
+fn warn_of_slow_writes(mut slow: Vec<TopicPartition>, cause: &ApiError) {
+    if slow.is_empty() {
+        return;
+    }
+
+    slow.sort();
+    let partitions = wording::list("partition", &slow);
+    tracing::warn!(
+        "cannot write to {partitions}: {}; trying again",
+        wording::obstacle(cause)
+    );
 }

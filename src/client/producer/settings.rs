@@ -58,8 +58,8 @@ pub(super) struct MissingTopics {
 /// What limits the requests to one leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pacing {
-    /// The size of requests and the bytes in flight adapt to the speed of the link.
-    ByLink,
+    /// The size of requests and the bytes in flight adapt to the speed of the network.
+    ByNetworkSpeed,
     /// As in Java: up to `max.in.flight.requests.per.connection` requests, each of up to `max.request.size`.
     ByRequests,
 }
@@ -76,7 +76,7 @@ pub(super) struct Settings {
     pub missing_topics: MissingTopics,
     pub follows_recreated: bool,
     /// Whether the producer may split a batch.
-    pub splits: bool,
+    pub may_split: bool,
     /// Whether a batch with invalid records fails as a whole, for a caller that removes them and pushes it again.
     pub returns_invalid_batches: bool,
     /// The most batches in flight for one partition.
@@ -123,7 +123,7 @@ impl Settings {
             acks: Acks::InSyncReplicas,
             max_retries: u32::MAX,
             max_in_flight: given_in_flight.unwrap_or(MAX_IN_FLIGHT).clamp(1, safe_in_flight),
-            pacing: Pacing::ByLink,
+            pacing: Pacing::ByNetworkSpeed,
             request_timeout: admin.request_timeout(),
             returns_invalid_batches: false,
             timeout: timeout.unwrap_or(admin.timeout()),
@@ -132,7 +132,7 @@ impl Settings {
                 timeout: options.creates_topics.unwrap_or(PROPAGATION_TIME),
             },
             follows_recreated: options.follows_recreated,
-            splits: !options.keeps_batches_whole,
+            may_split: !options.keeps_batches_whole,
             max_request_bytes: admin.property("max.request.size").and_then(|bytes| bytes.parse().ok()),
             compression: compression.unwrap_or_default(),
         }
@@ -146,7 +146,7 @@ impl Settings {
     }
 
     /// Whether the producer may replace its producer id with a new one.
-    pub fn renews_ids(&self) -> bool {
+    pub fn may_renew_producer_id(&self) -> bool {
         self.identity == Identity::Own
     }
 

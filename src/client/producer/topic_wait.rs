@@ -35,41 +35,49 @@ pub(crate) async fn await_topic(admin: &Admin, topic: &str) -> Result<MetadataRe
             .with_allow_auto_topic_creation(true)
             .with_include_topic_authorized_operations(version >= FIRST_WITH_OPERATIONS)
     };
-    let retry_if_retriable =
-        |response: &MetadataResponse| match response.topics.first().map(|found| ErrorCode::from(found.error_code)) {
-            Some(code) if code.is_retriable() => Verdict::Retry(ApiError::new(code, None)),
-            _ => Verdict::Done,
-        };
-    let timeout_error = || {
-        ApiError::timeout(format!(
-            "Topic {topic} not present in metadata after {} ms.",
-            admin.timeout().as_millis()
-        ))
-    };
 
-    let response = match admin
+    let response = admin
         .request("metadata", Target::Any, build_request, retry_if_retriable)
         .await
-    {
-        Ok(response) => response,
-        Err(e) if e.code == ErrorCode::REQUEST_TIMED_OUT => {
-            let is_unknown = e
-                .chain()
-                .any(|cause| cause.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-            let cause = ApiError::new(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None);
-            return Err(if is_unknown {
-                timeout_error().caused_by(cause)
-            } else {
-                timeout_error()
-            });
-        }
-        Err(e) => return Err(e),
-    };
+        .map_err(|e| reword_timeout(e, admin, topic))?;
     admin.update_cache(&response);
 
-    let found = response.topics.into_iter().next().ok_or_else(timeout_error)?;
+    let Some(found) = response.topics.into_iter().next() else {
+        return Err(not_present(admin, topic));
+    };
     match ErrorCode::from(found.error_code) {
         ErrorCode::NONE => Ok(found),
         code => Err(refusal(code, topic)),
     }
+}
+
+/// Repeats the request while the topic has a retriable error, as it does until it has been created.
+fn retry_if_retriable(response: &MetadataResponse) -> Verdict {
+    match response.topics.first().map(|found| ErrorCode::from(found.error_code)) {
+        Some(code) if code.is_retriable() => Verdict::Retry(ApiError::new(code, None)),
+        _ => Verdict::Done,
+    }
+}
+
+/// Replaces the admin client's timeout with the one that Java's producer reports. Other errors stay as they are.
+fn reword_timeout(error: ApiError, admin: &Admin, topic: &str) -> ApiError {
+    if error.code != ErrorCode::REQUEST_TIMED_OUT {
+        return error;
+    }
+
+    let is_topic_unknown = error
+        .chain()
+        .any(|cause| cause.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+    if is_topic_unknown {
+        not_present(admin, topic).caused_by(ApiError::new(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None))
+    } else {
+        not_present(admin, topic)
+    }
+}
+
+fn not_present(admin: &Admin, topic: &str) -> ApiError {
+    ApiError::timeout(format!(
+        "Topic {topic} not present in metadata after {} ms.",
+        admin.timeout().as_millis()
+    ))
 }

@@ -1,5 +1,8 @@
 //! Chooses the partition of each record, and collects the records into batches until the sender drains them (Kafka:
 //! `RecordAccumulator`, `BuiltInPartitioner`).
+//!
+//! This is part of the producer for load tests. The application's thread appends records, and the sender's thread calls
+//! [`Accumulator::drain`]. Both hold the same lock while they do so.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -45,7 +48,7 @@ pub(super) trait Pipeline {
     fn has_room(&self, leader: i32) -> bool;
 
     /// Whether the partition can have another batch in flight.
-    fn is_open(&self, partition: usize) -> bool;
+    fn can_send_now(&self, partition: usize) -> bool;
 }
 
 /// The size limit of a request.
@@ -60,7 +63,7 @@ pub(super) struct Drained {
     /// The batches with their partitions. They make up at most one request for each leader.
     pub batches: Vec<(usize, Batch)>,
     /// When the next batch that could be sent has lingered long enough.
-    pub next_due: Option<Instant>,
+    pub next_linger_deadline: Option<Instant>,
 }
 
 pub(super) struct Accumulator {
@@ -69,7 +72,8 @@ pub(super) struct Accumulator {
     queues: Vec<VecDeque<Batch>>,
     /// The partitions that have batches. A drained partition moves to the back, so that full requests starve no
     /// partition.
-    waiting: VecDeque<usize>,
+    nonempty_partitions: VecDeque<usize>,
+    /// The most batches that any partition had at the last drain.
     longest_queue: usize,
     /// The partition for records that are not partitioned by key, and how many bytes of them it has received.
     sticky_partition: usize,
@@ -80,7 +84,7 @@ pub(super) struct Accumulator {
     pub reserved_bytes: usize,
     pub pending_records: usize,
     /// Set while the application waits for a flush or for memory. Batches then do not linger.
-    pub is_urgent: bool,
+    pub skips_linger: bool,
 }
 
 impl Accumulator {
@@ -89,14 +93,14 @@ impl Accumulator {
             settings,
             topic: topic.clone(),
             queues: Vec::new(),
-            waiting: VecDeque::new(),
+            nonempty_partitions: VecDeque::new(),
             longest_queue: 0,
             sticky_partition: 0,
             sticky_bytes: 0,
             compression_ratio: 1.0,
             reserved_bytes: 0,
             pending_records: 0,
-            is_urgent: false,
+            skips_linger: false,
         };
 
         accumulator.set_topic(topic);
@@ -117,6 +121,7 @@ impl Accumulator {
         leader.map_or(NO_LEADER, |leader| leader.broker)
     }
 
+    /// The record's key, if that key chooses the partition.
     #[inline]
     fn hashed_key<'a>(&self, record: &Record<'a>) -> Option<&'a [u8]> {
         match self.settings.partitioning {
@@ -135,18 +140,25 @@ impl Accumulator {
             return self.sticky_partition;
         }
 
-        // The sticky partition changes after it has received `batch.size` bytes. To leave no batch half empty, it may
-        // receive up to twice as much (KIP-794).
-        let batch_bytes = self.settings.batch_bytes;
-        let may_switch = self.sticky_bytes >= batch_bytes
-            && (self.sticky_bytes >= 2 * batch_bytes || self.open_batch(self.sticky_partition).is_none());
-
-        if may_switch || self.settings.partitioning == Partitioning::RoundRobin {
+        if self.settings.partitioning == Partitioning::RoundRobin || self.is_sticky_partition_full() {
             self.switch_partition();
         }
         self.sticky_partition
     }
 
+    /// The sticky partition changes after it has received `batch.size` bytes. To leave no batch half empty, it may
+    /// receive up to twice as much while its batch is still open (KIP-794).
+    #[inline]
+    fn is_sticky_partition_full(&self) -> bool {
+        let batch_bytes = self.settings.batch_bytes;
+        if self.sticky_bytes < batch_bytes {
+            return false;
+        }
+
+        self.sticky_bytes >= 2 * batch_bytes || self.open_batch(self.sticky_partition).is_none()
+    }
+
+    /// Chooses the next sticky partition. It has a leader, unless no partition has one.
     fn switch_partition(&mut self) {
         let count = self.topic.leaders.len();
         let has_leaders = self.topic.leaders.iter().any(Option::is_some);
@@ -240,7 +252,7 @@ impl Accumulator {
         let builder = RecordBatchBuilder::new(self.settings.batch_options.clone());
         let queue = &mut self.queues[partition];
         if queue.is_empty() {
-            self.waiting.push_back(partition);
+            self.nonempty_partitions.push_back(partition);
         }
 
         queue.push_back(Batch {
@@ -284,13 +296,13 @@ impl Accumulator {
     /// that leader's partitions. While a leader can take no request, its batches keep growing.
     pub fn drain(&mut self, pipeline: &impl Pipeline, limit: RequestSize) -> Drained {
         let mut drained = Drained::default();
-        let mut requests = self.ready_leaders(pipeline, &mut drained.next_due);
+        let mut requests = self.ready_leaders(pipeline, &mut drained.next_linger_deadline);
         if requests.is_empty() {
             return drained;
         }
 
-        let mut served = Vec::new();
-        for partition in std::mem::take(&mut self.waiting) {
+        let mut drained_partitions = Vec::new();
+        for partition in std::mem::take(&mut self.nonempty_partitions) {
             let leader = self.leader(partition);
             let request = requests.iter_mut().find(|request| request.leader == leader);
             let batch_bytes = self.sendable_bytes(partition, pipeline);
@@ -303,41 +315,48 @@ impl Accumulator {
                 if let Some(batch) = self.queues[partition].pop_front() {
                     drained.batches.push((partition, batch));
                 }
-                served.push(partition);
+                drained_partitions.push(partition);
             } else {
-                self.waiting.push_back(partition);
+                self.nonempty_partitions.push_back(partition);
             }
         }
 
-        served.retain(|partition| !self.queues[*partition].is_empty());
-        self.waiting.extend(served);
+        drained_partitions.retain(|partition| !self.queues[*partition].is_empty());
+        self.nonempty_partitions.extend(drained_partitions);
         drained
     }
 
-    /// Returns an empty request for each leader that is ready. Sets `next_due` to when the next batch ends its linger.
-    fn ready_leaders(&mut self, pipeline: &impl Pipeline, next_due: &mut Option<Instant>) -> Vec<Request> {
+    /// Returns an empty request for each leader that is ready. Sets `next_linger_deadline` to the earliest time
+    /// at which a batch that is not ready yet has waited for `linger.ms`.
+    fn ready_leaders(
+        &mut self,
+        pipeline: &impl Pipeline,
+        next_linger_deadline: &mut Option<Instant>,
+    ) -> Vec<RequestInProgress> {
         let now = Instant::now();
-        let mut requests = Vec::<Request>::new();
+        let mut requests = Vec::<RequestInProgress>::new();
         self.longest_queue = 0;
 
-        for &partition in &self.waiting {
+        for &partition in &self.nonempty_partitions {
             let queue = &self.queues[partition];
             self.longest_queue = self.longest_queue.max(queue.len());
 
             let leader = self.leader(partition);
-            if !pipeline.has_room(leader)
-                || requests.iter().any(|request| request.leader == leader)
-                || self.sendable_bytes(partition, pipeline).is_none()
-            {
+            let is_already_ready = requests.iter().any(|request| request.leader == leader);
+            if is_already_ready || !pipeline.has_room(leader) {
+                continue;
+            }
+            if self.sendable_bytes(partition, pipeline).is_none() {
                 continue;
             }
 
-            let due = queue[0].created + self.settings.linger;
+            let linger_deadline = queue[0].created + self.settings.linger;
             let is_full = matches!(queue[0].content, Content::Closed(_));
-            if is_full || self.is_urgent || due <= now {
-                requests.push(Request { leader, bytes: 0 });
+            if is_full || self.skips_linger || linger_deadline <= now {
+                requests.push(RequestInProgress { leader, bytes: 0 });
             } else {
-                *next_due = Some(next_due.map_or(due, |earliest| earliest.min(due)));
+                let earliest = next_linger_deadline.unwrap_or(linger_deadline).min(linger_deadline);
+                *next_linger_deadline = Some(earliest);
             }
         }
         requests
@@ -351,14 +370,14 @@ impl Accumulator {
             Content::Closing => return None,
         };
 
-        pipeline.is_open(partition).then_some(bytes)
+        pipeline.can_send_now(partition).then_some(bytes)
     }
 
     /// Removes and returns the batches at the front of each queue for which `should_take` returns true.
     pub fn take_if(&mut self, should_take: impl Fn(&Batch) -> bool) -> Vec<Batch> {
         let mut taken = Vec::new();
 
-        self.waiting.retain(|&partition| {
+        self.nonempty_partitions.retain(|&partition| {
             let queue = &mut self.queues[partition];
             let count = queue.iter().take_while(|batch| should_take(batch)).count();
 
@@ -370,12 +389,12 @@ impl Accumulator {
 }
 
 /// A request that is being filled.
-struct Request {
+struct RequestInProgress {
     leader: i32,
     bytes: usize,
 }
 
-impl Request {
+impl RequestInProgress {
     /// An empty request takes a batch of any size.
     fn has_room(&self, batch_bytes: usize, limit: RequestSize) -> bool {
         self.bytes == 0 || self.bytes + batch_bytes + limit.overhead_per_batch <= limit.bytes
@@ -393,14 +412,14 @@ mod tests {
     };
 
     /// The leaders that can take a request.
-    struct Free(&'static [i32]);
+    struct LeadersWithRoom(&'static [i32]);
 
-    impl Pipeline for Free {
+    impl Pipeline for LeadersWithRoom {
         fn has_room(&self, leader: i32) -> bool {
             self.0.contains(&leader)
         }
 
-        fn is_open(&self, _partition: usize) -> bool {
+        fn can_send_now(&self, _partition: usize) -> bool {
             true
         }
     }
@@ -438,8 +457,15 @@ mod tests {
         }
     }
 
-    fn drain(accumulator: &mut Accumulator, free: &'static [i32], limit: RequestSize) -> Vec<(usize, usize)> {
-        let batches = accumulator.drain(&Free(free), limit).batches.into_iter();
+    fn drain(
+        accumulator: &mut Accumulator,
+        leaders_with_room: &'static [i32],
+        limit: RequestSize,
+    ) -> Vec<(usize, usize)> {
+        let batches = accumulator
+            .drain(&LeadersWithRoom(leaders_with_room), limit)
+            .batches
+            .into_iter();
         batches
             .map(|(partition, batch)| (partition, batch.runs[0].records))
             .collect()
@@ -451,14 +477,14 @@ mod tests {
         append(&mut accumulator, 1, 2);
         append(&mut accumulator, 2, 3);
 
-        let lingering = accumulator.drain(&Free(&[1, 2]), LIMIT);
-        assert!(lingering.batches.is_empty() && lingering.next_due.is_some());
+        let lingering = accumulator.drain(&LeadersWithRoom(&[1, 2]), LIMIT);
+        assert!(lingering.batches.is_empty() && lingering.next_linger_deadline.is_some());
 
         append(&mut accumulator, 0, 9);
         assert_eq!(drain(&mut accumulator, &[2], LIMIT), []);
         assert_eq!(drain(&mut accumulator, &[1, 2], LIMIT), [(1, 2), (0, 8)]);
 
-        accumulator.is_urgent = true;
+        accumulator.skips_linger = true;
         assert_eq!(drain(&mut accumulator, &[1, 2], LIMIT), [(2, 3), (0, 1)]);
     }
 

@@ -47,7 +47,7 @@ struct Shared {
     settings: Arc<Settings>,
     accumulator: Mutex<Accumulator>,
     /// Wakes the application when records have got their outcomes.
-    is_released: Condvar,
+    records_finished: Condvar,
     /// Wakes the sender.
     has_work: Notify,
     obstacles: Mutex<Obstacles>,
@@ -78,7 +78,7 @@ impl Shared {
         accumulator.pending_records -= records;
         accumulator.reserved_bytes -= reserved_bytes;
 
-        self.is_released.notify_one();
+        self.records_finished.notify_one();
     }
 }
 
@@ -106,6 +106,8 @@ impl NativeProducer {
 
         let mut props = config_def::effective(props)?;
         let settings = Arc::new(Settings::new(&props));
+
+        // The `Producer` reads these properties itself, and its defaults are not Java's.
         props.set("enable.idempotence", settings.is_idempotent.to_string());
         props.set("max.request.size", settings.limits.max_request_size().to_string());
         props.set("metadata.max.age.ms", settings.metadata_max_age.as_millis().to_string());
@@ -117,13 +119,13 @@ impl NativeProducer {
 
         let name = Arc::from(topic);
         let producer = start_producer(admin, &settings).await?;
-        let destination = producer.destination(&name, None).await.map_err(|e| e.as_in_java())?;
+        let destination = producer.destination(&name, None).await.map_err(|e| e.to_java_error())?;
         connect_to_leaders(&producer.admin, &destination.topic).await;
 
         let shared = Arc::new(Shared {
             accumulator: Mutex::new(Accumulator::new(settings.clone(), destination.topic)),
             settings,
-            is_released: Condvar::new(),
+            records_finished: Condvar::new(),
             has_work: Notify::new(),
             obstacles: Mutex::default(),
             reports,
@@ -189,12 +191,12 @@ impl NativeProducer {
         }
 
         let since = Instant::now();
-        accumulator.is_urgent = true;
+        accumulator.skips_linger = true;
         self.shared.has_work.notify_one();
         self.shared
-            .is_released
+            .records_finished
             .wait_while_for(accumulator, is_full, settings.max_block);
-        accumulator.is_urgent = false;
+        accumulator.skips_linger = false;
         self.shared.obstacles.lock().buffer_wait += since.elapsed();
 
         if is_full(accumulator) {
@@ -244,12 +246,12 @@ impl BurstProducer for NativeProducer {
 
     fn flush(&self) {
         let mut accumulator = self.shared.accumulator.lock();
-        accumulator.is_urgent = true;
+        accumulator.skips_linger = true;
         self.shared.has_work.notify_one();
 
         let is_pending = |accumulator: &mut Accumulator| accumulator.pending_records > 0;
-        self.shared.is_released.wait_while(&mut accumulator, is_pending);
-        accumulator.is_urgent = false;
+        self.shared.records_finished.wait_while(&mut accumulator, is_pending);
+        accumulator.skips_linger = false;
     }
 
     /// Does nothing, because the first batch begins the transaction.
@@ -305,7 +307,7 @@ async fn start_producer(admin: Admin, settings: &Settings) -> Result<Producer, A
         ..Options::default()
     };
 
-    let mut producer = Producer::start(admin, options).await.map_err(|e| e.as_in_java())?;
+    let mut producer = Producer::start(admin, options).await.map_err(|e| e.to_java_error())?;
     producer.settings.acks = settings.acks;
     producer.settings.max_retries = settings.max_retries;
     producer.settings.max_in_flight = settings.max_in_flight;

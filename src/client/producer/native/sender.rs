@@ -1,5 +1,7 @@
 //! Moves batches from the accumulator to kt's producer, at the moments at which Java would send them (Kafka: `Sender`).
 //!
+//! This is part of the producer for load tests, and runs on a thread of its own. Start reading at [`Sender::run`].
+//!
 //! Outcomes are reported for *runs*: a `Run` counts consecutive records of a batch with the same tag and sizes.
 
 use std::collections::HashMap;
@@ -53,22 +55,27 @@ pub(super) struct Sender {
     pushed_counts: Vec<usize>,
     /// The first failure of a record in the open transaction.
     transaction_error: Option<ApiError>,
-    batches: TopicStatistics,
+    batch_statistics: TopicStatistics,
+    /// How long the batches have waited in the accumulator, in microseconds.
     queue_us: Samples,
 }
 
 impl Pipeline for Sender {
     fn has_room(&self, leader: i32) -> bool {
-        self.producer.links.get(&leader).is_none_or(|link| link.has_room())
+        self.producer
+            .flow_controls
+            .get(&leader)
+            .is_none_or(|flow| flow.has_room())
     }
 
-    fn is_open(&self, partition: usize) -> bool {
-        if self.pushed_counts.get(partition).is_none_or(|count| *count == 0) {
+    fn can_send_now(&self, partition: usize) -> bool {
+        let pushed_batches = self.pushed_counts.get(partition).copied().unwrap_or(0);
+        if pushed_batches == 0 {
             return true;
         }
 
         let queue = self.producer.queues.get(&self.topic_partition(partition));
-        queue.is_none_or(|queue| queue.is_open(self.producer.settings.max_in_flight))
+        queue.is_none_or(|queue| queue.can_send_now(self.producer.settings.max_in_flight))
     }
 }
 
@@ -81,7 +88,7 @@ impl Sender {
             pushed: HashMap::new(),
             pushed_counts: Vec::new(),
             transaction_error: None,
-            batches: TopicStatistics::default(),
+            batch_statistics: TopicStatistics::default(),
             queue_us: Samples::default(),
         }
     }
@@ -96,7 +103,7 @@ impl Sender {
         let mut expiry = tokio::time::interval(EXPIRY_INTERVAL);
 
         loop {
-            let due = self.send_ready();
+            let linger_deadline = self.send_ready();
 
             tokio::select! {
                 biased;
@@ -112,7 +119,7 @@ impl Sender {
                     }
                 }
                 () = shared.has_work.notified() => {}
-                () = sleep_until(due) => {}
+                () = sleep_until(linger_deadline) => {}
             }
         }
     }
@@ -128,7 +135,7 @@ impl Sender {
         self.producer.destinations.refresh_after(&self.topic, age)
     }
 
-    /// Sends requests until no leader is ready. Returns when the next batch will have lingered long enough.
+    /// Sends requests until no leader is ready. Returns the time at which the next batch ends its linger.
     fn send_ready(&mut self) -> Option<Instant> {
         let request_bytes = self.shared.settings.limits.max_request_size();
         let limit = RequestSize {
@@ -146,7 +153,7 @@ impl Sender {
                 accumulator.drain(self, limit)
             };
             if drained.batches.is_empty() {
-                return drained.next_due;
+                return drained.next_linger_deadline;
             }
 
             for (partition, batch) in drained.batches {
@@ -170,9 +177,11 @@ impl Sender {
         };
 
         self.queue_us.add(batch.created.elapsed().as_secs_f64() * 1e6);
-        self.batches.sent_bytes += bytes.len() as u64;
-        self.batches.batch_bytes.add(bytes.len() as f64);
-        self.batches.batch_records.add(count_records(&batch.runs) as f64);
+        self.batch_statistics.sent_bytes += bytes.len() as u64;
+        self.batch_statistics.batch_bytes.add(bytes.len() as f64);
+        self.batch_statistics
+            .batch_records
+            .add(count_records(&batch.runs) as f64);
 
         if partition >= self.pushed_counts.len() {
             self.pushed_counts.resize(partition + 1, 0);
@@ -207,7 +216,7 @@ impl Sender {
 
             match outcome.result {
                 Ok(_) => self.shared.reports.acknowledged(&runs),
-                Err(e) => self.fail(&runs, e.as_in_java()),
+                Err(e) => self.fail(&runs, e.to_java_error()),
             }
         }
 
@@ -246,12 +255,12 @@ impl Sender {
             Command::Commit(reply) => {
                 let committed = match self.transaction_error.clone() {
                     Some(error) => Err(error),
-                    None => self.producer.commit().await.map_err(|e| e.as_in_java()),
+                    None => self.producer.commit().await.map_err(|e| e.to_java_error()),
                 };
                 let _ = reply.send(committed);
             }
             Command::Statistics(reply) => {
-                self.await_unacknowledged().await;
+                self.wait_until_leaders_have_read().await;
                 let _ = reply.send(self.statistics());
             }
             Command::Discard => {
@@ -263,10 +272,10 @@ impl Sender {
 
     /// With `acks=0`, waits until the leaders have read all records, so that closing the connections loses none. A
     /// broker handles the requests of a connection in order, so the response to one more request proves that.
-    async fn await_unacknowledged(&mut self) {
+    async fn wait_until_leaders_have_read(&mut self) {
         if self.shared.settings.acks == Acks::None {
             let admin = self.producer.admin.once();
-            futures_util::future::join_all(self.producer.links.keys().map(|leader| admin.ping(*leader))).await;
+            futures_util::future::join_all(self.producer.flow_controls.keys().map(|leader| admin.ping(*leader))).await;
         }
     }
 
@@ -281,16 +290,16 @@ impl Sender {
         Statistics {
             reports: 1,
             nodes,
-            topics: [(self.topic.to_string(), self.batches)].into(),
+            topics: [(self.topic.to_string(), self.batch_statistics)].into(),
             buffered_bytes: self.shared.accumulator.lock().reserved_bytes as u64,
             buffer_bytes: self.shared.settings.limits.buffer_memory() as u64,
         }
     }
 }
 
-async fn sleep_until(due: Option<Instant>) {
-    match due {
-        Some(due) => tokio::time::sleep_until(due.into()).await,
+async fn sleep_until(deadline: Option<Instant>) {
+    match deadline {
+        Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
         None => std::future::pending().await,
     }
 }

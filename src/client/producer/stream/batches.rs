@@ -1,5 +1,8 @@
 //! Collects a stream's records into one open batch for each partition, and compresses the closed batches on blocking
 //! threads. It also counts the buffered bytes, and remembers the line number of every record that has no outcome yet.
+//!
+//! A partition's *open* batch takes new records. A *closed* batch takes no more, and waits to be *built*, which means
+//! encoded and compressed. The stream then *pushes* it to the producer, which later reports its *outcome*.
 
 use std::collections::VecDeque;
 
@@ -111,10 +114,11 @@ impl Batches {
 
     /// Closes the open batch of each partition that has no closed batch outstanding. The other open batches would have
     /// to wait anyway, so they keep growing.
-    pub fn close_idle(&mut self) {
+    pub fn close_sendable(&mut self) {
         for index in 0..self.partitions.len() {
             let state = &mut self.partitions[index];
             if state.lines.is_empty() {
+                // The partition has no records at all, so its memory is freed.
                 *state = PartitionState::default();
             } else if state.closed_records == 0 {
                 self.close(index);

@@ -61,13 +61,15 @@ struct Connected {
     /// Refreshes the metadata even while no record comes, so that the next key is not hashed with an outdated partition
     /// count.
     metadata_refresh: BoxFuture<'static, ()>,
-    /// How many more bytes of keyless records go to the current sticky partition.
-    sticky_bytes: usize,
+    /// As in Java, keyless records *stick* to one partition for about a batch. This is how many more bytes of them go
+    /// to the current partition.
+    sticky_bytes_left: usize,
     /// The topic as of the last refresh.
     last_seen: Arc<Topic>,
     /// The records up to this line were partitioned for a deleted topic that had another number of partitions.
-    misplaced_until: Option<u64>,
+    last_mispartitioned_line: Option<u64>,
     was_recreated: bool,
+    /// The number of partitions when the stream connected.
     first_partition_count: usize,
 }
 
@@ -102,7 +104,7 @@ impl std::fmt::Debug for Stream {
 
 impl Connected {
     /// Moves on to the next partition for keyless records, using the latest cached metadata.
-    fn switch_sticky_partition(&mut self, sticky_bytes: usize) {
+    fn switch_sticky_partition(&mut self, sticky_bytes_left: usize) {
         let destinations = &self.producer.destinations;
         let name = &self.destination.name;
         let topic = destinations
@@ -110,33 +112,30 @@ impl Connected {
             .unwrap_or_else(|| self.destination.topic.clone());
 
         self.destination = destinations.destination(name.clone(), topic);
-        self.sticky_bytes = sticky_bytes;
+        self.sticky_bytes_left = sticky_bytes_left;
     }
 
     /// Adopts the latest cached metadata, and notes whether the topic was created again.
     fn refresh(&mut self, batches: &Batches) {
-        if let Some(topic) = self.producer.destinations.cached(&self.destination.name) {
-            let before = std::mem::replace(&mut self.last_seen, topic.clone());
-            if is_other_topic(before.id, topic.id) {
-                self.was_recreated = true;
-                if before.partitions() != topic.partitions() {
-                    self.misplaced_until = batches.last_line();
-                }
-            }
+        let Some(topic) = self.producer.destinations.cached(&self.destination.name) else {
+            return;
+        };
 
-            self.destination.topic = topic;
-
-            // If the sticky partition is gone or has no leader, the next keyless record switches to another.
-            if self.destination.keyless_partition >= self.destination.topic.partitions()
-                || self
-                    .destination
-                    .topic
-                    .leader(self.destination.keyless_partition)
-                    .is_none()
-            {
-                self.sticky_bytes = 0;
+        let before = std::mem::replace(&mut self.last_seen, topic.clone());
+        if is_other_topic(before.id, topic.id) {
+            self.was_recreated = true;
+            if before.partitions() != topic.partitions() {
+                self.last_mispartitioned_line = batches.last_line();
             }
         }
+
+        // If the sticky partition is gone or has no leader, the next keyless record switches to another.
+        let sticky_partition = self.destination.keyless_partition;
+        if sticky_partition >= topic.partitions() || topic.leader(sticky_partition).is_none() {
+            self.sticky_bytes_left = 0;
+        }
+
+        self.destination.topic = topic;
     }
 }
 
@@ -206,12 +205,12 @@ impl Stream {
         self.connected = Some(Connected {
             producer,
             last_seen: destination.topic.clone(),
-            misplaced_until: None,
+            last_mispartitioned_line: None,
             was_recreated: false,
             first_partition_count: partitions,
             destination,
             metadata_refresh,
-            sticky_bytes: 0,
+            sticky_bytes_left: 0,
         });
         Ok(partitions)
     }
@@ -234,13 +233,16 @@ impl Stream {
             ..OutgoingRecord::default()
         };
 
-        if let Some((first, line)) = records.first().zip(lines.first())
-            && !self.make_room(&outgoing(*first), &[], *line).await
-        {
-            return 1;
+        // Only the first record waits for room. If that wait times out, the record has failed, and counts as taken.
+        if let (Some(first), Some(line)) = (records.first(), lines.first()) {
+            let has_room = self.make_room(&outgoing(*first), &[], *line).await;
+            if !has_room {
+                return 1;
+            }
         }
 
         let now = now_ms();
+        // An invalid record is taken, but it fails at once and is not added to a batch.
         let mut taken = 0;
         let mut added = 0;
         for (record, line) in records.iter().zip(lines) {
@@ -302,7 +304,7 @@ impl Stream {
     ) -> Result<(), ApiError> {
         let connected = self.connected.as_mut().expect("the topic is known");
         let is_sticky = record.partition.is_none() && (record.key.is_none() || connected.destination.ignores_keys);
-        if is_sticky && connected.sticky_bytes == 0 {
+        if is_sticky && connected.sticky_bytes_left == 0 {
             connected.switch_sticky_partition(self.settings.batch_bytes.min(KAFKAS_BATCH_BYTES));
         }
 
@@ -324,7 +326,7 @@ impl Stream {
         });
 
         if is_sticky {
-            connected.sticky_bytes = connected.sticky_bytes.saturating_sub(bytes);
+            connected.sticky_bytes_left = connected.sticky_bytes_left.saturating_sub(bytes);
         }
         Ok(())
     }
@@ -348,6 +350,7 @@ impl Stream {
             return self.push_unchecked();
         }
 
+        // Before `connect`, no event can ever come.
         let Some(connected) = &mut self.connected else {
             return std::future::pending().await;
         };
@@ -356,7 +359,7 @@ impl Stream {
         // Close the batches when they fill half of the buffer, so that the other half can fill while they are in
         // flight.
         if batches.open_bytes > self.settings.buffer_bytes / 2 {
-            batches.close_idle();
+            batches.close_sendable();
         }
 
         if batches.open_bytes == 0 {
@@ -368,10 +371,12 @@ impl Stream {
         let deadline = self.linger_deadline;
         tokio::select! {
             biased;
+            // Closed batches have been encoded and compressed.
             built = batches.built(), if batches.has_closed() => {
                 self.unchecked.extend(built);
                 self.push_unchecked();
             }
+            // Another thread has asked to fail all records, through `Backlog::discard`.
             () = self.shared.discard.notified() => {
                 connected.producer.time_out();
                 batches.close_all();
@@ -387,8 +392,9 @@ impl Stream {
                 connected.refresh(batches);
                 connected.metadata_refresh = connected.producer.destinations.refresh_when_stale(&self.topic);
             }
+            // The open batches have waited for `linger.ms`.
             () = tokio::time::sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => {
-                batches.close_idle();
+                batches.close_sendable();
                 self.linger_deadline = None;
             }
         }

@@ -1,5 +1,5 @@
-//! Reads a stream's settings from the producer properties, and decides whether a stream can honour those properties or
-//! the caller has to use librdkafka.
+//! Reads the settings of a *stream*, which is kt's own producer for `kt produce`, from the producer properties. It also
+//! decides whether a stream can honour those properties, or the caller has to use librdkafka.
 
 use std::time::Duration;
 
@@ -99,7 +99,7 @@ impl Settings {
             props.set("metadata.max.age.ms", "300000");
         }
 
-        // As in Java, both of these turn idempotence off.
+        // As in Java, `acks=1` and `retries=0` each turn idempotence off.
         let acks = acks(&props);
         let max_retries = config::int(given, "retries").map_or(u32::MAX, |count| count.try_into().unwrap_or(0));
         if acks == Acks::Leader || max_retries == 0 {
@@ -117,22 +117,23 @@ impl Settings {
             Duration::MAX
         };
 
+        let is_idempotent = props
+            .get("enable.idempotence")
+            .is_none_or(|value| value.eq_ignore_ascii_case("true"));
+        let compression = props.get("compression.type").and_then(Compression::from_name);
+
+        let buffer_memory = limits.buffer_memory();
+        let buffer_bytes = USUAL_BUFFER_BYTES.clamp(buffer_memory / 3, buffer_memory);
+
         Self {
             max_buffer_wait,
             acks,
             max_retries,
-            is_idempotent: props
-                .get("enable.idempotence")
-                .is_none_or(|value| value.eq_ignore_ascii_case("true")),
+            is_idempotent,
             limits,
-            compression: props
-                .get("compression.type")
-                .and_then(Compression::from_name)
-                .unwrap_or_default(),
+            compression: compression.unwrap_or_default(),
             batch_bytes: batch_bytes.min(limits.max_request_size()),
-            buffer_bytes: USUAL_BUFFER_BYTES
-                .clamp(limits.buffer_memory() / 3, limits.buffer_memory())
-                .max(1),
+            buffer_bytes: buffer_bytes.max(1),
             linger,
             max_block: max_block(&props),
             delivery_timeout,
