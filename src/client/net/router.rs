@@ -10,6 +10,10 @@
 //!
 //! The router does not know partition leaders or coordinators. Callers look those up, try the call once
 //! ([`Admin::once`](crate::admin::Admin::once)), and repeat the lookup if the call fails.
+//!
+//! Two helpers keep the user informed, and do not affect where a request goes. The [`Observer`] learns whether the
+//! cluster can be reached, and a *listener*, usually the command line, reads its reports. A `Wait` records what one
+//! call is waiting for, so that a slow call can be explained.
 
 mod nodes;
 #[cfg(test)]
@@ -126,6 +130,7 @@ impl Router {
 
         // An error in the settings is returned last, so an unresolvable bootstrap server takes precedence.
         if let Ok(settings) = &settings {
+            // A tunnel is opened before any timeout starts, because the user may have to type a password.
             if !route.is_direct() {
                 let route = route.clone();
                 let servers = config.bootstrap.clone();
@@ -134,19 +139,7 @@ impl Router {
             observer.started(&Servers::new(&config, settings.clone()), &route);
         }
 
-        let mut resolvable = Vec::new();
-        let mut warnings = Vec::new();
-        for address in &config.bootstrap {
-            // The name of a tunneled or mapped server need not resolve on this machine.
-            if route.diverts(address) || resolves(address).await {
-                resolvable.push(address.clone());
-            } else {
-                warnings.push(format!(
-                    "Couldn't resolve server {address} from bootstrap.servers as DNS resolution failed for {}",
-                    address.host
-                ));
-            }
-        }
+        let (resolvable, warnings) = resolvable_servers(&config.bootstrap, &route).await;
 
         // If no name resolves, that is an error, unless the command is listening to the observer and waits for the
         // cluster's first response (`is_awaited`). The client then keeps all names and keeps trying.
@@ -158,6 +151,7 @@ impl Router {
             return Err(ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(ApiError::config(text)));
         }
 
+        // Clients of the same cluster share its connection pool and its metadata cache.
         let cluster = observer.0.clusters.lock().join(&config.props);
         Ok(Self::with_settings(config, settings?, route, cluster))
     }
@@ -182,6 +176,7 @@ impl Router {
     /// This wait does not count against the timeout of the first call.
     pub async fn wait_for_first_answer(&self) {
         let mut backoff = self.backoff().for_connecting();
+        // The command may have asked for topics to be fetched along with the first metadata.
         let mut prefetch = self.observer().0.prefetch.lock().take();
 
         while self.observer().is_awaited() {
@@ -351,14 +346,14 @@ impl Router {
         let mut backoff = self.backoff().for_connecting();
 
         loop {
-            match within(spec.deadline, self.nodes.refresh(outdated, None)).await {
+            match until_deadline(spec.deadline, self.nodes.refresh(outdated, None)).await {
                 None => return Err(ApiError::unassigned(spec.name)),
                 Some(Ok(view)) => return Ok(view),
                 Some(Err(e)) if !e.is_retriable() => return Err(e),
                 Some(Err(_)) => {}
             }
 
-            if !back_off(backoff.next_pause(None), spec.deadline).await {
+            if !sleep_before_retry(backoff.next_pause(None), spec.deadline).await {
                 return Err(ApiError::unassigned(spec.name));
             }
         }
@@ -385,26 +380,27 @@ impl Router {
     {
         let mut last_response = None;
         let encode = |version, id, client_id: &str| frame::encode_request(&make(version), version, id, Some(client_id));
-        let mut accept = |response: Bytes, version| {
+        let mut decode_and_judge = |response: Bytes, version| {
             let response = frame::decode_response::<R>(response, version)?;
             let verdict = judge(&response);
             last_response = Some(response);
             Ok(verdict)
         };
 
-        self.run(spec, ApiRange::of::<R>().within(spec.versions), &encode, &mut accept)
+        let api = ApiRange::of::<R>().within(spec.versions);
+        self.call_with_retries(spec, api, &encode, &mut decode_and_judge)
             .await?;
         last_response.ok_or_else(|| ErrorCode::UNKNOWN_SERVER_ERROR.into())
     }
 
-    /// The retry loop of [`Self::call`], which is the same for every API. `accept` decodes and judges a response.
+    /// The retry loop of [`Self::call`], which is the same for every API.
     #[boxed]
-    async fn run<'a>(
+    async fn call_with_retries<'a>(
         &'a self,
         mut spec: CallSpec,
         api: ApiRange,
         encode: &'a Encode<'a>,
-        accept: &'a mut (dyn FnMut(Bytes, i16) -> Result<Verdict, ApiError> + Send),
+        decode_and_judge: &'a mut (dyn FnMut(Bytes, i16) -> Result<Verdict, ApiError> + Send),
     ) -> Result<(), ApiError> {
         self.check_online()?;
         if is_change(api.key) && self.is_read_only {
@@ -418,17 +414,19 @@ impl Router {
         let mut attempts = Attempts::new(self, spec);
         let wait = Wait::begin(self.observer());
         loop {
-            let response = self.attempt(&spec, api, encode, &wait).await;
-            let verdict = response.and_then(|(bytes, version)| accept(bytes, version).map_err(Failure::of));
+            let verdict = match self.attempt(&spec, api, encode, &wait).await {
+                Ok((response, version)) => decode_and_judge(response, version).map_err(Failure::of),
+                Err(failure) => Err(failure),
+            };
 
             let error = match verdict {
                 Ok(Verdict::Done) => return Ok(()),
                 Ok(Verdict::Retry(e)) => e,
-                Ok(Verdict::Relocate(e)) | Err(Failure::Lost(e)) => {
+                Ok(Verdict::Relocate(e)) | Err(Failure::Retriable(e)) => {
                     self.invalidate();
                     e
                 }
-                Err(Failure::Final(e)) => return Err(e),
+                Err(Failure::Fatal(e)) => return Err(e),
             };
 
             wait.explain(&error);
@@ -448,50 +446,51 @@ impl Router {
         let connected = self.connection(spec, wait).await?;
         let Connected { node, conn, .. } = &connected;
 
-        // If the node is too old for the request, `explain` records which Kafka release the request needs. It finds the
-        // oldest version that fits by trial encodings, with a dummy correlation id and client id.
-        let fits = |version| encode(version, 0, "").is_ok();
-        let explain = |e| self.observer().note_missing(too_old::explain(e, conn, api, &fits));
-        let version = conn.newest_version(api).map_err(explain).map_err(Failure::Final)?;
+        // If the node is too old for the request, the error should say which Kafka release the request needs. The
+        // oldest version that can carry the request is found by trial encodings, with dummy ids.
+        let can_encode = |version| encode(version, 0, "").is_ok();
+        let explain_if_too_old = |e| {
+            self.observer()
+                .note_missing(too_old::explain(e, conn, api, &can_encode))
+        };
+        let version = conn
+            .newest_version(api)
+            .map_err(explain_if_too_old)
+            .map_err(Failure::Fatal)?;
 
-        // `set` takes whom the call waits for, and why.
         wait.set(
             || wording::broker(node),
             || "it throttles this client, which has exceeded a quota".to_owned(),
         );
-        if within(spec.deadline, conn.wait_while_throttled()).await.is_none() {
-            return Err(not_sent(spec));
+        if until_deadline(spec.deadline, conn.wait_while_throttled())
+            .await
+            .is_none()
+        {
+            return Err(timed_out_before_sending(spec));
         }
 
-        // A broker forwards a change to the controller, so a missing response may be the controller's fault.
-        let is_forwarded = spec.target == Target::Controller || (spec.target == Target::Any && is_change(api.key));
-        let hint = if is_forwarded {
-            ", which needs an active controller"
-        } else {
-            ""
-        };
-        wait.set(
-            || wording::broker(node),
-            || format!("no response to {}{hint}", spec.name),
-        );
+        note_waiting_for_response(wait, node, spec, api);
 
+        // Neither of these two futures does anything until it is awaited below.
         let timeouts = self.timeouts(spec);
-        let check = self.nodes.check(&connected, timeouts);
+        let node_check = self.nodes.check(&connected, timeouts);
         let encode = |id, client_id: &str| encode(version, id, client_id);
         let exchange = self.exchange(conn, api, &encode, timeouts);
 
-        // A read is pipelined behind the node check, which saves a round trip. A change must not reach the wrong
-        // cluster, so it waits for the result of the check. So does Metadata, which can create topics.
+        // The node check verifies that the connection has reached the expected cluster and node. A read is pipelined
+        // behind it, which saves a round trip. A change must not reach the wrong cluster, so it waits for the result
+        // of the check. So does Metadata, which can create topics.
         let response = if is_change(api.key) || api.key == ApiKey::Metadata as i16 {
-            check.await.map_err(Failure::of)?;
+            node_check.await.map_err(Failure::of)?;
             exchange.await
         } else {
-            let (checked, response) = tokio::join!(check, exchange);
+            let (checked, response) = tokio::join!(node_check, exchange);
             checked.map_err(Failure::of)?;
             response
         };
 
-        Ok((response.map_err(explain).map_err(Failure::of)?, version))
+        let response = response.map_err(explain_if_too_old).map_err(Failure::of)?;
+        Ok((response, version))
     }
 
     /// Sends the request and waits for its response. A request that may change the cluster is also counted, and drops
@@ -523,7 +522,7 @@ impl Router {
 
     /// Returns an open connection to the address of the call's target.
     async fn connection(&self, spec: &CallSpec, wait: &Wait) -> Result<Connected, Failure> {
-        let view = self.view(spec).await.map_err(Failure::Final)?;
+        let view = self.view(spec).await.map_err(Failure::Fatal)?;
         let no_assignment = || ApiError::unassigned(spec.name);
 
         let candidates: Vec<NodeInfo> = match spec.target {
@@ -535,6 +534,7 @@ impl Router {
             Target::Node(id) => view.nodes.get(&id).cloned().into_iter().collect(),
         };
 
+        // Record whom the call is waiting for, and what to tell the user if the wait gets long.
         match (spec.target, candidates.first()) {
             // If no node responds, the whole cluster is unreachable, and the `reach` module reports that.
             (Target::Any, _) => wait.clear(),
@@ -543,7 +543,7 @@ impl Router {
             (Target::Node(id), None) => wait.set(|| format!("broker {id}"), || wording::obstacle(&no_assignment())),
         }
         if candidates.is_empty() {
-            return Err(Failure::Lost(no_assignment()));
+            return Err(Failure::Retriable(no_assignment()));
         }
 
         let expected = match spec.target {
@@ -552,12 +552,12 @@ impl Router {
             Target::Any | Target::Controller => self.nodes.identity(&view, None),
         };
 
-        match within(spec.deadline, self.nodes.connect_any(candidates)).await {
+        match until_deadline(spec.deadline, self.nodes.connect_any(candidates)).await {
             Some(Ok((node, conn))) => Ok(Connected { node, conn, expected }),
-            Some(Err(e)) if !e.is_retriable() => Err(Failure::Final(e)),
+            Some(Err(e)) if !e.is_retriable() => Err(Failure::Fatal(e)),
             // Kafka does not count a failed connection as an attempt: the call goes back to waiting for a node.
-            Some(Err(e)) => Err(Failure::Lost(no_assignment().caused_by(e))),
-            None => Err(not_sent(spec)),
+            Some(Err(e)) => Err(Failure::Retriable(no_assignment().caused_by(e))),
+            None => Err(timed_out_before_sending(spec)),
         }
     }
 
@@ -569,7 +569,7 @@ impl Router {
         self.check_online()?;
         let connected = self.connection(spec, &Wait::begin(self.observer())).await;
         let connected = connected.map_err(Failure::into_error)?;
-        self.checked(connected, spec).await
+        self.check_node(connected, spec).await
     }
 
     /// Returns a connection to a node that no other client uses while the caller holds it.
@@ -584,11 +584,11 @@ impl Router {
         };
 
         let expected = self.nodes.identity(&view, Some(node_id));
-        self.checked(Connected { node, conn, expected }, spec).await
+        self.check_node(Connected { node, conn, expected }, spec).await
     }
 
     /// Returns the connection once it has passed the node check. A failed check drops the cached metadata.
-    async fn checked(&self, connected: Connected, spec: &CallSpec) -> Result<Arc<Conn>, ApiError> {
+    async fn check_node(&self, connected: Connected, spec: &CallSpec) -> Result<Arc<Conn>, ApiError> {
         let checked = self.nodes.check(&connected, self.timeouts(spec)).await;
         checked.inspect_err(|_| self.invalidate())?;
         Ok(connected.conn)
@@ -605,37 +605,72 @@ pub(crate) enum Reuse {
     Never,
 }
 
+/// Returns the bootstrap servers whose names resolve, and a warning for each of the others.
+async fn resolvable_servers(servers: &[Address], route: &Route) -> (Vec<Address>, Vec<String>) {
+    let mut resolvable = Vec::new();
+    let mut warnings = Vec::new();
+
+    for address in servers {
+        // The name of a tunneled or mapped server need not resolve on this machine.
+        if route.diverts(address) || resolves(address).await {
+            resolvable.push(address.clone());
+        } else {
+            warnings.push(format!(
+                "Couldn't resolve server {address} from bootstrap.servers as DNS resolution failed for {}",
+                address.host
+            ));
+        }
+    }
+    (resolvable, warnings)
+}
+
 /// Whether the host name has at least one IP address.
 async fn resolves(address: &Address) -> bool {
     let resolved = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
     resolved.is_ok_and(|mut sockets| sockets.next().is_some())
 }
 
-fn not_sent(spec: &CallSpec) -> Failure {
+/// Records that a call is waiting for the response of `node`.
+fn note_waiting_for_response(wait: &Wait, node: &NodeInfo, spec: &CallSpec, api: ApiRange) {
+    // A broker forwards a change to the controller, so a missing response may be the controller's fault.
+    let is_forwarded = spec.target == Target::Controller || (spec.target == Target::Any && is_change(api.key));
+    let hint = if is_forwarded {
+        ", which needs an active controller"
+    } else {
+        ""
+    };
+
+    wait.set(
+        || wording::broker(node),
+        || format!("no response to {}{hint}", spec.name),
+    );
+}
+
+fn timed_out_before_sending(spec: &CallSpec) -> Failure {
     let text = format!("Timed out waiting to send the call. Call: {}", spec.name);
-    Failure::Final(ApiError::timeout(text))
+    Failure::Fatal(ApiError::timeout(text))
 }
 
 /// Why one attempt failed.
 enum Failure {
     /// Retrying cannot help.
-    Final(ApiError),
+    Fatal(ApiError),
     /// The node is unknown or the connection was lost: refresh the metadata and retry.
-    Lost(ApiError),
+    Retriable(ApiError),
 }
 
 impl Failure {
     fn of(error: ApiError) -> Self {
         if error.is_retriable() {
-            Failure::Lost(error)
+            Failure::Retriable(error)
         } else {
-            Failure::Final(error)
+            Failure::Fatal(error)
         }
     }
 
     fn into_error(self) -> ApiError {
         match self {
-            Failure::Final(e) | Failure::Lost(e) => e,
+            Failure::Fatal(e) | Failure::Retriable(e) => e,
         }
     }
 }
@@ -685,7 +720,7 @@ impl Attempts {
         }
 
         let pause = self.backoff.next_pause(Some(&error));
-        if !back_off(pause, self.spec.deadline).await {
+        if !sleep_before_retry(pause, self.spec.deadline).await {
             return Err(self.timed_out(error));
         }
         Ok(())
@@ -716,13 +751,13 @@ impl Attempts {
 }
 
 /// Sleeps until the next attempt is due. Returns `false` if the deadline comes first.
-async fn back_off(pause: Duration, deadline: Instant) -> bool {
+async fn sleep_before_retry(pause: Duration, deadline: Instant) -> bool {
     let until = Instant::now() + pause;
     tokio::time::sleep_until(until.min(deadline)).await;
     until < deadline
 }
 
 /// Returns the future's output, or `None` at the deadline.
-async fn within<T>(deadline: Instant, future: impl Future<Output = T>) -> Option<T> {
+async fn until_deadline<T>(deadline: Instant, future: impl Future<Output = T>) -> Option<T> {
     tokio::time::timeout_at(deadline, future).await.ok()
 }

@@ -3,6 +3,9 @@
 //! [`Nodes::refresh`] fetches the list of nodes, [`Nodes::connect_any`] gets a connection, and [`Nodes::check`]
 //! verifies which node the connection has reached. Where any node will do, the client does not wait for a silent node:
 //! [`first_answer`] tries the next node after a short delay.
+//!
+//! The `Router` is the only caller. A *view* is the cluster's id and its list of nodes, without any topics. A
+//! [`Prefetch`] names what a command will need next, such as its topic, so that the first request can fetch that too.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -34,7 +37,7 @@ use crate::net::view::{NodeInfo, View};
 const HEAD_START: Duration = Duration::from_millis(300);
 
 /// An attempt to connect. Concurrent requests share its result, so that a rejected password is sent only once.
-type Connecting = OnceCell<Result<Arc<Conn>, ApiError>>;
+type ConnectAttempt = OnceCell<Result<Arc<Conn>, ApiError>>;
 
 /// A connection to the address of a node. [`Nodes::check`] shows whether it has reached that node.
 pub(super) struct Connected {
@@ -56,9 +59,11 @@ struct Refreshed {
 #[derive(Debug)]
 pub(super) struct Nodes {
     pub config: ClientConfig,
+    /// Collects what the user is told about reaching the cluster.
     pub observer: Observer,
     pub backoff: Backoff,
     pub cluster: Arc<Cluster>,
+    /// Identifies this client to the shared connection pool.
     pub borrower: Borrower,
     /// The producer id that was requested together with the first metadata, until the producer takes it.
     pub prefetched_producer_id: Mutex<Option<InitProducerIdResponse>>,
@@ -66,11 +71,12 @@ pub(super) struct Nodes {
     /// switched between them could see metadata go back in time.
     pub preferred: Mutex<Option<i32>>,
     settings: ConnSettings,
+    /// How addresses are reached: directly, through a tunnel or a proxy, or mapped to other addresses.
     route: Route,
     /// `metadata.cluster.check.enable`
     checks_nodes: bool,
     /// The connection attempts that are in progress.
-    connecting: Mutex<HashMap<Address, Weak<Connecting>>>,
+    connecting: Mutex<HashMap<Address, Weak<ConnectAttempt>>>,
     /// Allows one metadata request at a time.
     refreshing: tokio::sync::Mutex<()>,
 }
@@ -126,10 +132,11 @@ impl Nodes {
     ) -> Result<Arc<View>, ApiError> {
         let cache = &self.cluster.cache;
         let _one_at_a_time = self.refreshing.lock().await;
-        if let Some(view) = cache.view()
-            && !outdated.is_some_and(|outdated| Arc::ptr_eq(outdated, &view))
-        {
-            return Ok(view);
+        if let Some(cached) = cache.view() {
+            let is_outdated = outdated.is_some_and(|outdated| Arc::ptr_eq(outdated, &cached));
+            if !is_outdated {
+                return Ok(cached);
+            }
         }
 
         let mut addresses: IndexSet<Address> = self.cluster.pool.connected(self.borrower).into_iter().collect();
@@ -150,7 +157,7 @@ impl Nodes {
         self.observer.note_round_trip(self.cluster.pool.round_trip());
 
         cache.set_view(&view);
-        if let Some((prefetch, response)) = prefetch.zip(refreshed.prefetched) {
+        if let (Some(prefetch), Some(response)) = (prefetch, refreshed.prefetched) {
             cache.set_prefetched(prefetch.clone(), response);
         }
         Ok(view)
@@ -183,6 +190,8 @@ impl Nodes {
         Ok(refreshed)
     }
 
+    /// Requests the list of nodes, and with it what `prefetch` names. Controllers serve no topics, so a client of the
+    /// controllers prefetches nothing.
     async fn fetch_view(&self, conn: &Conn, prefetch: Option<&Prefetch>) -> Result<Refreshed, ApiError> {
         let timeout = self.config.request_timeout;
         let prefetch = match prefetch {
@@ -210,16 +219,22 @@ impl Nodes {
     /// Requests a producer id if `prefetch` is for an idempotent producer. Errors are ignored: the producer then
     /// requests its id as usual, and reports the error itself.
     async fn prefetch_producer_id(&self, conn: &Conn, prefetch: &Prefetch) {
-        if let Prefetch::Producer {
-            is_idempotent: true, ..
-        } = prefetch
-            && let Ok(version) = conn.version_of::<InitProducerIdRequest>()
-        {
-            let response = conn
-                .call(&producer_id_request(), version, self.config.request_timeout)
-                .await;
-            *self.prefetched_producer_id.lock() = response.ok();
+        if !matches!(
+            prefetch,
+            Prefetch::Producer {
+                is_idempotent: true,
+                ..
+            }
+        ) {
+            return;
         }
+        let Ok(version) = conn.version_of::<InitProducerIdRequest>() else {
+            return;
+        };
+
+        let request = producer_id_request();
+        let response = conn.call(&request, version, self.config.request_timeout).await;
+        *self.prefetched_producer_id.lock() = response.ok();
     }
 
     /// Returns the cluster and node that a connection must reach. `node_id` is `None` if any node of the cluster will
@@ -294,20 +309,23 @@ impl Nodes {
             return Ok(conn);
         }
 
+        // Only one of the callers that share the attempt runs `open`. The others get its result.
         let open = || async { Ok(pool.add(address, self.open(address).await?, self.borrower)) };
         self.attempt_to_connect(address).get_or_init(open).await.clone()
     }
 
     /// Joins the attempt to connect to `address` that is in progress, or registers a new attempt.
-    fn attempt_to_connect(&self, address: &Address) -> Arc<Connecting> {
+    fn attempt_to_connect(&self, address: &Address) -> Arc<ConnectAttempt> {
         let mut attempts = self.connecting.lock();
         // An attempt is removed once it has a result, or once all of its callers have given up.
         attempts.retain(|_, attempt| attempt.upgrade().is_some_and(|attempt| !attempt.initialized()));
 
-        // A new entry is an empty `Weak`, whose upgrade fails. That creates the attempt.
-        let entry = attempts.entry(address.clone()).or_default();
-        let attempt = entry.upgrade().unwrap_or_default();
-        *entry = Arc::downgrade(&attempt);
+        if let Some(in_progress) = attempts.get(address).and_then(Weak::upgrade) {
+            return in_progress;
+        }
+
+        let attempt = Arc::new(ConnectAttempt::new());
+        attempts.insert(address.clone(), Arc::downgrade(&attempt));
         attempt
     }
 

@@ -13,14 +13,15 @@ use crate::net::metadata::{Metadata, TopicScope};
 use crate::testing::{Reply, Script, ScriptedRequest, one_broker, serve};
 use crate::{Bootstrap, ConnectConfig};
 
-/// A broker whose metadata names itself, and that leaves other requests to `answer`.
+/// Starts a broker and returns its port. It lists itself in its metadata, and leaves other requests to `answer`.
 async fn broker(answer: impl Fn(&ScriptedRequest) -> Reply + Send + Sync + 'static) -> u16 {
+    // The script needs the port, which is only known once the server is listening.
     let port = Arc::new(OnceLock::new());
-    let own = port.clone();
+    let own_port = port.clone();
     let script: Script =
-        Arc::new(move |asked| one_broker(asked, "127.0.0.1", *own.wait()).unwrap_or_else(|| answer(asked)));
-    let served = serve(None, script).await;
-    *port.get_or_init(|| served)
+        Arc::new(move |request| one_broker(request, "127.0.0.1", *own_port.wait()).unwrap_or_else(|| answer(request)));
+    let listening_port = serve(None, script).await;
+    *port.get_or_init(|| listening_port)
 }
 
 async fn admin(servers: String) -> Admin {
@@ -45,15 +46,17 @@ async fn a_silent_first_server_is_not_waited_for() {
 #[tokio::test]
 async fn nothing_is_sent_while_the_client_is_throttled() {
     let arrivals = Arc::new(Mutex::new(Vec::new()));
-    let seen = arrivals.clone();
-    let port = broker(move |asked| {
-        seen.lock().push(Instant::now());
-        asked.answer(&DescribeClusterResponse::default().with_throttle_time_ms(300))
+    let arrivals_in_script = arrivals.clone();
+    let port = broker(move |request| {
+        arrivals_in_script.lock().push(Instant::now());
+        request.answer(&DescribeClusterResponse::default().with_throttle_time_ms(300))
     });
     let admin = admin(format!("127.0.0.1:{}", port.await)).await;
+
     for _ in 0..2 {
         admin.describe_cluster(DescribeClusterOptions::default()).await.unwrap();
     }
+
     let arrivals = arrivals.lock();
     assert!(arrivals[1] - arrivals[0] >= Duration::from_millis(300));
 }
@@ -62,7 +65,7 @@ async fn nothing_is_sent_while_the_client_is_throttled() {
 async fn a_topic_lookup_shows_that_a_broker_has_moved() {
     let advertised = Arc::new(Mutex::new(0));
     let port = advertised.clone();
-    let script: Script = Arc::new(move |asked| one_broker(asked, "127.0.0.1", *port.lock()).unwrap());
+    let script: Script = Arc::new(move |request| one_broker(request, "127.0.0.1", *port.lock()).unwrap());
     let old_port = serve(None, script.clone()).await;
     let new_port = serve(None, script).await;
 
@@ -85,15 +88,16 @@ async fn a_topic_lookup_waits_for_a_broker_that_has_just_started() {
     let is_starting = Arc::new(AtomicBool::new(false));
 
     let own_port = port.clone();
-    let starts = is_starting.clone();
-    let script: Script = Arc::new(move |asked| {
-        if asked.key == ApiKey::Metadata && starts.swap(false, Ordering::Relaxed) {
-            return asked.answer(&MetadataResponse::default());
+    let is_starting_in_script = is_starting.clone();
+    let script: Script = Arc::new(move |request| {
+        // A broker that has just started returns metadata without any brokers. This one does so once.
+        if request.key == ApiKey::Metadata && is_starting_in_script.swap(false, Ordering::Relaxed) {
+            return request.answer(&MetadataResponse::default());
         }
-        one_broker(asked, "127.0.0.1", *own_port.wait()).unwrap()
+        one_broker(request, "127.0.0.1", *own_port.wait()).unwrap()
     });
-    let served = serve(None, script).await;
-    let admin = admin(format!("127.0.0.1:{}", port.get_or_init(|| served))).await;
+    let listening_port = serve(None, script).await;
+    let admin = admin(format!("127.0.0.1:{}", port.get_or_init(|| listening_port))).await;
     Metadata::fetch(&admin, TopicScope::All).await.unwrap();
 
     is_starting.store(true, Ordering::Relaxed);
