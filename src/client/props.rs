@@ -18,7 +18,9 @@ pub struct Properties {
     /// The keys whose values have come from config providers. They are not resolved again, because a `${` in a secret
     /// is not a variable.
     provided: HashSet<String>,
+    /// Where the clients with these properties report their progress and problems in reaching the cluster.
     observer: Option<Observer>,
+    /// The name of the context, kt's saved connection to a cluster, that these properties come from.
     context: Option<String>,
 }
 

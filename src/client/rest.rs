@@ -56,7 +56,7 @@ impl Server {
         let setting = |name: &str| props.get(&format!("{prefix}{name}"));
         let (url, login) = split_login(url);
         // The error does not quote the URL, because it may be a piece of a password that was split at a comma.
-        if parts(&url).is_none() {
+        if location_of(&url).is_none() {
             return Err("a URL is invalid; write http[s]://[USER:PASSWORD@]HOST:PORT, with %2C for a comma".to_owned());
         }
 
@@ -137,6 +137,7 @@ impl Server {
     }
 }
 
+/// Classifies a failure by whether the request may have reached the server, and words it for the user.
 fn explain(e: Error, limit: Duration) -> NoAnswer {
     match e {
         Error::Io(e) => match e.kind() {
@@ -168,17 +169,26 @@ pub fn urls(list: &str) -> impl Iterator<Item = &str> {
 
 /// Whether two lists of URLs have a server in common, however they spell it.
 pub fn share_a_server(ours: &str, theirs: &str) -> bool {
-    let servers = |list| -> Vec<_> { urls(list).filter_map(|url| parts(&split_login(url).0)).collect() };
-    let theirs = servers(theirs);
-    servers(ours).iter().any(|server| theirs.contains(server))
+    let theirs = locations_in(theirs);
+    locations_in(ours).iter().any(|location| theirs.contains(location))
+}
+
+fn locations_in(list: &str) -> Vec<Location> {
+    let mut locations = Vec::new();
+    for url in urls(list) {
+        let (url, _login) = split_login(url);
+        locations.extend(location_of(&url));
+    }
+    locations
 }
 
 /// The address and the path of each URL in a list.
 #[doc(hidden)]
 pub fn endpoints(list: &str) -> Vec<(crate::config::Address, String)> {
     let endpoint = |url| {
-        let url = split_login(url).0;
-        let (_, port, path) = parts(&url)?;
+        let (url, _login) = split_login(url);
+        let Location { port, path, .. } = location_of(&url)?;
+        // The normalized host is only good for comparisons, so this takes the host as it is written.
         let host = url.parse::<Uri>().ok()?.host()?.trim_matches(['[', ']']).to_owned();
 
         Some((crate::config::Address { host, port }, path))
@@ -186,44 +196,58 @@ pub fn endpoints(list: &str) -> Vec<(crate::config::Address, String)> {
     urls(list).filter_map(endpoint).collect()
 }
 
-/// Returns the host, the port and the path of a URL, normalized for comparison. `None` if the URL is not a valid HTTP
-/// URL.
-fn parts(url: &str) -> Option<(String, u16, String)> {
+/// The parts of a URL that identify a server, normalized for comparison.
+#[derive(Debug, PartialEq, Eq)]
+struct Location {
+    host: String,
+    port: u16,
+    path: String,
+}
+
+/// Returns `None` if the URL is not a valid HTTP URL, or has a query.
+fn location_of(url: &str) -> Option<Location> {
     let uri: Uri = url.parse().ok().filter(|uri: &Uri| uri.query().is_none())?;
-    let default = match uri.scheme_str()? {
+    let default_port = match uri.scheme_str()? {
         "http" => 80,
         "https" => 443,
         _ => return None,
     };
 
     let host = uri.host().filter(|host| !host.is_empty())?;
+    // The text after the host shows whether the port is missing or invalid. `port_u16` returns `None` for both.
     let port = match uri.authority()?.as_str().strip_prefix(host)? {
-        "" => default,
+        "" => default_port,
         _ => uri.port_u16()?,
     };
     let host = match host {
         "127.0.0.1" | "[::1]" => "localhost".to_owned(),
         host => host.to_ascii_lowercase(),
     };
-    Some((host, port, uri.path().to_owned()))
+    Some(Location {
+        host,
+        port,
+        path: uri.path().to_owned(),
+    })
 }
 
 /// Takes `USER:PASSWORD@` out of a URL, and adds `http://` if there is no scheme.
 fn split_login(url: &str) -> (String, Option<String>) {
     let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
-    let (login, rest) = rest
-        .rsplit_once('@')
-        .map_or((None, rest), |(login, rest)| (Some(login), rest));
+    let (login, location) = match rest.rsplit_once('@') {
+        Some((login, location)) => (Some(login), location),
+        None => (None, rest),
+    };
+
+    let url = format!("{}://{}", scheme.to_ascii_lowercase(), location.trim_end_matches('/'));
     let login = login.map(|login| percent_decode_str(login).decode_utf8_lossy().into_owned());
-    (
-        format!("{}://{}", scheme.to_ascii_lowercase(), rest.trim_end_matches('/')),
-        login,
-    )
+    (url, login)
 }
 
 /// Percent-encodes a name for use as a segment of a URL's path.
 pub fn segment(name: &str) -> String {
-    String::from_iter(form_urlencoded::byte_serialize(name.as_bytes())).replace('+', "%20")
+    // Form encoding writes a space as `+`, which would be a literal plus sign in a path.
+    let encoded: String = form_urlencoded::byte_serialize(name.as_bytes()).collect();
+    encoded.replace('+', "%20")
 }
 
 #[cfg(test)]

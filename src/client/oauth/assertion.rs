@@ -24,17 +24,29 @@ pub(super) enum Assertion {
     Signed(Box<Signed>),
 }
 
+/// The settings for an assertion that kt builds and signs itself.
 pub(super) struct Signed {
     uses_es256: bool,
     key_file: String,
     passphrase: Option<String>,
     template_file: Option<String>,
+    /// The claims `aud`, `iss` and `sub`, as far as the settings have them.
     claims: Map<String, Value>,
     expires_after_seconds: i64,
+    /// How long before its creation the assertion becomes valid (`nbf`), to allow for clock skew.
     backdate_seconds: i64,
+    /// Whether each assertion gets a unique id (`jti`).
     includes_jti: bool,
 }
 
+/// The parts of a JWT that the user has given in `template.file`.
+#[derive(Default)]
+struct Template {
+    header: Map<String, Value>,
+    payload: Map<String, Value>,
+}
+
+/// Returns the setting `sasl.oauthbearer.assertion.KEY`.
 fn get<'a>(props: &'a Properties, key: &str) -> Option<&'a str> {
     setting(props, &format!("{PREFIX}{key}"))
 }
@@ -53,20 +65,23 @@ impl Assertion {
 
         let has_value = |key: &str, value: &str| get(props, key).is_some_and(|given| given.eq_ignore_ascii_case(value));
         let seconds = |key: &str, default: i32| {
-            i64::from(
-                get(props, key)
-                    .and_then(|number| number.parse().ok())
-                    .unwrap_or(default),
-            )
+            let given = get(props, key).and_then(|number| number.parse::<i32>().ok());
+            i64::from(given.unwrap_or(default))
         };
-        let claim = |name: &str| Some((name.to_owned(), json!(get(props, &format!("claim.{name}"))?)));
+
+        let mut claims = Map::new();
+        for name in ["aud", "iss", "sub"] {
+            if let Some(value) = get(props, &format!("claim.{name}")) {
+                claims.insert(name.to_owned(), json!(value));
+            }
+        }
 
         Ok(Self::Signed(Box::new(Signed {
             uses_es256: has_value("algorithm", "ES256"),
             key_file: required(text("private.key.file"), &format!("{PREFIX}private.key.file"))?,
             passphrase: text("private.key.passphrase"),
             template_file: text("template.file"),
-            claims: ["aud", "iss", "sub"].into_iter().filter_map(claim).collect(),
+            claims,
             expires_after_seconds: seconds("claim.exp.seconds", 300),
             backdate_seconds: seconds("claim.nbf.seconds", 60),
             includes_jti: has_value("claim.jti.include", "true"),
@@ -88,15 +103,17 @@ impl Signed {
     /// Builds and signs the JWT. The template's claims override those in the settings. The algorithm, the timestamps
     /// and the `jti` claim override the template.
     fn create(&self) -> Result<String, String> {
-        let [mut header, template] = match &self.template_file {
-            Some(path) => template(&read_text(path)?).map_err(|why| format!("{path}: {why}"))?,
-            None => Default::default(),
+        let template = match &self.template_file {
+            Some(path) => parse_template(&read_text(path)?).map_err(|why| format!("{path}: {why}"))?,
+            None => Template::default(),
         };
+
+        let mut header = template.header;
         header.insert("alg".into(), json!(if self.uses_es256 { "ES256" } else { "RS256" }));
         header.insert("typ".into(), json!("JWT"));
 
         let mut payload = self.claims.clone();
-        payload.extend(template);
+        payload.extend(template.payload);
 
         let now = now_ms() / 1000;
         payload.insert("iat".into(), json!(now));
@@ -106,10 +123,13 @@ impl Signed {
             payload.insert("jti".into(), json!(uuid::Uuid::new_v4().to_string()));
         }
 
-        let signed = [header, payload].map(|part| jwt_part(&Value::Object(part))).join(".");
-        let signature = self.sign(&read_text(&self.key_file)?, signed.as_bytes());
+        let header = jwt_part(&Value::Object(header));
+        let payload = jwt_part(&Value::Object(payload));
+        let signing_input = format!("{header}.{payload}");
+
+        let signature = self.sign(&read_text(&self.key_file)?, signing_input.as_bytes());
         let signature = signature.map_err(|why| format!("{}: {why}", self.key_file))?;
-        Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
+        Ok(format!("{signing_input}.{}", URL_SAFE_NO_PAD.encode(signature)))
     }
 
     fn sign(&self, key: &str, message: &[u8]) -> Result<Vec<u8>, String> {
@@ -146,13 +166,15 @@ impl Signed {
     }
 }
 
-/// Returns the header and the payload of a template.
-fn template(text: &str) -> Result<[Map<String, Value>; 2], String> {
+fn parse_template(text: &str) -> Result<Template, String> {
     let mut template: Map<String, Value> = kt_formats::text::json::parse_as(text).map_err(|e| e.to_string())?;
     let mut part = |name: &str| match template.remove(name) {
         Some(Value::Object(part)) => Ok(part),
         None | Some(Value::Null) => Ok(Map::new()),
         Some(_) => Err(format!("\"{name}\" must be an object")),
     };
-    Ok([part("header")?, part("payload")?])
+    Ok(Template {
+        header: part("header")?,
+        payload: part("payload")?,
+    })
 }

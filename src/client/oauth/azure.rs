@@ -38,9 +38,10 @@ const VARIABLES: [(&str, &str); 8] = [
     ("profile.environment.active-directory-endpoint", "AZURE_AUTHORITY_HOST"),
 ];
 
-/// How an application or a user proves who it is.
-enum Proof<'a> {
+/// How an application or a user authenticates to Entra ID's token endpoint.
+enum ClientAuth<'a> {
     Secret(&'a str),
+    /// The path of a file with a certificate and its private key.
     Certificate(&'a str),
     Password(&'a str),
     /// The path of a workload identity's token file.
@@ -76,6 +77,7 @@ impl Credential {
     }
 }
 
+/// Requests the tokens for one Event Hubs namespace.
 struct Entra {
     /// `https://NAMESPACE.servicebus.windows.net`
     resource: String,
@@ -116,6 +118,7 @@ pub(super) fn retriever(
     Ok(Box::new(move || token_in(&entra.request_token()?)))
 }
 
+/// Returns the environment variable that can replace a setting, or "" if there is none.
 fn variable_of(name: &str) -> &'static str {
     VARIABLES
         .iter()
@@ -123,12 +126,13 @@ fn variable_of(name: &str) -> &'static str {
         .map_or("", |(_, variable)| variable)
 }
 
-fn proof_in<'a>(get: impl Fn(&str) -> Option<&'a str>) -> Option<Proof<'a>> {
-    let secret = get("credential.client-secret").map(Proof::Secret);
-    let certificate = get("credential.client-certificate-path").map(Proof::Certificate);
+/// Returns the first of a client secret, a certificate and a password for which `get` has a value.
+fn client_auth_in<'a>(get: impl Fn(&str) -> Option<&'a str>) -> Option<ClientAuth<'a>> {
+    let secret = get("credential.client-secret").map(ClientAuth::Secret);
+    let certificate = get("credential.client-certificate-path").map(ClientAuth::Certificate);
     secret
         .or(certificate)
-        .or(get("credential.password").map(Proof::Password))
+        .or(get("credential.password").map(ClientAuth::Password))
 }
 
 impl Entra {
@@ -148,15 +152,14 @@ impl Entra {
 
     /// Returns a token response. Credentials in the settings have priority over the default chain.
     fn request_token(&self) -> Result<Value, String> {
-        if let Some(proof) = proof_in(|name| self.setting(name)) {
-            return self.request_from_issuer(&proof);
+        if let Some(auth) = client_auth_in(|name| self.setting(name)) {
+            return self.request_from_issuer(&auth);
         }
-        if self
-            .setting("credential.managed-identity-enabled")
-            .is_some_and(|value| value.eq_ignore_ascii_case("true"))
-        {
+
+        let managed_identity = self.setting("credential.managed-identity-enabled");
+        if managed_identity.is_some_and(|value| value.eq_ignore_ascii_case("true")) {
             return match self.workload_identity() {
-                Some(proof) => self.request_from_issuer(&proof),
+                Some(auth) => self.request_from_issuer(&auth),
                 None => self.request_from_managed_identity(),
             };
         }
@@ -176,19 +179,22 @@ impl Entra {
 
         let mut reasons = Vec::new();
         for credential in chain {
-            // A credential that is configured and fails must not fall back to another identity.
-            let proof = match credential {
-                Credential::Environment => proof_in(|name| self.setting_or_variable(name)),
+            let auth = match credential {
+                Credential::Environment => client_auth_in(|name| self.setting_or_variable(name)),
                 Credential::WorkloadIdentity | Credential::ManagedIdentity => self.workload_identity(),
                 Credential::AzureCli => None,
             };
-            let response = match (proof, credential) {
-                (Some(proof), _) => return self.request_from_issuer(&proof),
-                (None, Credential::ManagedIdentity) => self.request_from_managed_identity(),
-                (None, Credential::AzureCli) => self.request_from_cli(),
-                (None, Credential::Environment | Credential::WorkloadIdentity) => continue,
-            };
+            // A credential that is configured and fails must not fall back to another identity.
+            if let Some(auth) = auth {
+                return self.request_from_issuer(&auth);
+            }
 
+            // The other two need no configuration, so only a request shows whether they are available.
+            let response = match credential {
+                Credential::ManagedIdentity => self.request_from_managed_identity(),
+                Credential::AzureCli => self.request_from_cli(),
+                Credential::Environment | Credential::WorkloadIdentity => continue,
+            };
             match response {
                 Ok(token) => return Ok(token),
                 Err(reason) => reasons.push(reason),
@@ -209,22 +215,20 @@ impl Entra {
 
     /// Returns the pod's workload identity, if it has one. This also takes the place of the managed identity, because
     /// the metadata service would return the identity of the node.
-    fn workload_identity(&self) -> Option<Proof<'_>> {
+    fn workload_identity(&self) -> Option<ClientAuth<'_>> {
         self.environment
             .variable("AZURE_FEDERATED_TOKEN_FILE")
-            .map(Proof::Federated)
+            .map(ClientAuth::Federated)
     }
 
+    /// Returns the base URL of Entra ID in the configured cloud.
     fn authority(&self) -> Result<&str, String> {
         if let Some(url) = self.setting_or_variable("profile.environment.active-directory-endpoint") {
             return Ok(url.trim_end_matches('/'));
         }
-        match self
-            .setting("profile.cloud-type")
-            .unwrap_or("AZURE")
-            .to_ascii_uppercase()
-            .as_str()
-        {
+
+        let cloud = self.setting("profile.cloud-type").unwrap_or("AZURE");
+        match cloud.to_ascii_uppercase().as_str() {
             "AZURE" => Ok("https://login.microsoftonline.com"),
             "AZURE_CHINA" => Ok("https://login.chinacloudapi.cn"),
             "AZURE_US_GOVERNMENT" => Ok("https://login.microsoftonline.us"),
@@ -234,7 +238,7 @@ impl Entra {
         }
     }
 
-    fn request_from_issuer(&self, proof: &Proof<'_>) -> Result<Value, String> {
+    fn request_from_issuer(&self, auth: &ClientAuth<'_>) -> Result<Value, String> {
         let client = self.required("credential.client-id")?;
         let tenant = self.required("profile.tenant-id")?;
         let url = format!("{}/{}/oauth2/v2.0/token", self.authority()?, url_encode(tenant));
@@ -250,13 +254,13 @@ impl Entra {
         };
 
         Endpoint::public(&url)?.request_token(|| {
-            Ok(match proof {
-                Proof::Secret(secret) => grant("client_credentials").with("client_secret", secret),
-                Proof::Password(password) => grant("password")
+            Ok(match auth {
+                ClientAuth::Secret(secret) => grant("client_credentials").with("client_secret", secret),
+                ClientAuth::Password(password) => grant("password")
                     .with("username", self.required("credential.username")?)
                     .with("password", password),
-                Proof::Certificate(path) => assertion_grant(self.certificate_assertion(path, client, &url)?),
-                Proof::Federated(path) => assertion_grant(read_text(path)?),
+                ClientAuth::Certificate(path) => assertion_grant(self.certificate_assertion(path, client, &url)?),
+                ClientAuth::Federated(path) => assertion_grant(read_text(path)?),
             })
         })
     }
@@ -265,6 +269,8 @@ impl Entra {
     fn certificate_assertion(&self, path: &str, client: &str, url: &str) -> Result<String, String> {
         let is_pem = read_text(path).is_ok_and(|text| text.contains("-----BEGIN "));
         let password = self.setting_or_variable("credential.client-certificate-password");
+
+        // The file is read like a TLS keystore, so its path and password are passed under those settings' names.
         let material = TlsMaterial::read(&|name| match name {
             "ssl.keystore.location" => Some(path),
             "ssl.keystore.type" => Some(if is_pem { "PEM" } else { "PKCS12" }),
@@ -312,12 +318,12 @@ impl Entra {
             query += &format!("&client_id={}", url_encode(id));
         }
 
-        let response = match variable("IDENTITY_ENDPOINT").zip(variable("IDENTITY_HEADER")) {
-            Some((url, secret)) => system::query_metadata_service(
+        let response = match (variable("IDENTITY_ENDPOINT"), variable("IDENTITY_HEADER")) {
+            (Some(url), Some(secret)) => system::query_metadata_service(
                 &format!("{url}?api-version=2019-08-01&{query}"),
                 ("X-IDENTITY-HEADER", secret),
             ),
-            None => {
+            _ => {
                 let host = variable("AZURE_POD_IDENTITY_AUTHORITY_HOST").unwrap_or("http://169.254.169.254");
                 system::query_metadata_service(
                     &format!("{host}/metadata/identity/oauth2/token?api-version=2018-02-01&{query}"),
@@ -339,10 +345,10 @@ impl Entra {
             "--resource",
             &self.resource,
         ]);
-        az.args(
-            self.setting_or_variable("profile.tenant-id")
-                .map(|tenant| format!("--tenant={tenant}")),
-        );
+        if let Some(tenant) = self.setting_or_variable("profile.tenant-id") {
+            az.arg(format!("--tenant={tenant}"));
+        }
+
         serde_json::from_str(&system::stdout_of(&mut az)?).map_err(|_| "az does not print JSON".to_owned())
     }
 }

@@ -1,82 +1,104 @@
-//! Google, Azure and commands, against stand-ins on loopback.
+//! Tests of the tokens from Google, Azure and `kt.token.command`. Each token endpoint (an *issuer*) and each metadata
+//! service is an `HttpServer` on loopback that returns scripted responses and records the requests.
 
 use serde_json::json;
 
-use super::tests::{JWT, file, part, source_in};
+use super::tests::{JWT, decode_jwt_part, source_in, write_file};
 use super::*;
 use crate::testing_http::HttpServer;
 
 const HANDLER: &str = "sasl.login.callback.handler.class";
 const KEYS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/tls");
-const ACCESS: &str = r#"{"access_token": "opaque", "token_type": "Bearer", "expires_in": 3600}"#;
+const TOKEN_RESPONSE: &str = r#"{"access_token": "opaque", "token_type": "Bearer", "expires_in": 3600}"#;
 
+/// Gets a token with these JAAS options, client properties and environment variables.
 fn token(options: &str, props: &[(&str, &str)], variables: &[(&str, &str)]) -> Result<Token, String> {
-    // Equal settings would share a login with another test.
+    // Clients with equal settings share their tokens, so a random option keeps the tests apart.
     let options = format!("{options} test=\"{}\"", uuid::Uuid::new_v4());
     source_in(&options, props, variables)
         .and_then(|source| source.token())
         .map_err(|e| e.text().to_owned())
 }
 
-/// Returns the account.
-fn google(variables: &[(&str, &str)]) -> Result<String, String> {
+/// Gets a token from Google, checks how it is wrapped, and returns the account that it names.
+fn google_account(variables: &[(&str, &str)]) -> Result<String, String> {
     let wrapped = token(
         "",
         &[(HANDLER, "com.google.cloud.hosted.kafka.auth.GcpLoginCallbackHandler")],
         variables,
     )?
     .value;
-    assert_eq!(part(&wrapped, 0), json!({"typ": "JWT", "alg": "GOOG_OAUTH2_TOKEN"}));
+    assert_eq!(
+        decode_jwt_part(&wrapped, 0),
+        json!({"typ": "JWT", "alg": "GOOG_OAUTH2_TOKEN"})
+    );
+    // This is the access token "opaque" in Base64, in the place of the signature.
     assert!(wrapped.ends_with(".b3BhcXVl"));
-    let claims = part(&wrapped, 1);
+    let claims = decode_jwt_part(&wrapped, 1);
     assert_eq!(claims["scope"], "kafka");
     assert!((3500..=3600).contains(&(claims["exp"].as_i64().unwrap() - claims["iat"].as_i64().unwrap())));
     Ok(claims["sub"].as_str().unwrap().to_owned())
 }
 
+/// Returns the RSA key of the fixtures as PEM without a passphrase.
+fn unencrypted_key() -> String {
+    let encrypted = read_text(&format!("{KEYS}/client-encrypted.key")).unwrap();
+    let key = kt_formats::wire::tls::private_key(&encrypted, Some("keysecret")).unwrap();
+    let encoded = base64::engine::general_purpose::STANDARD.encode(key.secret_der());
+    format!("-----BEGIN PRIVATE KEY-----\n{encoded}\n-----END PRIVATE KEY-----\n")
+}
+
 #[test]
 fn google_takes_a_key_a_user_a_federation_or_the_machine() {
-    let (dir, issuer) = (tempfile::tempdir().unwrap(), HttpServer::start(&[(200, ACCESS)]));
-    let with = |json: &Value, principal| {
-        let path = file(&dir, "adc.json", &json.to_string());
-        google(&[
+    let dir = tempfile::tempdir().unwrap();
+    let issuer = HttpServer::start(&[(200, TOKEN_RESPONSE)]);
+    let account_from_file = |json: &Value, principal| {
+        let path = write_file(&dir, "adc.json", &json.to_string());
+        google_account(&[
             ("GOOGLE_APPLICATION_CREDENTIALS", &path),
             ("GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL", principal),
         ])
     };
-    let key = read_text(&format!("{KEYS}/client-encrypted.key")).unwrap();
-    let key = kt_formats::wire::tls::private_key(&key, Some("keysecret")).unwrap();
-    let key = base64::engine::general_purpose::STANDARD.encode(key.secret_der());
-    let key = format!("-----BEGIN PRIVATE KEY-----\n{key}\n-----END PRIVATE KEY-----\n");
-    let account = json!({"type": "service_account", "client_email": "app@example.com", "private_key": key, "token_uri": issuer.url()});
-    assert_eq!(with(&account, "").unwrap(), "app@example.com");
+
+    // A service account signs an assertion with its key.
+    let key = unencrypted_key();
+    let account = json!({
+        "type": "service_account", "client_email": "app@example.com", "private_key": key, "token_uri": issuer.url(),
+    });
+    assert_eq!(account_from_file(&account, "").unwrap(), "app@example.com");
     assert_eq!(
-        part(&issuer.requests()[0].form["assertion"], 1)["scope"],
+        decode_jwt_part(&issuer.requests()[0].form["assertion"], 1)["scope"],
         "https://www.googleapis.com/auth/cloud-platform"
     );
 
+    // Federated credentials name no account, so the variable has to.
     let federation = json!({
         "type": "external_account", "audience": "pool", "subject_token_type": "urn:ietf:params:oauth:token-type:jwt",
-        "token_url": issuer.url(), "credential_source": {"file": file(&dir, "jwt", JWT)},
+        "token_url": issuer.url(), "credential_source": {"file": write_file(&dir, "jwt", JWT)},
     });
     assert!(
-        with(&federation, "")
+        account_from_file(&federation, "")
             .unwrap_err()
             .contains("set GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL")
     );
-    assert_eq!(with(&federation, "ci").unwrap(), "ci");
+    assert_eq!(account_from_file(&federation, "ci").unwrap(), "ci");
 
+    // A user's account comes from the ID token.
     let id = format!("e30.{}.x", jwt_part(&json!({"email": "me@example.com"})));
     let issuer = HttpServer::start(&[(
         200,
         &json!({"access_token": "opaque", "expires_in": 3600, "id_token": id}).to_string(),
     )]);
-    let user = json!({"type": "authorized_user", "client_id": "i", "client_secret": "s", "refresh_token": "r", "token_uri": issuer.url()});
-    assert_eq!(with(&user, "").unwrap(), "me@example.com");
+    let user = json!({
+        "type": "authorized_user", "client_id": "i", "client_secret": "s", "refresh_token": "r",
+        "token_uri": issuer.url(),
+    });
+    assert_eq!(account_from_file(&user, "").unwrap(), "me@example.com");
     assert_eq!(issuer.requests()[0].form["refresh_token"], "r");
 
-    let machine = HttpServer::start(&[(200, ACCESS), (200, "vm@example.com"), (404, "")]);
-    let of_machine = || google(&[("GCE_METADATA_HOST", machine.url().trim_start_matches("http://"))]);
+    // Without a file, the metadata service gives the token and the account. Its third response is an error.
+    let machine = HttpServer::start(&[(200, TOKEN_RESPONSE), (200, "vm@example.com"), (404, "")]);
+    let of_machine = || google_account(&[("GCE_METADATA_HOST", machine.url().trim_start_matches("http://"))]);
     assert_eq!(of_machine().unwrap(), "vm@example.com");
     assert_eq!(machine.requests()[0].headers["metadata-flavor"], "Google");
     assert!(
@@ -86,11 +108,11 @@ fn google_takes_a_key_a_user_a_federation_or_the_machine() {
     );
 }
 
-/// The server is both the issuer and the machine.
-fn azure(server: &HttpServer, options: &str, variables: &[(&str, &str)]) -> Result<Token, String> {
+/// Gets a token from Azure. `server` is both the issuer and the metadata service, and `az` is not on the path.
+fn azure_token(server: &HttpServer, options: &str, variables: &[(&str, &str)]) -> Result<Token, String> {
     let class = "com.azure.spring.cloud.service.implementation.kafka.KafkaOAuth2AuthenticateCallbackHandler";
     let url = server.url();
-    let places = [
+    let stand_ins = [
         ("AZURE_AUTHORITY_HOST", url.as_str()),
         ("AZURE_POD_IDENTITY_AUTHORITY_HOST", &url),
         ("PATH", "/nowhere"),
@@ -101,32 +123,39 @@ fn azure(server: &HttpServer, options: &str, variables: &[(&str, &str)]) -> Resu
             (HANDLER, class),
             ("bootstrap.servers", "shop.servicebus.windows.net:9093"),
         ],
-        &[&places, variables].concat(),
+        &[&stand_ins, variables].concat(),
     )
 }
 
 #[test]
 fn azure_takes_settings_then_variables_then_the_machine() {
-    let (dir, server) = (tempfile::tempdir().unwrap(), HttpServer::start(&[(200, ACCESS)]));
-    let ask = |options: &str, variables: &[(&str, &str)]| {
+    let dir = tempfile::tempdir().unwrap();
+    let server = HttpServer::start(&[(200, TOKEN_RESPONSE)]);
+    let sent_with = |options: &str, variables: &[(&str, &str)]| {
         let options = format!("azure.credential.client-id=app azure.profile.tenant_id=t {options}");
-        assert_eq!(azure(&server, &options, variables).unwrap().value, "opaque");
+        assert_eq!(azure_token(&server, &options, variables).unwrap().value, "opaque");
         server.requests().remove(0)
     };
+
+    // A setting overrides the variable.
     let secret = [("AZURE_CLIENT_SECRET", "of-variable")];
-    let form = ask("azure.credential.client-secret=own", &secret).form;
+    let form = sent_with("azure.credential.client-secret=own", &secret).form;
     assert_eq!(
         [&form["client_secret"], &form["scope"]],
         ["own", "https://shop.servicebus.windows.net/.default"]
     );
-    assert_eq!(ask("", &secret).form["client_secret"], "of-variable");
+    assert_eq!(sent_with("", &secret).form["client_secret"], "of-variable");
+
+    // A workload identity's token is the client assertion.
     assert_eq!(
-        ask("", &[("AZURE_FEDERATED_TOKEN_FILE", &file(&dir, "jwt", JWT))]).form["client_assertion"],
+        sent_with("", &[("AZURE_FEDERATED_TOKEN_FILE", &write_file(&dir, "jwt", JWT))]).form["client_assertion"],
         JWT
     );
+
+    // A certificate signs an assertion for the token endpoint.
     for (name, password) in [("client-encrypted.pem", "keysecret"), ("client.p12", "secret")] {
         let path = format!("{KEYS}/{name}");
-        let form = ask(
+        let form = sent_with(
             "",
             &[
                 ("AZURE_CLIENT_CERTIFICATE_PATH", &path),
@@ -135,27 +164,38 @@ fn azure_takes_settings_then_variables_then_the_machine() {
         )
         .form;
         assert_eq!(
-            part(&form["client_assertion"], 1)["aud"],
+            decode_jwt_part(&form["client_assertion"], 1)["aud"],
             server.url() + "/t/oauth2/v2.0/token"
         );
     }
-    let machine = ask("azure.credential.managed-identity-enabled=true", &secret);
+
+    // The managed identity of a virtual machine, and then that of an App Service.
+    let machine = sent_with("azure.credential.managed-identity-enabled=true", &secret);
     assert_eq!(
         [&machine.headers["metadata"], &machine.form["client_id"]],
         ["true", "app"]
     );
     assert_eq!(
-        ask("", &[("IDENTITY_ENDPOINT", &server.url()), ("IDENTITY_HEADER", "h")]).headers["x-identity-header"],
+        sent_with("", &[("IDENTITY_ENDPOINT", &server.url()), ("IDENTITY_HEADER", "h")]).headers["x-identity-header"],
         "h"
     );
-    assert!(azure(&server, "", &secret).unwrap_err().contains("AZURE_CLIENT_ID"));
+
+    // A secret is of no use without a client id.
+    assert!(
+        azure_token(&server, "", &secret)
+            .unwrap_err()
+            .contains("AZURE_CLIENT_ID")
+    );
 }
 
 #[cfg(unix)]
 #[test]
 fn azure_asks_its_command_line_last() {
-    let (dir, server) = (tempfile::tempdir().unwrap(), HttpServer::start(&[(400, "")]));
-    assert!(azure(&server, "", &[]).unwrap_err().contains("run 'az login'"));
+    let dir = tempfile::tempdir().unwrap();
+    let server = HttpServer::start(&[(400, "")]);
+    assert!(azure_token(&server, "", &[]).unwrap_err().contains("run 'az login'"));
+
+    // This stand-in for `az` prints its sixth argument, the resource, as the token.
     std::fs::write(
         dir.path().join("script"),
         "#!/bin/sh\nprintf '{\"accessToken\": \"%s\", \"expires_on\": 9}' \"$6\"",
@@ -169,7 +209,7 @@ fn azure_asks_its_command_line_last() {
             .unwrap()
             .success()
     );
-    let token = azure(&server, "", &[("PATH", dir.path().to_str().unwrap())]).unwrap();
+    let token = azure_token(&server, "", &[("PATH", dir.path().to_str().unwrap())]).unwrap();
     assert_eq!(
         (token.value.as_str(), token.expires_ms),
         ("https://shop.servicebus.windows.net", 9000)
@@ -181,7 +221,7 @@ fn azure_asks_its_command_line_last() {
 fn a_command_takes_the_place_of_any_handler() {
     let run = |line: &str| token("", &[(TOKEN_COMMAND, line), (HANDLER, "com.example.Own")], &[]);
     assert_eq!(run(&format!("printf '{JWT}\\r\\n'")).unwrap().principal, "svc");
-    assert!(run(&format!("echo '{ACCESS}'")).unwrap().expires_ms > now_ms() + 3_000_000);
+    assert!(run(&format!("echo '{TOKEN_RESPONSE}'")).unwrap().expires_ms > now_ms() + 3_000_000);
     assert_eq!(run("echo 123").unwrap().value, "123");
     assert!(
         run("echo log in first >&2; exit 3")
@@ -194,11 +234,11 @@ fn a_command_takes_the_place_of_any_handler() {
 #[test]
 fn azure_follows_the_variables_of_its_identity_library() {
     let dir = tempfile::tempdir().unwrap();
-    let server = HttpServer::start(&[(200, ACCESS)]);
-    let federated = file(&dir, "jwt", JWT);
+    let server = HttpServer::start(&[(200, TOKEN_RESPONSE)]);
+    let federated = write_file(&dir, "jwt", JWT);
     let certificate = format!("{KEYS}/client.p12");
 
-    let ask = |options: &str, selection: &str| {
+    let sent_with = |options: &str, selection: &str| {
         let variables = [
             ("AZURE_CLIENT_ID", "app"),
             ("AZURE_TENANT_ID", "t"),
@@ -208,31 +248,34 @@ fn azure_follows_the_variables_of_its_identity_library() {
             ("AZURE_CLIENT_SEND_CERTIFICATE_CHAIN", "true"),
             ("AZURE_TOKEN_CREDENTIALS", selection),
         ];
-        azure(&server, options, &variables).map(|_| server.requests()[0].form["client_assertion"].clone())
+        azure_token(&server, options, &variables).map(|_| server.requests()[0].form["client_assertion"].clone())
     };
 
     assert!(
-        part(&ask("", "prod").unwrap(), 0)["x5c"][0]
+        decode_jwt_part(&sent_with("", "prod").unwrap(), 0)["x5c"][0]
             .as_str()
             .unwrap()
             .starts_with("MII")
     );
-    assert_eq!(ask("azure.credential.managed-identity-enabled=true", "").unwrap(), JWT);
-    assert_eq!(ask("", "WorkloadIdentityCredential").unwrap(), JWT);
-    assert!(ask("", "dev").unwrap_err().contains("cannot run az"));
-    assert!(ask("", "staging").unwrap_err().contains("use prod, dev"));
+    assert_eq!(
+        sent_with("azure.credential.managed-identity-enabled=true", "").unwrap(),
+        JWT
+    );
+    assert_eq!(sent_with("", "WorkloadIdentityCredential").unwrap(), JWT);
+    assert!(sent_with("", "dev").unwrap_err().contains("cannot run az"));
+    assert!(sent_with("", "staging").unwrap_err().contains("use prod, dev"));
 }
 
 #[cfg(unix)]
 #[test]
 fn google_takes_executable_and_workforce_credentials() {
     let dir = tempfile::tempdir().unwrap();
-    let issuer = HttpServer::start(&[(200, ACCESS)]);
-    let with = |json: &Value, allows_executables| {
-        google(&[
+    let issuer = HttpServer::start(&[(200, TOKEN_RESPONSE)]);
+    let account_from_file = |json: &Value, allows_executables| {
+        google_account(&[
             (
                 "GOOGLE_APPLICATION_CREDENTIALS",
-                &file(&dir, "adc.json", &json.to_string()),
+                &write_file(&dir, "adc.json", &json.to_string()),
             ),
             ("GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL", "ci"),
             ("GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES", allows_executables),
@@ -249,9 +292,13 @@ fn google_takes_executable_and_workforce_credentials() {
         "type": "external_account", "audience": "pool", "subject_token_type": kind, "token_url": issuer.url(),
         "workforce_pool_user_project": "shop", "credential_source": {"executable": {"command": command}},
     });
-    assert!(with(&executable, "").unwrap_err().contains("ALLOW_EXECUTABLES"));
+    assert!(
+        account_from_file(&executable, "")
+            .unwrap_err()
+            .contains("ALLOW_EXECUTABLES")
+    );
 
-    with(&executable, "1").unwrap();
+    account_from_file(&executable, "1").unwrap();
     let exchange = issuer.requests().remove(0).form;
     assert_eq!(exchange["subject_token"], JWT);
     assert_eq!(exchange["options"], r#"{"userProject":"shop"}"#);
@@ -260,7 +307,7 @@ fn google_takes_executable_and_workforce_credentials() {
         "type": "external_account_authorized_user", "token_url": issuer.url(),
         "client_id": "i", "client_secret": "s", "refresh_token": "r",
     });
-    with(&user, "").unwrap();
+    account_from_file(&user, "").unwrap();
     let refresh = issuer.requests().remove(0);
     assert_eq!(refresh.form["refresh_token"], "r");
     assert_eq!(refresh.headers["authorization"], "Basic aTpz");

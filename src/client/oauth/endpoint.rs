@@ -15,14 +15,9 @@ const MAX_RESPONSE_BYTES: u64 = 1 << 20;
 /// When to repeat a request that failed.
 pub(super) enum Retries {
     /// Doubles the pause each time, until a total of `limit` has passed.
-    Doubling {
-        first: Duration,
-        limit: Duration,
-    },
-    Counted {
-        retries: u32,
-        pause: Duration,
-    },
+    Doubling { first: Duration, limit: Duration },
+    /// Retries a fixed number of times, always after the same pause.
+    Counted { retries: u32, pause: Duration },
 }
 
 impl Retries {
@@ -43,7 +38,7 @@ impl Retries {
 #[derive(Default)]
 pub(super) struct Form {
     /// The client id and secret, if the client authenticates with HTTP Basic.
-    pub client: Option<(String, String)>,
+    pub basic_auth: Option<(String, String)>,
     /// The form's fields, each encoded as `name=value`.
     fields: Vec<String>,
 }
@@ -70,6 +65,12 @@ pub(super) fn url_encode(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
+/// The timeouts of one HTTP request. `None` means no limit.
+pub(super) struct Timeouts {
+    pub connect: Option<Duration>,
+    pub read: Option<Duration>,
+}
+
 pub(super) struct Endpoint {
     url: String,
     agent: ureq::Agent,
@@ -84,9 +85,8 @@ struct Failure {
 }
 
 impl Endpoint {
-    /// `timeouts` are those for connecting and for reading.
-    pub fn new(url: &str, tls: TlsMaterial, timeouts: [Option<Duration>; 2], retries: Retries) -> Self {
-        let [connect, read] = timeouts;
+    pub fn new(url: &str, tls: TlsMaterial, timeouts: Timeouts, retries: Retries) -> Self {
+        let Timeouts { connect, read } = timeouts;
         let config = http::config_for(url)
             .timeout_resolve(connect)
             .timeout_connect(connect)
@@ -105,15 +105,16 @@ impl Endpoint {
     /// Creates the endpoint of a cloud provider, with default TLS settings, timeouts and retries.
     pub fn public(url: &str) -> Result<Self, String> {
         let tls = http::tls_for(url, &|_| None).map_err(|e| e.with_cause())?;
-        let first = Duration::from_millis(100);
-        let limit = Duration::from_secs(10);
+        let timeouts = Timeouts {
+            connect: Some(Duration::from_secs(10)),
+            read: Some(Duration::from_secs(10)),
+        };
+        let retries = Retries::Doubling {
+            first: Duration::from_millis(100),
+            limit: Duration::from_secs(10),
+        };
 
-        Ok(Self::new(
-            url,
-            tls,
-            [Some(limit); 2],
-            Retries::Doubling { first, limit },
-        ))
+        Ok(Self::new(url, tls, timeouts, retries))
     }
 
     /// Posts the form, and returns the JSON response. Each attempt builds a new form, because an issuer may accept an
@@ -146,7 +147,7 @@ impl Endpoint {
     fn shown_url(&self) -> String {
         let url = self.url.split('?').next().unwrap_or_default();
         match (url.split_once("://"), url.rsplit_once('@')) {
-            (Some((scheme, _)), Some((_, place))) => format!("{scheme}://{place}"),
+            (Some((scheme, _)), Some((_, host_and_path))) => format!("{scheme}://{host_and_path}"),
             _ => url.to_owned(),
         }
     }
@@ -156,7 +157,7 @@ impl Endpoint {
         if self.sends_accept_header {
             request = request.header("Accept", "application/json");
         }
-        if let Some((id, secret)) = form.client {
+        if let Some((id, secret)) = form.basic_auth {
             request = request.header(
                 "Authorization",
                 format!("Basic {}", STANDARD.encode(format!("{id}:{secret}"))),
@@ -209,14 +210,14 @@ impl From<ureq::Error> for Failure {
 /// Formats the error fields of RFC 6749, section 5.2, or Okta's, as in `{"invalid_client" - "Unknown client"}`.
 /// Anything else in the body is omitted.
 fn error_of(body: &Value) -> String {
-    let names = [("error", "error_description"), ("errorCode", "errorSummary")];
-    match names.into_iter().find(|(code, _)| !body[code].is_null()) {
-        Some((code, text)) => {
-            let text = body.get(text).map(Value::to_string).unwrap_or_default();
-            format!("{{{} - {text}}}", body[code])
+    for (code_field, text_field) in [("error", "error_description"), ("errorCode", "errorSummary")] {
+        let code = &body[code_field];
+        if !code.is_null() {
+            let text = body.get(text_field).map(Value::to_string).unwrap_or_default();
+            return format!("{{{code} - {text}}}");
         }
-        None => "{}".to_owned(),
     }
+    "{}".to_owned()
 }
 
 /// Returns the token in a response.

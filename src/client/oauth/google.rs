@@ -1,5 +1,8 @@
 //! Gets tokens for Google's Managed Service for Apache Kafka. The service expects an access token of the application
 //! default credentials, wrapped to look like a JWT.
+//!
+//! The credentials come from a JSON file, or else from the metadata service of the virtual machine. The `reqsign` crate
+//! exchanges most kinds of files for a token. A *workforce pool* is Google's federation with another identity provider.
 
 use std::path::{Path, PathBuf};
 
@@ -27,19 +30,22 @@ pub(super) fn access_token_retriever(environment: &Environment) -> Retriever {
     let mut environment = environment.clone();
     environment.variables.retain(|_, value| !value.is_empty());
 
-    Box::new(
-        move || match credentials_file(&environment).map(|path| path.display().to_string()) {
-            Some(path) => {
-                token_from_file(&path, &read_text(&path)?, &environment).map_err(|why| format!("{path}: {why}"))
-            }
-            None => token_from_metadata_service(&environment).map_err(|why| {
-                format!(
-                    "there are no credentials for Google ({why}); set {CREDENTIALS_VARIABLE}, or run \
+    Box::new(move || get_access_token(&environment))
+}
+
+fn get_access_token(environment: &Environment) -> Result<Token, String> {
+    let Some(path) = credentials_file(environment) else {
+        return token_from_metadata_service(environment).map_err(|why| {
+            format!(
+                "there are no credentials for Google ({why}); set {CREDENTIALS_VARIABLE}, or run \
                  'gcloud auth application-default login'"
-                )
-            }),
-        },
-    )
+            )
+        });
+    };
+
+    let path = path.display().to_string();
+    let text = read_text(&path)?;
+    token_from_file(&path, &text, environment).map_err(|why| format!("{path}: {why}"))
 }
 
 /// Retrieves the access token wrapped for Kafka. It takes the place of the signature in a JWT.
@@ -57,13 +63,15 @@ pub(super) fn retriever(environment: &Environment) -> Retriever {
             return Err(format!("the credentials name no account; set {PRINCIPAL_VARIABLE}"));
         }
 
+        let header = json!({"typ": "JWT", "alg": "GOOG_OAUTH2_TOKEN"});
+        let claims =
+            json!({"exp": access.expires_ms / 1000, "iat": now_ms() / 1000, "scope": "kafka", "sub": principal});
         let parts = [
-            jwt_part(&json!({"typ": "JWT", "alg": "GOOG_OAUTH2_TOKEN"})),
-            jwt_part(
-                &json!({"exp": access.expires_ms / 1000, "iat": now_ms() / 1000, "scope": "kafka", "sub": principal}),
-            ),
+            jwt_part(&header),
+            jwt_part(&claims),
             URL_SAFE_NO_PAD.encode(access.value),
         ];
+
         Ok(Token {
             value: parts.join("."),
             principal,
@@ -85,6 +93,7 @@ fn credentials_file(environment: &Environment) -> Option<PathBuf> {
     Some(gcloud.join("application_default_credentials.json")).filter(|path| path.exists())
 }
 
+/// Gets a token with the credentials file at `path`, whose content is `text`. The file's `type` decides how.
 fn token_from_file(path: &str, text: &str, environment: &Environment) -> Result<Token, String> {
     // The parser's own message is dropped, because it could quote a private key.
     let file: Value = serde_json::from_str(text).map_err(|e| format!("line {} is not valid JSON", e.line()))?;
@@ -126,6 +135,7 @@ impl HttpSend for WorkforceHttp {
     }
 }
 
+/// Runs one of reqsign's asynchronous providers, and blocks until it has a token.
 fn token_from_provider(
     provider: &impl ProvideCredential<Credential = Credential>,
     context: &Context,
@@ -176,7 +186,7 @@ fn token_for_workforce_user(file: &Value) -> Result<Token, String> {
 
     let response = Endpoint::public(field("token_url")?)?.request_token(|| {
         let mut form = Form::default().with("grant_type", "refresh_token");
-        form.client = Some((field("client_id")?.to_owned(), field("client_secret")?.to_owned()));
+        form.basic_auth = Some((field("client_id")?.to_owned(), field("client_secret")?.to_owned()));
         Ok(form.with("refresh_token", field("refresh_token")?))
     })?;
 
@@ -193,7 +203,9 @@ fn token_from_metadata_service(environment: &Environment) -> Result<Token, Strin
     let account = format!("http://{host}/computeMetadata/v1/instance/service-accounts/default");
     let query =
         |what: &str| system::query_metadata_service(&format!("{account}/{what}"), ("Metadata-Flavor", "Google"));
-    let response = serde_json::from_str(&query(&format!("token?scopes={SCOPE}"))?).unwrap_or_default();
+
+    let body = query(&format!("token?scopes={SCOPE}"))?;
+    let response: Value = serde_json::from_str(&body).unwrap_or_default();
     Ok(Token {
         principal: query("email")?,
         ..token_in(&response)?

@@ -9,7 +9,7 @@ use kt_formats::wire::tls::TlsMaterial;
 use kt_formats::wire::{file_url, http};
 
 use super::assertion::{self, Assertion};
-use super::endpoint::{Endpoint, Form, Retries, access_token, url_encode};
+use super::endpoint::{Endpoint, Form, Retries, Timeouts, access_token, url_encode};
 use super::{Retriever, parse_jwt, read_text};
 use crate::error::ApiError;
 use crate::props::Properties;
@@ -25,8 +25,10 @@ const RETRIEVERS: [&str; 4] = [
     JWT_BEARER,
 ];
 
+/// Builds the form of a token request. It is called for each attempt, because an assertion may be valid only once.
 type FormSource = Box<dyn Fn() -> Result<Form, String> + Send + Sync>;
 
+/// Returns the function that gets a token, as the `sasl.oauthbearer.*` settings and the JAAS options describe it.
 pub(super) fn retriever(entry: &JaasEntry, props: &Properties) -> Result<Retriever, ApiError> {
     let class = known_class(
         props,
@@ -34,6 +36,8 @@ pub(super) fn retriever(entry: &JaasEntry, props: &Properties) -> Result<Retriev
         &RETRIEVERS,
         advice(OAUTHBEARER),
     )?;
+
+    // kt does not validate tokens. It only checks that the setting names no custom class, which it would ignore.
     let validators = ["DefaultJwtValidator", "ClientJwtValidator", "BrokerJwtValidator"];
     known_class(
         props,
@@ -59,6 +63,7 @@ pub(super) fn retriever(entry: &JaasEntry, props: &Properties) -> Result<Retriev
     }))
 }
 
+/// Returns a trimmed property. A blank value counts as missing.
 pub(super) fn setting<'a>(props: &'a Properties, key: &str) -> Option<&'a str> {
     props.get(key).map(str::trim).filter(|value| !value.is_empty())
 }
@@ -82,56 +87,60 @@ fn jwt_bearer(props: &Properties) -> Result<FormSource, ApiError> {
 /// Returns the form for the `client_credentials` grant. The client authenticates with an assertion (RFC 7523, section
 /// 2.2), or else with its secret.
 fn client_credentials(entry: &JaasEntry, props: &Properties) -> Result<FormSource, ApiError> {
-    let setting_or_option = |key: &str, option: &str| {
-        let value = setting(props, &format!("sasl.oauthbearer.{key}")).or_else(|| entry.option(option));
-        value
-            .map(str::trim)
-            .filter(|value| !value.is_empty())
-            .map(str::to_owned)
-    };
-    let id = setting_or_option("client.credentials.client.id", "clientId");
-    let scope = setting_or_option("scope", "scope");
+    let id = setting_or_option(entry, props, "client.credentials.client.id", "clientId");
+    let scope = setting_or_option(entry, props, "scope", "scope");
 
-    let grant = || Form::default().with("grant_type", "client_credentials");
     if Assertion::is_configured(props) {
         let assertion = Assertion::new(props)?;
-        return Ok(Box::new(move || {
-            let form = grant().with("client_assertion_type", assertion::TYPE);
-            let form = form.with("client_assertion", &assertion.create()?);
-            Ok(form
-                .with_optional("client_id", id.as_deref())
-                .with_optional("scope", scope.as_deref()))
-        }));
+        return Ok(form_with_assertion(assertion, id, scope));
     }
 
     let id = required(id, "clientId")?;
-    let secret = required(
-        setting_or_option("client.credentials.client.secret", "clientSecret"),
-        "clientSecret",
-    )?;
+    let secret = setting_or_option(entry, props, "client.credentials.client.secret", "clientSecret");
+    let secret = required(secret, "clientSecret")?;
 
     let url_encodes =
         setting(props, "sasl.oauthbearer.header.urlencode").is_some_and(|value| value.eq_ignore_ascii_case("true"));
-    let client = if url_encodes {
-        (url_encode(&id), url_encode(&secret))
-    } else {
-        (id, secret)
-    };
-    let scope = if url_encodes {
-        scope.as_deref().map(url_encode)
+    if url_encodes {
+        let encoded_scope = scope.as_deref().map(url_encode);
+        Ok(form_with_secret(url_encode(&id), url_encode(&secret), encoded_scope))
     } else {
         // Kafka then sends the scope unencoded, so users have already encoded it themselves where that is needed.
-        scope.map(|scope| scope.replace(' ', "+"))
-    };
+        let encoded_scope = scope.map(|scope| scope.replace(' ', "+"));
+        Ok(form_with_secret(id, secret, encoded_scope))
+    }
+}
 
-    Ok(Box::new(move || {
-        let mut form = grant();
-        if let Some(scope) = &scope {
+/// Returns the property `sasl.oauthbearer.KEY`, or else the JAAS option that older releases of Kafka use for it.
+fn setting_or_option(entry: &JaasEntry, props: &Properties, key: &str, option: &str) -> Option<String> {
+    let value = setting(props, &format!("sasl.oauthbearer.{key}")).or_else(|| entry.option(option));
+    value
+        .map(str::trim)
+        .filter(|value| !value.is_empty())
+        .map(str::to_owned)
+}
+
+fn form_with_assertion(assertion: Assertion, id: Option<String>, scope: Option<String>) -> FormSource {
+    Box::new(move || {
+        let form = Form::default()
+            .with("grant_type", "client_credentials")
+            .with("client_assertion_type", assertion::TYPE)
+            .with("client_assertion", &assertion.create()?)
+            .with_optional("client_id", id.as_deref())
+            .with_optional("scope", scope.as_deref());
+        Ok(form)
+    })
+}
+
+fn form_with_secret(id: String, secret: String, encoded_scope: Option<String>) -> FormSource {
+    Box::new(move || {
+        let mut form = Form::default().with("grant_type", "client_credentials");
+        if let Some(scope) = &encoded_scope {
             form = form.with_encoded("scope", scope);
         }
-        form.client = Some(client.clone());
+        form.basic_auth = Some((id.clone(), secret.clone()));
         Ok(form)
-    }))
+    })
 }
 
 fn endpoint(url: &str, entry: &JaasEntry, props: &Properties) -> Result<Endpoint, ApiError> {
@@ -146,12 +155,17 @@ fn endpoint(url: &str, entry: &JaasEntry, props: &Properties) -> Result<Endpoint
         let ms = setting(props, &format!("sasl.login.{key}.ms")).and_then(|ms| ms.parse().ok());
         Duration::from_millis(ms.unwrap_or(default_ms))
     };
-    let timeouts =
-        ["connect.timeout", "read.timeout"].map(|key| Some(duration(key, 10_000)).filter(|timeout| !timeout.is_zero()));
+    // A timeout of 0 means no limit.
+    let timeout = |key: &str| Some(duration(key, 10_000)).filter(|timeout| !timeout.is_zero());
+    let timeouts = Timeouts {
+        connect: timeout("connect.timeout"),
+        read: timeout("read.timeout"),
+    };
     let retries = Retries::Doubling {
         first: duration("retry.backoff", 100),
         limit: duration("retry.backoff.max", 10_000),
     };
+
     // As in Kafka, the endpoint has its own `ssl.*` settings, among the options of the login module.
     let tls = TlsMaterial {
         verify_hostname: true,

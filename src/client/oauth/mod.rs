@@ -58,8 +58,13 @@ struct Source {
     iam: Option<Arc<aws::Iam>>,
     /// SASL extensions, sent with the token.
     extensions: Vec<(String, String)>,
-    /// The cached token, and the time at which to refresh it, in ms since 1970.
-    current: Mutex<Option<(Token, i64)>>,
+    current: Mutex<Option<CachedToken>>,
+}
+
+struct CachedToken {
+    token: Token,
+    /// When to refresh the token, in ms since 1970.
+    refresh_at_ms: i64,
 }
 
 impl std::fmt::Debug for TokenSource {
@@ -108,40 +113,31 @@ impl TokenSource {
 
 impl Source {
     fn new(entry: &JaasEntry, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
-        let mut iam = None;
+        let handler = choose_handler(entry, props)?;
 
-        // `prefix` marks the options of the login module that are SASL extensions.
-        let (retrieve, prefix): (Retriever, _) = match choose_handler(entry, props)? {
-            Some(KAFKA_HANDLER) => (with_error_prefix(kafka::retriever(entry, props)?), "extension_"),
-            Some(STRIMZI_HANDLER) => (
-                with_error_prefix(strimzi::retriever(entry, environment)?),
-                "oauth.sasl.extension.",
-            ),
-            Some(TOKEN_COMMAND) => (command::retriever(props), "extension_"),
-            Some(GOOGLE_HANDLER) => (with_error_prefix(google::retriever(environment)), "extension_"),
-            Some(AZURE_HANDLER) => (
-                with_error_prefix(azure::retriever(entry, props, environment)?),
-                "extension_",
-            ),
+        let mut iam = None;
+        let retrieve: Retriever = match handler {
+            Some(KAFKA_HANDLER) => with_error_prefix(kafka::retriever(entry, props)?),
+            Some(STRIMZI_HANDLER) => with_error_prefix(strimzi::retriever(entry, environment)?),
+            Some(TOKEN_COMMAND) => command::retriever(props),
+            Some(GOOGLE_HANDLER) => with_error_prefix(google::retriever(environment)),
+            Some(AZURE_HANDLER) => with_error_prefix(azure::retriever(entry, props, environment)?),
             Some(AWS_HANDLER) => {
                 let signer = Arc::new(aws::Iam::new(entry, props, environment)?);
                 iam = Some(signer.clone());
-                (Box::new(move || signer.token()), "extension_")
+                Box::new(move || signer.token())
             }
+            // Kafka's default handler builds an unsigned token from the options of the login module.
             _ => {
                 let options = entry.options.clone();
-                (
-                    Box::new(move || unsecured(&options, now_ms())),
-                    "unsecuredLoginExtension_",
-                )
+                Box::new(move || unsecured(&options, now_ms()))
             }
         };
 
-        let extension = |(key, value): &(String, String)| Some((key.strip_prefix(prefix)?.to_string(), value.clone()));
         Ok(Self {
             retrieve,
             iam,
-            extensions: entry.options.iter().filter_map(extension).collect(),
+            extensions: sasl_extensions(entry, handler),
             current: Mutex::default(),
         })
     }
@@ -149,21 +145,46 @@ impl Source {
     /// Returns the cached token, or retrieves a new one if it is time to refresh.
     fn token(&self, now_ms: impl Fn() -> i64) -> Result<Token, String> {
         let mut current = self.current.lock();
-        if let Some((token, _)) = current.as_ref().filter(|(_, refresh_ms)| now_ms() < *refresh_ms) {
-            return Ok(token.clone());
+        if let Some(cached) = current.as_ref()
+            && now_ms() < cached.refresh_at_ms
+        {
+            return Ok(cached.token.clone());
         }
 
-        let token = (self.retrieve)().or_else(|why| {
+        let token = match (self.retrieve)() {
+            Ok(token) => token,
             // While the issuer is down, the old token serves as long as it is valid.
-            let old = current.take().map(|(token, _)| token);
-            old.filter(|token| now_ms() < token.expires_ms).ok_or(why)
-        })?;
+            Err(why) => match current.take() {
+                Some(old) if now_ms() < old.token.expires_ms => old.token,
+                _ => return Err(why),
+            },
+        };
 
         let now_ms = now_ms();
         let refresh_after_ms = token.expires_ms.saturating_sub(now_ms) / 100 * REFRESH_PERCENT;
-        *current = Some((token.clone(), now_ms.saturating_add(refresh_after_ms)));
+        *current = Some(CachedToken {
+            token: token.clone(),
+            refresh_at_ms: now_ms.saturating_add(refresh_after_ms),
+        });
         Ok(token)
     }
+}
+
+/// Returns the options of the login module that are SASL extensions (KIP-342), without the prefix that marks them.
+fn sasl_extensions(entry: &JaasEntry, handler: Option<&str>) -> Vec<(String, String)> {
+    let prefix = match handler {
+        Some(STRIMZI_HANDLER) => "oauth.sasl.extension.",
+        Some(UNSECURED_HANDLER) | None => "unsecuredLoginExtension_",
+        Some(_) => "extension_",
+    };
+
+    let mut extensions = Vec::new();
+    for (key, value) in &entry.options {
+        if let Some(name) = key.strip_prefix(prefix) {
+            extensions.push((name.to_owned(), value.clone()));
+        }
+    }
+    extensions
 }
 
 /// Returns the simple name of the handler class, or [`TOKEN_COMMAND`]. If no class is named, a token endpoint implies
@@ -240,18 +261,29 @@ fn token_in(response: &Value) -> Result<Token, String> {
         .filter(|value| !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic()))
         .ok_or("the response is neither a single token, nor JSON with an access_token")?;
 
-    // A JWT states its own expiry. For any other token, the response does.
-    let number = |name: &str| {
-        response[name]
-            .as_i64()
-            .or_else(|| response[name].as_str()?.parse().ok())
-    };
-    let from_now = (now_ms() / 1000).saturating_add(number("expires_in").unwrap_or(ASSUMED_SECONDS));
-    Ok(parse_jwt(value).unwrap_or_else(|_| Token {
+    // A JWT states its own expiry.
+    if let Ok(token) = parse_jwt(value) {
+        return Ok(token);
+    }
+
+    // For any other token, the response states the expiry, as a time or as a lifetime.
+    let lifetime_seconds = integer_of(&response["expires_in"]).unwrap_or(ASSUMED_SECONDS);
+    let end_of_lifetime = (now_ms() / 1000).saturating_add(lifetime_seconds);
+    let expires_seconds = integer_of(&response["expires_on"]).unwrap_or(end_of_lifetime);
+
+    Ok(Token {
         value: value.to_owned(),
         principal: String::new(),
-        expires_ms: number("expires_on").unwrap_or(from_now).saturating_mul(1000),
-    }))
+        expires_ms: expires_seconds.saturating_mul(1000),
+    })
+}
+
+/// Reads an integer from JSON. Some issuers send numbers as strings.
+fn integer_of(value: &Value) -> Option<i64> {
+    match value {
+        Value::String(text) => text.parse().ok(),
+        other => other.as_i64(),
+    }
 }
 
 /// Reads the principal and expiry of a token. Verifying the signature is up to the broker.

@@ -1,4 +1,6 @@
 //! Gets tokens as Strimzi's `JaasClientOauthLoginCallbackHandler` does, from its `oauth.*` options.
+//!
+//! The options give either the access token itself, or a token endpoint and the credentials for a [`Grant`].
 
 use std::time::Duration;
 
@@ -7,8 +9,8 @@ use kt_formats::wire::jaas::JaasEntry;
 use kt_formats::wire::tls::TlsMaterial;
 use kt_java::lang::now_ms;
 
-use super::endpoint::{Endpoint, Form, Retries, access_token};
-use super::{Retriever, Token, assertion, parse_jwt, read_text};
+use super::endpoint::{Endpoint, Form, Retries, Timeouts, access_token};
+use super::{Retriever, Token, assertion, integer_of, parse_jwt, read_text};
 use crate::error::ApiError;
 use crate::security::Environment;
 
@@ -42,6 +44,15 @@ impl<'a> Options<'a> {
         let invalid = |text| ApiError::config(format!("oauth.{name} must be a whole number, not '{text}'"));
         self.get(name)
             .map_or(Ok(default), |text| text.trim().parse().map_err(|_| invalid(text)))
+    }
+
+    /// Reads a timeout in seconds. It is one minute unless the option is positive.
+    fn timeout(&self, name: &str) -> Result<Duration, ApiError> {
+        let seconds = match u64::try_from(self.number(name, 0)?) {
+            Ok(seconds) if seconds > 0 => seconds.min(u64::from(u32::MAX)),
+            _ => 60,
+        };
+        Ok(Duration::from_secs(seconds))
     }
 
     fn is_off(&self, name: &str) -> bool {
@@ -92,44 +103,55 @@ enum Grant {
 
 pub(super) fn retriever(entry: &JaasEntry, environment: &Environment) -> Result<Retriever, ApiError> {
     let options = Options { entry, environment };
-    let is_jwt = !options.is_off("access.token.is.jwt");
-    let max_lifetime_ms = options.number("max.token.expiry.seconds", -1)?.saturating_mul(1000);
-    let token = move |value: &str, lifetime_ms: i64| make_token(value, lifetime_ms, is_jwt, max_lifetime_ms);
+    let expiry = ExpiryRules {
+        is_jwt: !options.is_off("access.token.is.jwt"),
+        max_lifetime_ms: options.number("max.token.expiry.seconds", -1)?.saturating_mul(1000),
+    };
 
     if let Some(given) = options.secret("access.token") {
-        return Ok(Box::new(move || Ok(token(&given.read()?, UNKNOWN_LIFETIME_MS))));
+        return Ok(Box::new(move || Ok(expiry.token(&given.read()?, UNKNOWN_LIFETIME_MS))));
     }
 
     let endpoint = endpoint(&options)?;
     let request = Request::new(&options)?;
     Ok(Box::new(move || {
         let response = endpoint.request_token(|| request.form())?;
-        let seconds = &response["expires_in"];
-        let seconds = seconds.as_i64().or_else(|| seconds.as_str()?.parse().ok());
-        Ok(token(
-            access_token(&response)?,
-            seconds.map_or(UNKNOWN_LIFETIME_MS, |seconds| seconds.saturating_mul(1000)),
-        ))
+        let lifetime_ms = match integer_of(&response["expires_in"]) {
+            Some(seconds) => seconds.saturating_mul(1000),
+            None => UNKNOWN_LIFETIME_MS,
+        };
+        Ok(expiry.token(access_token(&response)?, lifetime_ms))
     }))
 }
 
-/// `lifetime_ms` applies unless the token is a JWT with its own expiry. `max_lifetime_ms` is a limit if it is positive.
-fn make_token(value: &str, lifetime_ms: i64, is_jwt: bool, max_lifetime_ms: i64) -> Token {
-    let mut token = match parse_jwt(value) {
-        Ok(token) if is_jwt => token,
-        _ => Token {
-            value: value.to_owned(),
-            principal: String::new(),
-            expires_ms: now_ms().saturating_add(lifetime_ms),
-        },
-    };
-
-    if max_lifetime_ms > 0 {
-        token.expires_ms = token.expires_ms.min(now_ms().saturating_add(max_lifetime_ms));
-    }
-    token
+/// The options that decide when a token expires.
+struct ExpiryRules {
+    /// Whether a token is parsed as a JWT, which states its own expiry.
+    is_jwt: bool,
+    /// Limits the lifetime of every token, if it is positive.
+    max_lifetime_ms: i64,
 }
 
+impl ExpiryRules {
+    /// Returns the token with its expiry. `lifetime_ms` applies unless the token is a JWT.
+    fn token(&self, value: &str, lifetime_ms: i64) -> Token {
+        let mut token = match parse_jwt(value) {
+            Ok(token) if self.is_jwt => token,
+            _ => Token {
+                value: value.to_owned(),
+                principal: String::new(),
+                expires_ms: now_ms().saturating_add(lifetime_ms),
+            },
+        };
+
+        if self.max_lifetime_ms > 0 {
+            token.expires_ms = token.expires_ms.min(now_ms().saturating_add(self.max_lifetime_ms));
+        }
+        token
+    }
+}
+
+/// What the client sends to the token endpoint.
 struct Request {
     grant: Grant,
     id: String,
@@ -204,7 +226,7 @@ impl Request {
             }
         };
 
-        form.client = secret.map(|secret| (self.id.clone(), secret));
+        form.basic_auth = secret.map(|secret| (self.id.clone(), secret));
         Ok(form
             .with_optional("scope", self.scope.as_deref())
             .with_optional("audience", self.audience.as_deref()))
@@ -221,21 +243,17 @@ fn endpoint(options: &Options<'_>) -> Result<Endpoint, ApiError> {
     let url = options.get("token.endpoint.uri");
     let url = url.ok_or_else(|| missing("oauth.token.endpoint.uri or oauth.access.token"))?;
 
-    let timeout = |name: &str| {
-        let seconds = u64::try_from(options.number(name, 0)?)
-            .ok()
-            .filter(|seconds| *seconds > 0);
-        Ok::<_, ApiError>(Some(Duration::from_secs(seconds.unwrap_or(60).min(u32::MAX.into()))))
+    let timeouts = Timeouts {
+        connect: Some(options.timeout("connect.timeout.seconds")?),
+        read: Some(options.timeout("read.timeout.seconds")?),
     };
-    let timeouts = [timeout("connect.timeout.seconds")?, timeout("read.timeout.seconds")?];
+
+    // A number that is out of range counts as 0.
+    let retries = u32::try_from(options.number("http.retries", 0)?).unwrap_or(0);
+    let pause_ms = u64::try_from(options.number("http.retry.pause.millis", 0)?).unwrap_or(0);
     let retries = Retries::Counted {
-        retries: options.number("http.retries", 0)?.try_into().unwrap_or_default(),
-        pause: Duration::from_millis(
-            options
-                .number("http.retry.pause.millis", 0)?
-                .try_into()
-                .unwrap_or_default(),
-        ),
+        retries,
+        pause: Duration::from_millis(pause_ms),
     };
 
     let mut endpoint = Endpoint::new(url, tls_for(url, options)?, timeouts, retries);

@@ -1,3 +1,6 @@
+//! Tests of unsecured tokens, the token cache, and Kafka's and Strimzi's handlers. The token endpoint, or *issuer*, is
+//! an `HttpServer` on loopback that returns scripted responses and records the requests.
+
 use std::collections::HashMap;
 
 use base64::engine::general_purpose::STANDARD;
@@ -16,6 +19,7 @@ const BEARER: (&str, &str) = (
     "org.apache.kafka.common.security.oauthbearer.JwtBearerJwtRetriever",
 );
 
+/// Creates a token source from JAAS options, client properties and environment variables.
 pub(super) fn source_in(
     options: &str,
     props: &[(&str, &str)],
@@ -38,34 +42,36 @@ fn issuer(failures: &[u16]) -> HttpServer {
     HttpServer::start(&failures.chain([(200, token.as_str())]).collect::<Vec<_>>())
 }
 
+/// Gets a token from `issuer` with Kafka's handler.
 fn token_of(issuer: &HttpServer, options: &str, props: &[(&str, &str)]) -> Result<Token, ApiError> {
     source(options, &[props, &[(kafka::ENDPOINT_URL, &issuer.url())]].concat())?.token()
 }
 
 /// Returns the one request that these settings cause.
-fn request(options: &str, props: &[(&str, &str)]) -> HttpRequest {
+fn only_request(options: &str, props: &[(&str, &str)]) -> HttpRequest {
     let issuer = issuer(&[]);
     assert_eq!(token_of(&issuer, options, props).unwrap().principal, "svc");
     let [request] = issuer.requests().try_into().unwrap();
     request
 }
 
-fn form(encoded: &str) -> HashMap<String, String> {
+fn parse_form(encoded: &str) -> HashMap<String, String> {
     form_urlencoded::parse(encoded.as_bytes()).into_owned().collect()
 }
 
-/// Returns `ID:SECRET`.
-fn client_of(request: &HttpRequest) -> Option<String> {
+/// Returns the `ID:SECRET` of a request's Basic authentication.
+fn basic_auth_of(request: &HttpRequest) -> Option<String> {
     let encoded = request.headers.get("authorization")?.strip_prefix("Basic ").unwrap();
     String::from_utf8(STANDARD.decode(encoded).unwrap()).ok()
 }
 
-pub(super) fn part(jwt: &str, index: usize) -> Value {
+/// Decodes the header (index 0) or the claims (index 1) of a JWT.
+pub(super) fn decode_jwt_part(jwt: &str, index: usize) -> Value {
     serde_json::from_slice(&URL_SAFE_NO_PAD.decode(jwt.split('.').nth(index).unwrap()).unwrap()).unwrap()
 }
 
-/// Writes a file as an editor on Windows might.
-pub(super) fn file(dir: &tempfile::TempDir, name: &str, text: &str) -> String {
+/// Writes a file with a byte order mark and CRLF, as an editor on Windows might. Returns its path.
+pub(super) fn write_file(dir: &tempfile::TempDir, name: &str, text: &str) -> String {
     let path = dir.path().join(name);
     std::fs::write(&path, format!("\u{feff}{text}\n").replace('\n', "\r\n")).unwrap();
     path.display().to_string()
@@ -79,7 +85,7 @@ fn an_unsecured_token_has_the_configured_claims() {
     let token = source.token().unwrap();
     assert_eq!((token.principal.as_str(), source.extensions().len()), ("admin", 1));
     assert_eq!(token.value.split('.').skip(2).collect::<Vec<_>>(), [""]);
-    let claims = part(&token.value, 1);
+    let claims = decode_jwt_part(&token.value, 1);
     assert_eq!(
         (&claims["sub"], &claims["scope"], &claims["n"]),
         (&json!("admin"), &json!(["a", "b"]), &json!(1.5))
@@ -104,15 +110,16 @@ fn a_token_needs_a_principal_and_an_endpoint_needs_credentials() {
 
 #[test]
 fn a_token_is_fetched_with_client_credentials() {
-    let sent = request("clientId=id clientSecret=\"s/t\" scope=\"a b%3Ac\"", &[]);
-    assert_eq!(sent.form, form("grant_type=client_credentials&scope=a+b:c"));
-    assert_eq!(client_of(&sent).unwrap(), "id:s/t");
-    let sent = request(
+    let sent = only_request("clientId=id clientSecret=\"s/t\" scope=\"a b%3Ac\"", &[]);
+    assert_eq!(sent.form, parse_form("grant_type=client_credentials&scope=a+b:c"));
+    assert_eq!(basic_auth_of(&sent).unwrap(), "id:s/t");
+
+    let sent = only_request(
         "clientId=id clientSecret=\"s/t\" scope=\"a&b\"",
         &[("sasl.oauthbearer.header.urlencode", "true")],
     );
     assert_eq!(
-        (sent.form["scope"].as_str(), client_of(&sent).unwrap()),
+        (sent.form["scope"].as_str(), basic_auth_of(&sent).unwrap()),
         ("a&b", "id:s%2Ft".into())
     );
 }
@@ -129,12 +136,12 @@ fn clients_with_the_same_settings_share_a_token() {
 
 #[test]
 fn a_token_is_replaced_early_and_outlasts_a_failing_issuer() {
+    // The results are taken from the end: a token until 1000 ms, a token until 2000 ms, and then two failures.
     let expiries = Mutex::new(vec![Err("down"), Err("down"), Ok(2000), Ok(1000)]);
     let retrieve = move || {
-        let (value, principal) = Default::default();
         Ok(Token {
-            value,
-            principal,
+            value: String::new(),
+            principal: String::new(),
             expires_ms: expiries.lock().pop().unwrap()?,
         })
     };
@@ -144,6 +151,8 @@ fn a_token_is_replaced_early_and_outlasts_a_failing_issuer() {
         extensions: Vec::new(),
         current: Mutex::default(),
     };
+
+    // The first token is replaced after 80% of its lifetime. The second is used until it expires.
     let seen = [0, 799, 800, 1900, 2000].map(|now_ms| source.token(|| now_ms).map(|token| token.expires_ms));
     assert_eq!(seen, [Ok(1000), Ok(1000), Ok(2000), Ok(2000), Err("down".into())]);
 }
@@ -154,6 +163,8 @@ fn a_busy_issuer_is_asked_again_and_one_that_refuses_is_not() {
     let busy = issuer(&[429, 500, 502, 503, 504, 408]);
     assert_eq!(token_of(&busy, SECRET, &quick).unwrap().value, JWT);
     assert_eq!(busy.requests().len(), 7);
+
+    // A refusal is reported at once, with only the error fields of the body.
     for status in [400, 401, 403, 404, 501] {
         let refusing = issuer(&[status]);
         let e = token_of(&refusing, SECRET, &quick).unwrap_err();
@@ -164,6 +175,8 @@ fn a_busy_issuer_is_asked_again_and_one_that_refuses_is_not() {
         assert!(e.text().contains(&expected), "{e}");
         assert_eq!(refusing.requests().len(), 1);
     }
+
+    // The retries end at the limit.
     let down = HttpServer::start(&[(503, "")]);
     let e = token_of(&down, SECRET, &[("sasl.login.retry.backoff.max.ms", "150")]).unwrap_err();
     assert!(
@@ -175,21 +188,27 @@ fn a_busy_issuer_is_asked_again_and_one_that_refuses_is_not() {
 #[test]
 fn an_assertion_in_a_file_is_the_grant_or_replaces_the_secret() {
     let dir = tempfile::tempdir().unwrap();
-    let path = file(&dir, "assertion", "a.b.c");
+    let path = write_file(&dir, "assertion", "a.b.c");
     let props = [
         ("sasl.oauthbearer.assertion.file", path.as_str()),
         ("sasl.oauthbearer.scope", "x y"),
     ];
-    let sent = request("", &[&props[..], &[BEARER]].concat());
+
+    // With the jwt-bearer retriever, the assertion is the grant.
+    let sent = only_request("", &[&props[..], &[BEARER]].concat());
     assert_eq!(
         sent.form,
-        form("grant_type=urn:ietf:params:oauth:grant-type:jwt-bearer&assertion=a.b.c&scope=x+y")
+        parse_form("grant_type=urn:ietf:params:oauth:grant-type:jwt-bearer&assertion=a.b.c&scope=x+y")
     );
-    let sent = request(SECRET, &props);
+
+    // With client credentials, the assertion replaces the secret.
+    let sent = only_request(SECRET, &props);
     let expected = "grant_type=client_credentials&client_id=id&scope=x+y&client_assertion=a.b.c&\
                     client_assertion_type=urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
-    assert_eq!((client_of(&sent), sent.form), (None, form(expected)));
-    let url = format!("file://{}", file(&dir, "a token", JWT).replace(' ', "%20"));
+    assert_eq!((basic_auth_of(&sent), sent.form), (None, parse_form(expected)));
+
+    // A `file:` URL has the token itself.
+    let url = format!("file://{}", write_file(&dir, "a token", JWT).replace(' ', "%20"));
     assert_eq!(
         source("", &[(kafka::ENDPOINT_URL, &url)])
             .unwrap()
@@ -219,17 +238,19 @@ fn an_assertion_is_signed_with_an_encrypted_rsa_key() {
         ("sasl.oauthbearer.assertion.claim.iss", "me"),
         ("sasl.oauthbearer.assertion.private.key.passphrase", "keysecret"),
     ];
-    let jwt = &request("", &props).form["client_assertion"];
+    let jwt = &only_request("", &props).form["client_assertion"];
     let key = kt_formats::wire::tls::private_key(&read_text(path).unwrap(), Some("keysecret")).unwrap();
     let key = signature::RsaKeyPair::from_pkcs8(key.secret_der()).unwrap();
     assert_signed(jwt, &signature::RSA_PKCS1_2048_8192_SHA256, key.public_key().as_ref());
-    assert_eq!(part(jwt, 0), json!({"alg": "RS256", "typ": "JWT"}));
-    let now = part(jwt, 1)["iat"].as_i64().unwrap();
+    assert_eq!(decode_jwt_part(jwt, 0), json!({"alg": "RS256", "typ": "JWT"}));
+    let now = decode_jwt_part(jwt, 1)["iat"].as_i64().unwrap();
     assert!((now_ms() / 1000 - now).abs() < 60);
     assert_eq!(
-        part(jwt, 1),
+        decode_jwt_part(jwt, 1),
         json!({"iss": "me", "iat": now, "exp": now + 300, "nbf": now - 60})
     );
+
+    // Without the passphrase:
     let e = token_of(&issuer(&[]), "", &props[..2]).unwrap_err();
     assert!(
         e.text()
@@ -241,9 +262,9 @@ fn an_assertion_is_signed_with_an_encrypted_rsa_key() {
 #[test]
 fn an_assertion_has_the_claims_of_its_template_and_is_new_in_each_attempt() {
     let (dir, key) = (tempfile::tempdir().unwrap(), rcgen::KeyPair::generate().unwrap());
-    let key_file = file(&dir, "key", &key.serialize_pem());
+    let key_file = write_file(&dir, "key", &key.serialize_pem());
     let template = r#"{"header": {"kid": "k", "alg": "none"}, "payload": {"aud": ["t"], "exp": 1}}"#;
-    let template = file(&dir, "template", template);
+    let template = write_file(&dir, "template", template);
     let props = [
         BEARER,
         ("sasl.oauthbearer.assertion.private.key.file", &key_file),
@@ -255,19 +276,26 @@ fn an_assertion_has_the_claims_of_its_template_and_is_new_in_each_attempt() {
         ("sasl.oauthbearer.assertion.claim.jti.include", "true"),
         ("sasl.oauthbearer.assertion.algorithm", "ES256"),
     ];
+
+    // The first attempt fails, so the issuer gets two assertions.
     let issuer = issuer(&[503]);
     token_of(&issuer, "", &props).unwrap();
     let requests = issuer.requests();
     let [first, jwt] = [0, 1].map(|i| &requests[i].form["assertion"]);
     assert_signed(jwt, &signature::ECDSA_P256_SHA256_FIXED, key.public_key_raw());
-    assert_eq!(part(jwt, 0), json!({"kid": "k", "alg": "ES256", "typ": "JWT"}));
-    let claims = part(jwt, 1);
+    assert_eq!(
+        decode_jwt_part(jwt, 0),
+        json!({"kid": "k", "alg": "ES256", "typ": "JWT"})
+    );
+    let claims = decode_jwt_part(jwt, 1);
     let now = claims["iat"].as_i64().unwrap();
     assert_eq!(
         claims,
         json!({"aud": ["t"], "sub": "me", "iat": now, "nbf": now, "exp": now + 7, "jti": claims["jti"]})
     );
-    assert_ne!(claims["jti"], part(first, 1)["jti"]);
+    assert_ne!(claims["jti"], decode_jwt_part(first, 1)["jti"]);
+
+    // The default algorithm does not fit this elliptic-curve key.
     let e = token_of(&issuer, "", &props[..2]).unwrap_err();
     assert!(
         e.text().ends_with("RS256 needs an RSA key with 2048 to 4096 bits"),
@@ -287,7 +315,9 @@ fn strimzi(issuer: &HttpServer, options: &str, variables: &[(&str, &str)]) -> Re
 #[test]
 fn strimzis_options_choose_the_grant() {
     let dir = tempfile::tempdir().unwrap();
-    let path = file(&dir, "secret", "a.b.c");
+    let path = write_file(&dir, "secret", "a.b.c");
+
+    // Each case has the options, and the Basic authentication and the form that they lead to.
     for (options, client, fields) in [
         (
             "oauth.client.secret=s oauth.scope=\"a b\" oauth.audience=kafka",
@@ -324,11 +354,12 @@ fn strimzis_options_choose_the_grant() {
         assert_eq!(strimzi(&issuer, options, &[]).unwrap().token().unwrap().value, JWT);
         let [sent] = issuer.requests().try_into().unwrap();
         assert_eq!(
-            (client_of(&sent).as_deref(), sent.form),
-            (client, form(fields)),
+            (basic_auth_of(&sent).as_deref(), sent.form),
+            (client, parse_form(fields)),
             "{options}"
         );
     }
+
     let e = strimzi(&issuer(&[]), "", &[]).unwrap_err();
     assert!(
         e.text()
@@ -344,7 +375,11 @@ fn strimzis_options_may_come_from_the_environment_and_its_tokens_may_be_opaque()
         (503, ""),
         (200, r#"{"access_token":"opaque","expires_in":500}"#),
     ]);
+
+    // By default there is no retry, so the first 503 is an error.
     assert!(strimzi(&issuer, "oauth.client.secret=s", &[]).unwrap().token().is_err());
+
+    // One retry gets past the second 503. A system property overrides a variable, which overrides an option.
     let options = "oauth.http.retries=\"1\" oauth.sasl.extension.k=v oauth.include.accept.header=false";
     let variables = [
         ("OAUTH_CLIENT_ID", "variable"),
@@ -357,7 +392,7 @@ fn strimzis_options_may_come_from_the_environment_and_its_tokens_may_be_opaque()
     assert!((440_000..=500_000).contains(&(token.expires_ms - now_ms())));
     assert_eq!(source.extensions(), [("k".to_string(), "v".to_string())]);
     let [first, _, last] = issuer.requests().try_into().unwrap();
-    assert_eq!(client_of(&last).unwrap(), "variable:property");
+    assert_eq!(basic_auth_of(&last).unwrap(), "variable:property");
     assert_eq!(
         [&first.headers["accept"], &last.headers["accept"]],
         ["application/json", "*/*"]

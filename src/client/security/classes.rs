@@ -33,12 +33,11 @@ pub(crate) fn known_class(
         return Ok(None);
     };
     let is_in_known_package = !class.contains('.') || PACKAGES.iter().any(|package| class.contains(package));
-    match known
-        .iter()
-        .find(|name| is_in_known_package && **name == simple_name(class))
-    {
-        Some(name) => Ok(Some(name)),
-        None => Err(cannot_run(&format!("{key}={class}"), advice)),
+    let known_name = known.iter().copied().find(|name| *name == simple_name(class));
+
+    match known_name {
+        Some(name) if is_in_known_package => Ok(Some(name)),
+        _ => Err(cannot_run(&format!("{key}={class}"), advice)),
     }
 }
 

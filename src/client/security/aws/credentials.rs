@@ -1,8 +1,11 @@
 //! Finds and caches AWS credentials, in the same order as AWS's library for MSK (Java: `MSKCredentialProvider`).
 //!
-//! The options of the login module come first: `awsProfileName`, then `awsRoleArn`. The default sources follow:
-//! variables, web identity, the profile, the container and the EC2 instance. The individual providers are reqsign's.
-//! Its own chain is not used, because it has another order and drops the reasons why a provider has failed.
+//! A [`Chain`] tries one *source* of credentials after another. The JAAS options come first: `awsProfileName`, then
+//! `awsRoleArn`. The default sources follow: environment variables, web identity, the profile, the container and the
+//! EC2 instance. Start reading at [`Chain::current`].
+//!
+//! The `reqsign` crate implements each source, and reads the environment, files and HTTP through its [`Context`].
+//! reqsign's own chain is not used, because it has another order and drops the reasons why a source has failed.
 
 use std::time::{Duration, Instant};
 
@@ -30,7 +33,7 @@ const MAX_PROFILES: usize = 10;
 const SESSION_NAME: &str = "aws-msk-iam-auth";
 
 /// The result of one source. `Ok(None)` means that the source is not configured.
-type Found = reqsign_core::Result<Option<Credential>>;
+type SourceResult = reqsign_core::Result<Option<Credential>>;
 
 pub(super) struct Chain {
     context: Context,
@@ -38,17 +41,30 @@ pub(super) struct Chain {
     role: Option<Role>,
     /// The keys to assume `role` with, instead of those of the default sources.
     role_keys: Option<Credential>,
+    /// Whether the default sources are tried if the options give no credentials (`awsAddDefaultProviders`).
     uses_defaults: bool,
     /// Whether `sasl.jaas.config` has configured the chain. Only then can the user name a profile there.
     is_from_jaas: bool,
     max_retries: u32,
     max_backoff: Duration,
-    /// The cached credentials, and when they were read.
-    current: Mutex<Option<(Credential, Instant)>>,
+    cached: Mutex<Option<Cached>>,
     /// The errors of the sources that were tried before the one that has provided the current credentials.
     fallback_reasons: Mutex<String>,
 }
 
+struct Cached {
+    credential: Credential,
+    read_at: Instant,
+}
+
+impl Cached {
+    fn is_fresh(&self) -> bool {
+        let has_expiry = self.credential.expires_in.is_some();
+        self.credential.is_valid() && (has_expiry || self.read_at.elapsed() < REREAD_AFTER)
+    }
+}
+
+/// An IAM role, which is assumed through AWS's Security Token Service (STS).
 struct Role {
     arn: String,
     session_name: String,
@@ -67,23 +83,24 @@ struct Failures {
 
 impl Failures {
     /// Returns a source's credentials, or records its error.
-    fn note(&mut self, source: &str, found: Found) -> Option<Credential> {
-        found.unwrap_or_else(|e| {
-            let causes = std::iter::successors(Some(&e as &dyn std::error::Error), |e| e.source());
-            let details: Vec<_> = causes
-                .map(ToString::to_string)
-                .chain(e.context().iter().cloned())
-                .collect();
-            self.reasons.push(format!("{source}: {}", details.join(", ")));
+    fn ok_or_record(&mut self, source: &str, found: SourceResult) -> Option<Credential> {
+        let error = match found {
+            Ok(credential) => return credential,
+            Err(error) => error,
+        };
 
-            // Outside of EC2, the instance's metadata service is never reachable, so its errors cause no retry.
-            self.is_retriable |= e.is_retryable() && source != INSTANCE;
-            None
-        })
+        let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |e| e.source());
+        let mut details: Vec<String> = causes.map(ToString::to_string).collect();
+        details.extend(error.context().iter().cloned());
+        self.reasons.push(format!("{source}: {}", details.join(", ")));
+
+        // Outside of EC2, the instance's metadata service is never reachable, so its errors cause no retry.
+        self.is_retriable |= error.is_retryable() && source != EC2_INSTANCE;
+        None
     }
 }
 
-const INSTANCE: &str = "EC2 instance";
+const EC2_INSTANCE: &str = "EC2 instance";
 
 impl Chain {
     /// Reads the `aws*` options of the login module.
@@ -104,15 +121,19 @@ impl Chain {
             region: text("awsStsRegion").filter(|region| region != "aws-global"),
             uses_fips: entry.option("awsShouldUseFips") == Some("true"),
         };
-        let keys = |(access_key_id, secret_access_key)| Credential {
-            access_key_id,
-            secret_access_key,
-            session_token: text("awsRoleSessionToken"),
-            expires_in: None,
+        let role_keys = match (text("awsRoleAccessKeyId"), text("awsRoleSecretAccessKey")) {
+            (Some(access_key_id), Some(secret_access_key)) => Some(Credential {
+                access_key_id,
+                secret_access_key,
+                session_token: text("awsRoleSessionToken"),
+                expires_in: None,
+            }),
+            _ => None,
         };
+
         Ok(Self {
             role: text("awsRoleArn").map(role),
-            role_keys: text("awsRoleAccessKeyId").zip(text("awsRoleSecretAccessKey")).map(keys),
+            role_keys,
             uses_defaults: entry
                 .option("awsAddDefaultProviders")
                 .is_none_or(|value| value == "true"),
@@ -123,13 +144,16 @@ impl Chain {
         })
     }
 
+    /// Creates a chain that tries `profile`, if there is one, and then the default sources.
     pub fn with_defaults(context: Context, profile: Option<String>) -> Self {
         let config = match &profile {
             Some(name) => SharedConfig::new().with_profile(name),
             None => SharedConfig::new(),
         };
-        let in_profile = || Some(block_on(config.load(&context)).ok()?.get("ca_bundle")?.to_owned());
-        let ca_bundle = context.env_var("AWS_CA_BUNDLE").or_else(in_profile);
+        let ca_bundle = context.env_var("AWS_CA_BUNDLE").or_else(|| {
+            let loaded = block_on(config.load(&context)).ok()?;
+            loaded.get("ca_bundle").map(str::to_owned)
+        });
 
         Self {
             context: context.with_http_send(Http { ca_bundle }),
@@ -140,7 +164,7 @@ impl Chain {
             is_from_jaas: false,
             max_retries: MAX_RETRIES,
             max_backoff: Duration::from_millis(MAX_BACKOFF_MS.into()),
-            current: Mutex::default(),
+            cached: Mutex::default(),
             fallback_reasons: Mutex::default(),
         }
     }
@@ -155,12 +179,11 @@ impl Chain {
 
     /// Returns credentials that are valid now. May block.
     pub fn current(&self) -> Result<Credential, String> {
-        let mut current = self.current.lock();
-        let is_fresh = |(credential, read): &&(Credential, Instant)| {
-            credential.is_valid() && (credential.expires_in.is_some() || read.elapsed() < REREAD_AFTER)
-        };
-        if let Some((credential, _)) = current.as_ref().filter(is_fresh) {
-            return Ok(credential.clone());
+        let mut cache = self.cached.lock();
+        if let Some(cached) = cache.as_ref()
+            && cached.is_fresh()
+        {
+            return Ok(cached.credential.clone());
         }
 
         let mut failures = Failures::default();
@@ -183,7 +206,10 @@ impl Chain {
         })?;
 
         *self.fallback_reasons.lock() = reasons;
-        *current = Some((credential.clone(), Instant::now()));
+        *cache = Some(Cached {
+            credential: credential.clone(),
+            read_at: Instant::now(),
+        });
         Ok(credential)
     }
 
@@ -225,22 +251,26 @@ impl Chain {
 
         let role = self.role.as_ref()?;
         let keys = self.role_keys.clone().or_else(|| self.find_in_defaults(failures))?;
-        failures.note(&format!("role {}", role.arn), self.assume(role, &keys))
+        failures.ok_or_record(&format!("role {}", role.arn), self.assume(role, &keys))
     }
 
     fn find_in_defaults(&self, failures: &mut Failures) -> Option<Credential> {
-        let find_in_profile = |failures: &mut Failures| match self.context.env_var("AWS_PROFILE") {
-            Some(name) => self.find_in_named_profile(&name, failures),
-            None => failures.note("profile default", self.load_profile("default", MAX_PROFILES)),
-        };
-        (failures.note("variables", self.provide(EnvCredentialProvider::new())))
-            .or_else(|| failures.note("web identity", self.provide(self.web_identity())))
-            .or_else(|| find_in_profile(failures))
-            .or_else(|| failures.note("container", self.provide(ECSCredentialProvider::new())))
-            .or_else(|| failures.note(INSTANCE, self.provide(IMDSv2CredentialProvider::new())))
+        failures
+            .ok_or_record("variables", self.run_provider(EnvCredentialProvider::new()))
+            .or_else(|| failures.ok_or_record("web identity", self.run_provider(self.web_identity())))
+            .or_else(|| self.find_in_current_profile(failures))
+            .or_else(|| failures.ok_or_record("container", self.run_provider(ECSCredentialProvider::new())))
+            .or_else(|| failures.ok_or_record(EC2_INSTANCE, self.run_provider(IMDSv2CredentialProvider::new())))
     }
 
-    fn provide(&self, provider: impl ProvideCredential<Credential = Credential>) -> Found {
+    fn find_in_current_profile(&self, failures: &mut Failures) -> Option<Credential> {
+        match self.context.env_var("AWS_PROFILE") {
+            Some(name) => self.find_in_named_profile(&name, failures),
+            None => failures.ok_or_record("profile default", self.load_profile("default", MAX_PROFILES)),
+        }
+    }
+
+    fn run_provider(&self, provider: impl ProvideCredential<Credential = Credential>) -> SourceResult {
         block_on(provider.provide_credential(&self.context))
     }
 
@@ -259,21 +289,21 @@ impl Chain {
 
     /// Loads a profile that the user has named, so it is an error if the profile has no credentials.
     fn find_in_named_profile(&self, name: &str, failures: &mut Failures) -> Option<Credential> {
-        let missing = || Error::config_invalid("it is not in AWS's files, or has no credentials");
-        let found = self
-            .load_profile(name, MAX_PROFILES)
-            .and_then(|found| found.map(Some).ok_or_else(missing));
-        failures.note(&format!("profile {name}"), found)
+        let found = match self.load_profile(name, MAX_PROFILES) {
+            Ok(None) => Err(Error::config_invalid("it is not in AWS's files, or has no credentials")),
+            other => other,
+        };
+        failures.ok_or_record(&format!("profile {name}"), found)
     }
 
     /// Gets the credentials of a profile. `profiles_left` is how many more `source_profile` links may be followed.
-    fn load_profile(&self, name: &str, profiles_left: usize) -> Found {
+    fn load_profile(&self, name: &str, profiles_left: usize) -> SourceResult {
         let profile = block_on(SharedConfig::new().with_profile(name).load(&self.context))?;
         if let Some(arn) = profile.get("role_arn") {
             return self.assume_role_of_profile(&profile, arn, profiles_left);
         }
         if profile.get("sso_account_id").is_some() {
-            return self.provide(SSOCredentialProvider::new().with_profile(name));
+            return self.run_provider(SSOCredentialProvider::new().with_profile(name));
         }
         if let Some(command) = profile.get("credential_process") {
             // `Shell` runs the profile's command whatever reqsign passes to it, so "shell" below is only a placeholder.
@@ -284,29 +314,30 @@ impl Chain {
                     .provide_credential(&context),
             );
         }
-        self.provide(ProfileCredentialProvider::new().with_profile(name))
+        self.run_provider(ProfileCredentialProvider::new().with_profile(name))
     }
 
-    fn assume_role_of_profile(&self, profile: &Profile, arn: &str, profiles_left: usize) -> Found {
+    /// Assumes a profile's `role_arn`, with a web identity token or with the keys of the source that it names.
+    fn assume_role_of_profile(&self, profile: &Profile, arn: &str, profiles_left: usize) -> SourceResult {
         let session_name = profile.get("role_session_name").unwrap_or(SESSION_NAME).to_owned();
         if let Some(file) = profile.get("web_identity_token_file") {
             let provider = self
                 .web_identity()
                 .with_role_arn(arn)
                 .with_web_identity_token_file(file);
-            return self.provide(provider.with_role_session_name(session_name));
+            return self.run_provider(provider.with_role_session_name(session_name));
         }
 
         let keys = match (profile.get("source_profile"), profile.get("credential_source")) {
             // A profile that names itself as the source assumes the role with its own static keys.
             (Some(source), _) if source == profile.name() => {
-                self.provide(ProfileCredentialProvider::new().with_profile(source))
+                self.run_provider(ProfileCredentialProvider::new().with_profile(source))
             }
             (Some(_), _) if profiles_left == 0 => Err(Error::config_invalid("its source_profile leads back to it")),
             (Some(other), _) => self.load_profile(other, profiles_left - 1),
-            (_, Some("Environment")) => self.provide(EnvCredentialProvider::new()),
-            (_, Some("EcsContainer")) => self.provide(ECSCredentialProvider::new()),
-            (_, Some("Ec2InstanceMetadata")) => self.provide(IMDSv2CredentialProvider::new()),
+            (_, Some("Environment")) => self.run_provider(EnvCredentialProvider::new()),
+            (_, Some("EcsContainer")) => self.run_provider(ECSCredentialProvider::new()),
+            (_, Some("Ec2InstanceMetadata")) => self.run_provider(IMDSv2CredentialProvider::new()),
             _ => Ok(None),
         };
         let keys =
@@ -322,7 +353,8 @@ impl Chain {
         self.assume(&role, &keys)
     }
 
-    fn assume(&self, role: &Role, keys: &Credential) -> Found {
+    /// Asks STS for the temporary credentials of a role, in a request that is signed with `keys`.
+    fn assume(&self, role: &Role, keys: &Credential) -> SourceResult {
         let region = role.region.as_deref().unwrap_or("us-east-1");
         let mut source = StaticCredentialProvider::new(&keys.access_key_id, &keys.secret_access_key);
         if let Some(token) = &keys.session_token {
@@ -340,13 +372,13 @@ impl Chain {
             provider = provider.with_external_id(id.clone());
         }
 
-        let is_redirected = ["AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"]
+        let has_custom_endpoint = ["AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"]
             .iter()
             .any(|name| self.context.env_var(name).is_some());
         // GovCloud's ordinary endpoints are already FIPS endpoints.
-        if role.uses_fips && !is_redirected && !region.starts_with("us-gov-") {
+        if role.uses_fips && !has_custom_endpoint && !region.starts_with("us-gov-") {
             provider = provider.with_sts_endpoint(format!("https://sts-fips.{region}.amazonaws.com"));
         }
-        self.provide(provider)
+        self.run_provider(provider)
     }
 }

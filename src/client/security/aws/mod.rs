@@ -37,17 +37,20 @@ pub(crate) struct Iam {
     chain: Chain,
     /// The region in the names of the bootstrap servers.
     bootstrap_region: Option<String>,
-    /// The class in `awsMskRegionProvider`.
+    /// The Java class in `awsMskRegionProvider`. kt cannot run it, which is an error only if the region is not known.
     region_provider: Option<String>,
 }
 
 impl Iam {
     pub fn new(entry: &JaasEntry, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
         let servers = props.get("bootstrap.servers").unwrap_or_default().split(',');
-        let mut hosts = servers.filter_map(|server| Some(server.rsplit_once(':')?.0));
+        let bootstrap_region = servers
+            .filter_map(|server| server.rsplit_once(':'))
+            .find_map(|(host, _port)| region::in_host(host));
+
         Ok(Self {
             chain: Chain::new(entry, system::context(environment))?,
-            bootstrap_region: hosts.find_map(region::in_host),
+            bootstrap_region,
             region_provider: entry.option("awsMskRegionProvider").map(str::to_owned),
         })
     }
@@ -70,18 +73,21 @@ impl Iam {
     /// Returns the region to sign for if the broker's host name does not contain one.
     fn region(&self) -> Result<String, String> {
         let context = self.chain.context();
-        let known = region::configured(context, self.chain.profile()).or_else(|| self.bootstrap_region.clone());
-        match (known, &self.region_provider) {
-            (Some(region), _) => Ok(region),
-            (None, Some(class)) => {
-                let advice = "Set AWS_REGION to the region of the cluster";
-                Err(classes::cannot_run(&format!("awsMskRegionProvider={class}"), advice)
-                    .text()
-                    .to_owned())
-            }
-            (None, None) => region::of_instance(context)
-                .ok_or_else(|| "AWS region could not be resolved. Set AWS_REGION to the region of the cluster".into()),
+        if let Some(region) = region::configured(context, self.chain.profile()) {
+            return Ok(region);
         }
+        if let Some(region) = &self.bootstrap_region {
+            return Ok(region.clone());
+        }
+
+        if let Some(class) = &self.region_provider {
+            let advice = "Set AWS_REGION to the region of the cluster";
+            let error = classes::cannot_run(&format!("awsMskRegionProvider={class}"), advice);
+            return Err(error.text().to_owned());
+        }
+
+        region::of_instance(context)
+            .ok_or_else(|| "AWS region could not be resolved. Set AWS_REGION to the region of the cluster".into())
     }
 }
 
@@ -106,17 +112,16 @@ impl Mechanism for Iam {
         let credential = self.chain.current().map_err(SaslError)?;
         let request = Presigned::new(host, &region, &credential, Timestamp::now());
 
-        let unsigned = [
-            ("version", PROTOCOL_VERSION),
-            ("host", host),
-            ("user-agent", USER_AGENT),
-        ];
-        let signed = request.parameters.iter().map(|(name, value)| (*name, value.as_str()));
-        let fields = unsigned
-            .into_iter()
-            .chain(signed)
-            .map(|(name, value)| (name.to_ascii_lowercase(), json!(value)));
-        let message = Value::Object(fields.collect::<Map<_, _>>());
+        // The first message is a JSON object with the signed parameters, under their names in lower case.
+        let mut fields = Map::new();
+        fields.insert("version".to_owned(), json!(PROTOCOL_VERSION));
+        fields.insert("host".to_owned(), json!(host));
+        fields.insert("user-agent".to_owned(), json!(USER_AGENT));
+        for (name, value) in &request.parameters {
+            fields.insert(name.to_ascii_lowercase(), json!(value));
+        }
+
+        let message = Value::Object(fields);
         Ok((message.to_string().into_bytes(), Box::new(Confirmation)))
     }
 }

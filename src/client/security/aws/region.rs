@@ -1,4 +1,5 @@
-//! Finds the region that a signature is for.
+//! Finds the AWS region that the signature for Amazon MSK is made for: in a broker's host name, in the user's AWS
+//! configuration, or from the EC2 instance.
 
 use std::sync::LazyLock;
 
@@ -19,19 +20,27 @@ static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
 /// Returns the region in a name such as `b-1.orders.abc123.c2.kafka.eu-west-1.amazonaws.com`.
 pub(super) fn in_host(host: &str) -> Option<String> {
     let host = host.trim().to_ascii_lowercase();
-    PATTERNS
-        .iter()
-        .find_map(|pattern| Some(pattern.captures(&host).ok()??.get(1)?.as_str().to_owned()))
+
+    for pattern in PATTERNS.iter() {
+        if let Ok(Some(captures)) = pattern.captures(&host)
+            && let Some(region) = captures.get(1)
+        {
+            return Some(region.as_str().to_owned());
+        }
+    }
+    None
 }
 
 /// Returns the region from the environment variables, or else from the current profile, or else from `profile`.
 pub(super) fn configured(context: &Context, profile: Option<&str>) -> Option<String> {
-    let configs = [
-        Some(SharedConfig::new()),
-        profile.map(|name| SharedConfig::new().with_profile(name)),
-    ];
-    let region = |config: SharedConfig| pollster::block_on(config.resolve_region(context)).ok()?;
-    configs.into_iter().flatten().find_map(region)
+    if let Some(region) = resolve(SharedConfig::new(), context) {
+        return Some(region);
+    }
+    resolve(SharedConfig::new().with_profile(profile?), context)
+}
+
+fn resolve(config: SharedConfig, context: &Context) -> Option<String> {
+    pollster::block_on(config.resolve_region(context)).ok()?
 }
 
 /// Queries the EC2 instance's metadata service, unless `AWS_EC2_METADATA_DISABLED` is `true`.

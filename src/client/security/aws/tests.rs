@@ -1,4 +1,7 @@
-//! All keys are made up, and every endpoint of AWS is replaced by one of the test.
+//! Tests of IAM authentication for Amazon MSK: signatures, regions, and the order of the sources of credentials.
+//!
+//! All keys are made up, and every endpoint of AWS is replaced by a server on loopback. Each source has an access key
+//! id that names it, such as `VARIABLES` or `CONTAINER`, so the id shows which source was used.
 
 use reqsign_aws_v4::Credential;
 
@@ -74,6 +77,7 @@ fn the_region_is_found_in_the_names_of_brokers() {
     }
 }
 
+/// A home directory for AWS's files, and stand-ins for STS and for a container's credentials endpoint.
 struct Aws {
     home: tempfile::TempDir,
     sts: HttpServer,
@@ -112,23 +116,27 @@ impl Aws {
         std::fs::write(dir.join(name), format!("\u{feff}{text}").replace('\n', "\r\n")).unwrap();
     }
 
+    /// Creates the mechanism with these JAAS options and environment variables, pointed at the stand-ins.
     fn iam(&self, options: &str, variables: &[(&str, &str)]) -> Iam {
-        let (sts, container) = (self.sts.url(), self.container.url());
+        let sts = self.sts.url();
+        let container = self.container.url();
         let home = format!("-Duser.home='{}'", self.home.path().display());
-        let own = [
+        let stand_ins = [
             ("AWS_EC2_METADATA_DISABLED", "true"),
             ("AWS_REGION", "us-east-2"),
             ("AWS_ENDPOINT_URL_STS", &sts),
             ("AWS_CONTAINER_CREDENTIALS_FULL_URI", &container),
         ];
-        let mut environment = Environment::of(&[&own, variables].concat());
+        let mut environment = Environment::of(&[&stand_ins, variables].concat());
         let options_of_jvm = format!("{home} {}", environment.variable("KAFKA_OPTS").unwrap_or_default());
         environment.system = kt_formats::wire::system_properties::SystemProperties::parse(&options_of_jvm);
+
         let entry = JaasEntry::parse(&format!("a.IAMLoginModule required {options};")).unwrap();
         Iam::new(&entry, &Properties::new(), &environment).unwrap()
     }
 
-    fn key(&self, options: &str, variables: &[(&str, &str)]) -> String {
+    /// Returns the access key id that the chain finds, or the text of its error.
+    fn key_id_or_error(&self, options: &str, variables: &[(&str, &str)]) -> String {
         self.iam(options, variables)
             .chain
             .current()
@@ -143,19 +151,24 @@ fn profile(header: &str, key: &str) -> String {
 #[test]
 fn sources_are_asked_in_the_order_of_the_library_of_aws() {
     let aws = Aws::with_sts(&[(200, &sts_response("AssumeRoleWithWebIdentity"))]);
-    assert_eq!(aws.key("", &[]), "CONTAINER");
+
+    // Each step adds a source that has priority over all the sources before it.
+    assert_eq!(aws.key_id_or_error("", &[]), "CONTAINER");
+
     aws.write("credentials", &(profile("default", "DEFAULT") + &profile("ops", "OPS")));
-    assert_eq!(aws.key("", &[]), "DEFAULT");
-    assert_eq!(aws.key("", &[("AWS_PROFILE", "ops")]), "OPS");
+    assert_eq!(aws.key_id_or_error("", &[]), "DEFAULT");
+    assert_eq!(aws.key_id_or_error("", &[("AWS_PROFILE", "ops")]), "OPS");
+
     aws.write("token", "jwt");
     let token = aws.home.path().join(".aws/token").display().to_string();
     let pod = [("AWS_ROLE_ARN", ROLE), ("AWS_WEB_IDENTITY_TOKEN_FILE", &token)];
-    assert_eq!(aws.key("", &pod), ASSUMED);
+    assert_eq!(aws.key_id_or_error("", &pod), ASSUMED);
     assert_eq!(aws.sts.requests()[0].form["WebIdentityToken"], "jwt");
+
     let properties = [("KAFKA_OPTS", "-Daws.accessKeyId=PROPERTIES -Daws.secretAccessKey=s")];
-    assert_eq!(aws.key("", &[&pod[..], &properties].concat()), "PROPERTIES");
-    assert_eq!(aws.key("", &[&KEYS[..], &properties].concat()), "VARIABLES");
-    assert_eq!(aws.key("awsProfileName=ops", &KEYS), "OPS");
+    assert_eq!(aws.key_id_or_error("", &[&pod[..], &properties].concat()), "PROPERTIES");
+    assert_eq!(aws.key_id_or_error("", &[&KEYS[..], &properties].concat()), "VARIABLES");
+    assert_eq!(aws.key_id_or_error("awsProfileName=ops", &KEYS), "OPS");
 }
 
 #[test]
@@ -177,7 +190,7 @@ fn a_role_is_assumed_once_with_the_options() {
 
     let options =
         format!("awsRoleArn=\"{ROLE}\" awsRoleAccessKeyId=OWN awsRoleSecretAccessKey=s awsRoleSessionToken=t");
-    assert_eq!(aws.key(&options, &KEYS), ASSUMED);
+    assert_eq!(aws.key_id_or_error(&options, &KEYS), ASSUMED);
     let [sent] = aws.sts.requests().try_into().unwrap();
     assert!(sent.headers["authorization"].contains("Credential=OWN/") && sent.headers["x-amz-security-token"] == "t");
 }
@@ -197,13 +210,13 @@ fn a_profile_may_name_a_role_or_a_program() {
     ];
     aws.write("config", &profiles.concat());
     if cfg!(unix) {
-        assert_eq!(aws.key("awsProfileName=program", &[]), "PROGRAM");
+        assert_eq!(aws.key_id_or_error("awsProfileName=program", &[]), "PROGRAM");
     }
     for (name, source) in [("of-profile", "BASE"), ("of-container", "CONTAINER")] {
-        assert_eq!(aws.key(&format!("awsProfileName={name}"), &[]), ASSUMED);
+        assert_eq!(aws.key_id_or_error(&format!("awsProfileName={name}"), &[]), ASSUMED);
         assert!(aws.sts.requests()[0].headers["authorization"].contains(&format!("Credential={source}/")));
     }
-    let e = aws.key("awsProfileName=a awsAddDefaultProviders=false", &[]);
+    let e = aws.key_id_or_error("awsProfileName=a awsAddDefaultProviders=false", &[]);
     assert!(e.contains("(profile a: its source_profile leads back to it)"), "{e}");
 }
 
@@ -213,10 +226,14 @@ fn the_reason_for_other_credentials_or_none_is_kept() {
     let aws = Aws::with_sts(&[(403, denied)]);
     let role = format!("awsRoleArn=\"{ROLE}\"");
     let iam = aws.iam(&role, &KEYS);
+
+    // STS denies the role, so the chain falls back to the variables, and says so.
     assert_eq!(iam.chain.current().unwrap().access_key_id, "VARIABLES");
     let remark = iam.remark().unwrap();
     assert!(remark.contains(ROLE) && remark.contains("AccessDenied"), "{remark}");
-    let e = aws.key(&format!("{role} awsAddDefaultProviders=false"), &KEYS);
+
+    // Without the fallback, the denial is the error.
+    let e = aws.key_id_or_error(&format!("{role} awsAddDefaultProviders=false"), &KEYS);
     assert!(
         e.starts_with("Failed to find AWS IAM Credentials (role arn:") && e.contains("AccessDenied"),
         "{e}"

@@ -2,6 +2,10 @@
 //!
 //! The library is loaded at the first authentication, so that kt builds and runs without it. The existing wrapper
 //! crates cannot do that, because they link to the library.
+//!
+//! An authentication loads the library with [`api()`], gets a [`Credential`] and the [`Name`] of the broker's service,
+//! and then exchanges tokens through a [`Context`]. Those three types own a handle of the library, and release it when
+//! they are dropped.
 
 use std::ffi::{CString, c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
@@ -35,14 +39,23 @@ const MINOR_STATUS: c_int = 2;
 const CONTINUE_NEEDED: u32 = 1;
 /// The bits of a major status that mean an error. The lower bits only add information.
 const ERROR_BITS: u32 = 0xffff_0000;
-/// Mutual authentication, messages in sequence, and integrity.
-const FLAGS: u32 = 2 | 8 | 32;
+/// `GSS_C_MUTUAL_FLAG`: the server has to authenticate too.
+const MUTUAL_AUTHENTICATION: u32 = 2;
+/// `GSS_C_SEQUENCE_FLAG`: messages that are out of order are detected.
+const IN_SEQUENCE: u32 = 8;
+/// `GSS_C_INTEG_FLAG`: messages can be signed.
+const INTEGRITY: u32 = 32;
+/// What the client requests for a security context.
+const FLAGS: u32 = MUTUAL_AUTHENTICATION | IN_SEQUENCE | INTEGRITY;
+/// Requests the default lifetime for a credential or a context.
+const DEFAULT_LIFETIME: u32 = 0;
 /// The minor status `KRB5_KDC_UNREACH`.
 const KDC_UNREACHABLE: u32 = (-1_765_328_228_i32).cast_unsigned();
 
 /// An opaque pointer to a name, a credential, a context or an OID.
 type Handle = *mut c_void;
 
+/// `gss_buffer_desc`
 #[repr(C)]
 struct Buffer {
     length: usize,
@@ -67,12 +80,14 @@ impl Buffer {
     }
 }
 
+/// `gss_key_value_element_desc`
 #[repr(C)]
 struct StoreEntry {
     key: *const c_char,
     value: *const c_char,
 }
 
+/// `gss_key_value_set_desc`: the settings that say where the library finds and keeps credentials.
 #[repr(C)]
 struct Store {
     count: u32,
@@ -151,7 +166,7 @@ pub(super) fn api() -> Result<&'static Api, String> {
 static IN_USE: RwLock<()> = RwLock::new(());
 
 /// Makes a call into the library while holding [`IN_USE`]. Every call must go through this function.
-fn guarded(call: impl FnOnce() -> u32) -> u32 {
+fn with_library_lock(call: impl FnOnce() -> u32) -> u32 {
     let _in_use = IN_USE.read();
     call()
 }
@@ -187,9 +202,9 @@ impl Api {
     }
 
     /// Makes a call, and returns its major status unless that is an error.
-    fn check(&self, call: impl FnOnce(*mut u32) -> u32) -> Result<u32, Error> {
+    fn checked_call(&self, call: impl FnOnce(*mut u32) -> u32) -> Result<u32, Error> {
         let mut minor = 0;
-        let major = guarded(|| call(&raw mut minor));
+        let major = with_library_lock(|| call(&raw mut minor));
         if major & ERROR_BITS == 0 {
             return Ok(major);
         }
@@ -202,7 +217,9 @@ impl Api {
         };
         let mut text = Buffer::empty();
         // SAFETY: all pointers are to local variables.
-        guarded(|| unsafe { (self.gss_display_status)(&mut 0, status, kind, null_mut(), &mut 0, &raw mut text) });
+        with_library_lock(|| unsafe {
+            (self.gss_display_status)(&mut 0, status, kind, null_mut(), &mut 0, &raw mut text)
+        });
         Err(Error {
             text: String::from_utf8_lossy(&self.take_buffer(text))
                 .trim_end_matches('\0')
@@ -219,7 +236,7 @@ impl Api {
         // SAFETY: the library allocated this many bytes, and they are not used after their release.
         unsafe {
             let bytes = std::slice::from_raw_parts(buffer.value.cast(), buffer.length).to_vec();
-            guarded(|| (self.gss_release_buffer)(&mut 0, &raw mut buffer));
+            with_library_lock(|| (self.gss_release_buffer)(&mut 0, &raw mut buffer));
             bytes
         }
     }
@@ -243,24 +260,27 @@ impl Api {
         };
 
         // SAFETY: the library copies the text.
-        self.check(|minor| unsafe { (self.gss_import_name)(minor, &text, kind, &raw mut name.handle) })?;
+        self.checked_call(|minor| unsafe { (self.gss_import_name)(minor, &text, kind, &raw mut name.handle) })?;
         Ok(name)
     }
 
     /// Gets a ticket-granting ticket from where `store` says, such as `ccache` and `client_keytab`.
     pub fn credential(&'static self, principal: Option<&Name>, store: &[(&str, &str)]) -> Result<Credential, Error> {
-        let c_strings = store
-            .iter()
-            .map(|(key, value)| Ok([CString::new(*key)?, CString::new(*value)?]));
-        let c_strings = c_strings
-            .collect::<Result<Vec<_>, std::ffi::NulError>>()
-            .map_err(Error::new)?;
+        // `entries` only points into `c_strings`, which therefore has to live until the call has returned.
+        let mut c_strings = Vec::new();
+        for (key, value) in store {
+            let key = CString::new(*key).map_err(Error::new)?;
+            let value = CString::new(*value).map_err(Error::new)?;
+            c_strings.push((key, value));
+        }
 
-        let entry = |[key, value]: &[CString; 2]| StoreEntry {
-            key: key.as_ptr(),
-            value: value.as_ptr(),
-        };
-        let entries: Vec<_> = c_strings.iter().map(entry).collect();
+        let entries: Vec<_> = c_strings
+            .iter()
+            .map(|(key, value)| StoreEntry {
+                key: key.as_ptr(),
+                value: value.as_ptr(),
+            })
+            .collect();
         let store = Store {
             count: entries.len() as u32,
             entries: entries.as_ptr(),
@@ -275,12 +295,21 @@ impl Api {
         };
         let mut seconds_left = 0;
 
-        // The 0 asks for the default lifetime.
         // SAFETY: the name and the strings outlive the call.
-        self.check(|minor| unsafe {
+        self.checked_call(|minor| unsafe {
             let out = &raw mut credential.handle;
             let left = &raw mut seconds_left;
-            (self.gss_acquire_cred_from)(minor, name, 0, mechanisms, INITIATE, store, out, null_mut(), left)
+            (self.gss_acquire_cred_from)(
+                minor,
+                name,
+                DEFAULT_LIFETIME,
+                mechanisms,
+                INITIATE,
+                store,
+                out,
+                null_mut(),
+                left,
+            )
         })?;
 
         if seconds_left == 0 {
@@ -331,11 +360,11 @@ impl Context {
         let input = Buffer::of(token);
         let mut output = Buffer::empty();
 
-        // The 0 after `FLAGS` asks for the default lifetime, and the null after it means no channel bindings.
         // SAFETY: the handles are ours, and the optional results are null.
-        let status = api.check(|minor| unsafe {
+        let status = api.checked_call(|minor| unsafe {
             let context = &raw mut self.handle;
             let out = &raw mut output;
+            let no_channel_bindings = null_mut();
             (api.gss_init_sec_context)(
                 minor,
                 credential,
@@ -343,8 +372,8 @@ impl Context {
                 service,
                 mechanism,
                 FLAGS,
-                0,
-                null_mut(),
+                DEFAULT_LIFETIME,
+                no_channel_bindings,
                 &input,
                 null_mut(),
                 out,
@@ -364,10 +393,14 @@ impl Context {
         let mut output = Buffer::empty();
 
         // SAFETY: the handle is ours, and the optional results are null.
-        let status = api.check(|minor| unsafe {
+        let status = api.checked_call(|minor| unsafe {
             (api.gss_unwrap)(minor, self.handle, &input, &raw mut output, null_mut(), null_mut())
         });
-        status.and(Ok(api.take_buffer(output)))
+
+        // The buffer has to be freed even after an error.
+        let output = api.take_buffer(output);
+        status?;
+        Ok(output)
     }
 
     /// Signs a message.
@@ -376,32 +409,49 @@ impl Context {
         let input = Buffer::of(message);
         let mut output = Buffer::empty();
 
-        // The two zeros ask for no encryption, and for the default quality of protection.
+        let no_encryption = 0;
+        let default_protection = 0;
+
         // SAFETY: the handle is ours, and the optional result is null.
-        let status =
-            api.check(|minor| unsafe { (api.gss_wrap)(minor, self.handle, 0, 0, &input, null_mut(), &raw mut output) });
-        status.and(Ok(api.take_buffer(output)))
+        let status = api.checked_call(|minor| unsafe {
+            (api.gss_wrap)(
+                minor,
+                self.handle,
+                no_encryption,
+                default_protection,
+                &input,
+                null_mut(),
+                &raw mut output,
+            )
+        });
+
+        // The buffer has to be freed even after an error.
+        let output = api.take_buffer(output);
+        status?;
+        Ok(output)
     }
 }
 
 impl Drop for Name {
     fn drop(&mut self) {
         // SAFETY: the handle is ours, or null, which the library accepts.
-        guarded(|| unsafe { (self.api.gss_release_name)(&mut 0, &raw mut self.handle) });
+        with_library_lock(|| unsafe { (self.api.gss_release_name)(&mut 0, &raw mut self.handle) });
     }
 }
 
 impl Drop for Credential {
     fn drop(&mut self) {
         // SAFETY: as for a name.
-        guarded(|| unsafe { (self.api.gss_release_cred)(&mut 0, &raw mut self.handle) });
+        with_library_lock(|| unsafe { (self.api.gss_release_cred)(&mut 0, &raw mut self.handle) });
     }
 }
 
 impl Drop for Context {
     fn drop(&mut self) {
         // SAFETY: as for a name.
-        guarded(|| unsafe { (self.credential.api.gss_delete_sec_context)(&mut 0, &raw mut self.handle, null_mut()) });
+        with_library_lock(|| unsafe {
+            (self.credential.api.gss_delete_sec_context)(&mut 0, &raw mut self.handle, null_mut())
+        });
     }
 }
 

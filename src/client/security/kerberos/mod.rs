@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use super::{Environment, classes};
 use crate::error::ApiError;
 use crate::props::Properties;
-use gssapi::{Api, Context, Credential};
+use gssapi::{Api, Context, Credential, Name};
 
 pub(super) const GSSAPI: &str = "GSSAPI";
 
@@ -42,9 +42,17 @@ pub fn kerberos_variable() -> Option<(&'static str, String)> {
 pub(super) struct Kerberos {
     service: String,
     principal: Option<String>,
-    /// The ticket cache: `None` without `useTicketCache`, and `Some(None)` for the user's default cache.
-    cache: Option<Option<String>>,
+    /// `None` without `useTicketCache`.
+    cache: Option<TicketCache>,
+    /// The path of the keytab. `None` without `useKeyTab`.
     keytab: Option<String>,
+}
+
+/// Where `kinit` has stored the user's ticket.
+#[derive(Debug, PartialEq, Eq)]
+enum TicketCache {
+    Default,
+    Named(String),
 }
 
 impl Kerberos {
@@ -72,15 +80,17 @@ impl Kerberos {
             .system
             .get("sun.security.krb5.principal")
             .or(entry.option("principal"));
+        let cache = file("ticketCache").map_or(TicketCache::Default, TicketCache::Named);
         let login = Self {
             service: service_name(entry, props)?,
             principal: principal.map(str::to_owned),
-            cache: is_on("useTicketCache").then(|| file("ticketCache")),
+            cache: is_on("useTicketCache").then_some(cache),
             keytab: is_on("useKeyTab").then(|| file("keyTab").unwrap_or_else(|| default_keytab(environment))),
         };
 
         let invalid = |text: String| Err(ApiError::with_class("javax.security.auth.login.LoginException", text));
-        if login.cache.is_none() && (login.keytab.is_none() || login.principal.is_none()) {
+        let can_use_keytab = login.keytab.is_some() && login.principal.is_some();
+        if login.cache.is_none() && !can_use_keytab {
             return invalid(
                 "Krb5LoginModule needs useTicketCache=true and a ticket from kinit, or useKeyTab=true, \
                  keyTab and principal"
@@ -100,7 +110,10 @@ impl Kerberos {
         let mut reasons = Vec::new();
 
         if let Some(cache) = &self.cache {
-            let store: Vec<_> = cache.iter().map(|name| ("ccache", name.as_str())).collect();
+            let store = match cache {
+                TicketCache::Default => Vec::new(),
+                TicketCache::Named(name) => vec![("ccache", name.as_str())],
+            };
             match api.credential(principal.as_ref(), &store) {
                 Ok(credential) => return Ok(credential),
                 Err(e) => reasons.push(format!("no valid ticket in the cache: {}. Get one with kinit", e.text)),
@@ -108,14 +121,7 @@ impl Kerberos {
         }
 
         if let (Some(keytab), Some(principal)) = (&self.keytab, &principal) {
-            // As in Java, the user's cache stays untouched. The ticket goes into an in-memory cache for this keytab and
-            // principal.
-            let mut hash = DefaultHasher::new();
-            (keytab, &self.principal).hash(&mut hash);
-            let cache = format!("MEMORY:kt-{:x}", hash.finish());
-            let store = [("client_keytab", &format!("FILE:{keytab}")[..]), ("ccache", &cache)];
-            let readable = std::fs::File::open(keytab).map_err(|e| e.to_string());
-            match readable.and_then(|_| api.credential(Some(principal), &store).map_err(with_advice)) {
+            match self.credential_from_keytab(api, keytab, principal) {
                 Ok(credential) => return Ok(credential),
                 Err(why) => reasons.push(format!("no ticket with keytab {keytab}: {why}")),
             }
@@ -127,6 +133,21 @@ impl Kerberos {
             .map(|name| format!(" as {name}"))
             .unwrap_or_default();
         Err(SaslError(format!("Kerberos login{who} failed: {}", reasons.join("; "))))
+    }
+
+    fn credential_from_keytab(&self, api: &'static Api, keytab: &str, principal: &Name) -> Result<Credential, String> {
+        // A keytab that cannot be read is reported with the system's error.
+        std::fs::File::open(keytab).map_err(|e| e.to_string())?;
+
+        // As in Java, the user's cache stays untouched. The ticket goes into an in-memory cache for this keytab and
+        // principal.
+        let mut hash = DefaultHasher::new();
+        (keytab, &self.principal).hash(&mut hash);
+        let cache = format!("MEMORY:kt-{:x}", hash.finish());
+
+        let keytab = format!("FILE:{keytab}");
+        let store = [("client_keytab", keytab.as_str()), ("ccache", cache.as_str())];
+        api.credential(Some(principal), &store).map_err(with_advice)
     }
 }
 
@@ -158,13 +179,17 @@ fn service_name(entry: &JaasEntry, props: &Properties) -> Result<String, ApiErro
 }
 
 fn default_keytab(environment: &Environment) -> String {
-    let named = environment
-        .variable("KRB5_KTNAME")
-        .map(|name| name.trim_start_matches("FILE:").to_owned());
-    let in_home = || {
-        Some(format!("{}/krb5.keytab", environment.system.get("user.home")?)).filter(|path| Path::new(path).exists())
-    };
-    named.or_else(in_home).unwrap_or("/etc/krb5.keytab".into())
+    if let Some(name) = environment.variable("KRB5_KTNAME") {
+        return name.trim_start_matches("FILE:").to_owned();
+    }
+
+    if let Some(home) = environment.system.get("user.home") {
+        let path = format!("{home}/krb5.keytab");
+        if Path::new(&path).exists() {
+            return path;
+        }
+    }
+    "/etc/krb5.keytab".to_owned()
 }
 
 impl From<gssapi::Error> for SaslError {
@@ -262,9 +287,13 @@ impl Conversation for Exchange {
 
         // The broker's last message has a bit mask of the security layers that it offers, and three bytes with a
         // maximum message size.
-        if !matches!(self.context.unwrap(message)?[..], [layers, _, _, _] if layers & NO_SECURITY_LAYER != 0) {
+        let offer = self.context.unwrap(message)?;
+        let allows_no_layer = offer.len() == 4 && offer[0] & NO_SECURITY_LAYER != 0;
+        if !allows_no_layer {
             return Err(SaslError("No common protection layer between client and server".into()));
         }
+
+        // The response has the same layout, with the chosen layer and no maximum size.
         self.is_done = true;
         Ok(Some(self.context.wrap(&[NO_SECURITY_LAYER, 0, 0, 0])?))
     }
@@ -298,7 +327,7 @@ mod tests {
         let login = read("useTicketCache=TRUE useKeyTab=true", Some("kafka")).unwrap();
         assert_eq!(
             (login.keytab.as_deref(), login.cache),
-            (Some("/own.keytab"), Some(None))
+            (Some("/own.keytab"), Some(TicketCache::Default))
         );
         for (options, service, start) in [
             ("useTicketCache=true", None, "No serviceName defined"),
