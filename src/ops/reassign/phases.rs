@@ -1,4 +1,7 @@
 //! Splits moves into phases, so that no broker has much to do at once and a stop loses little work.
+//!
+//! A *phase* is a set of moves that run together. The next phase starts when they have all finished. Each broker has
+//! two *sides*, what it sends and what it receives, and a phase limits the partitions and the bytes of each side.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -46,7 +49,8 @@ pub fn split(mut moves: Vec<Move>, pace: &Pace) -> Vec<Vec<Move>> {
 
     let mut phases: Vec<Vec<Move>> = Vec::new();
     let mut usage: HashMap<(Side, usize), Usage> = HashMap::new();
-    // These cursors only advance, so that the search for a phase does not scan the full phases again.
+    // The search for a phase starts at these indexes: the first phase in which each side had room, and the first phase
+    // with fewer than `MAX_PARTITIONS` moves. They only advance, so that full phases are not scanned again.
     let mut first_with_room: HashMap<Side, usize> = HashMap::new();
     let mut first_open = 0;
 
@@ -99,21 +103,25 @@ mod tests {
 
     #[test]
     fn a_phase_is_bounded_by_partitions_and_by_bytes() {
-        let one = |(partition, (to, size_bytes))| Move {
-            topic: "t".to_owned(),
-            partition,
-            from: vec![to + 10],
-            to: vec![to],
-            size_bytes,
-        };
-        let sizes = |moves: &[(i32, i64)]| {
+        // Takes the target broker and the size of each move, and returns the number of moves in each phase.
+        let sizes = |targets: &[(i32, i64)]| -> Vec<usize> {
             let pace = Pace {
                 phase_size: 3,
                 throttle: None,
             };
-            let phases = split((0..).zip(moves.iter().copied()).map(one).collect(), &pace);
-            Vec::from_iter(phases.iter().map(Vec::len))
+            let mut moves = Vec::new();
+            for (partition, &(to, size_bytes)) in (0..).zip(targets) {
+                moves.push(Move {
+                    topic: "t".to_owned(),
+                    partition,
+                    from: vec![to + 10],
+                    to: vec![to],
+                    size_bytes,
+                });
+            }
+            split(moves, &pace).iter().map(Vec::len).collect()
         };
+
         assert_eq!(sizes(&[(1, 5); 7]), [3, 3, 1]);
         assert_eq!(sizes(&[[(1, 5); 4], [(2, 5); 4]].concat()), [6, 2]);
         assert_eq!(

@@ -2,11 +2,17 @@
 //!
 //! A throttled replica fetches in bursts, so a backlog that grows for some seconds proves nothing. The write rate is
 //! compared with the throttle instead.
+//!
+//! For example, clients write 4 MB/s to a partition that has the replicas 1 (the leader) and 2, and is adding 3. Broker
+//! 1 must send 8 MB/s and broker 3 must receive 4 MB/s just to keep up. These rates are the *demands* on their
+//! throttles. A move has stalled if a demand reaches its throttle, and the *backlog*, the bytes left to copy, has
+//! grown.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
-use kt_client::admin::{Admin, ResourceType};
+use kt_client::ApiError;
+use kt_client::admin::{Admin, ConfigEntry, ResourceType};
 use kt_client::wording::brief;
 use kt_formats::{TopicPartition, boxed};
 use tokio::time::{Instant, sleep};
@@ -81,39 +87,35 @@ pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> 
 
     let first = Sample::after(Duration::ZERO, admin, &state).await;
     let second = Sample::after(SAMPLE_INTERVAL, admin, &state).await;
-    let earlier = demands(&state, &first, &second);
-    if earlier.is_empty() {
+    let earlier_demands = demands(&state, &first, &second);
+    if earlier_demands.is_empty() {
         return None;
     }
     let mut latest = Sample::after(SAMPLE_INTERVAL, admin, &state).await;
 
-    let brokers: Vec<_> = state.live.iter().map(i32::to_string).collect();
-    let settings: HashMap<_, _> = state
-        .live
-        .iter()
-        .zip(configs::configs(admin, ResourceType::Broker, &brokers).await)
-        .collect();
+    let broker_configs = configs_by_broker(admin, &state).await;
 
     let mut needed_rate = 0;
     let mut stalled = BTreeSet::new();
-    for ((broker, key), demand) in demands(&state, &second, &latest) {
+    for ((broker, config_name), demand) in demands(&state, &second, &latest) {
         // The lower rate of the two intervals counts, so that a single burst of writes is not taken for a steady rate.
-        let steady_rate = earlier
-            .get(&(broker, key))
+        let steady_rate = earlier_demands
+            .get(&(broker, config_name))
             .map_or(0, |earlier| earlier.rate.min(demand.rate));
         needed_rate = needed_rate.max(demand.rate);
 
-        let Some(Ok(entries)) = settings.get(&broker) else {
+        let Some(Ok(entries)) = broker_configs.get(&broker) else {
             continue;
         };
-        let Some(throttle) = entries.iter().find(|entry| entry.name == key) else {
+        let Some(throttle) = entries.iter().find(|entry| entry.name == config_name) else {
             continue;
         };
-        let is_suspect = match &throttle.value {
+        let may_exceed_throttle = match &throttle.value {
             Some(rate) => rate.parse().is_ok_and(|rate: i64| steady_rate >= rate),
+            // The broker hides the value of this throttle.
             None => steady_rate > 0 && watch_time == WatchTime::Long,
         };
-        if !is_suspect || is_catching_up(&demand, &first, &latest) {
+        if !may_exceed_throttle || is_catching_up(&demand, &first, &latest) {
             continue;
         }
 
@@ -133,7 +135,15 @@ pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> 
     })
 }
 
+async fn configs_by_broker(admin: &Admin, state: &ClusterState) -> HashMap<i32, Result<Vec<ConfigEntry>, ApiError>> {
+    let names: Vec<String> = state.live.iter().map(i32::to_string).collect();
+    let described = configs::configs(admin, ResourceType::Broker, &names).await;
+
+    state.live.iter().copied().zip(described).collect()
+}
+
 impl Sample {
+    /// Waits for `delay`, and then takes a sample.
     async fn after(delay: Duration, admin: &Admin, state: &ClusterState) -> Self {
         sleep(delay).await;
 
@@ -180,15 +190,16 @@ fn demands(state: &ClusterState, before: &Sample, after: &Sample) -> BTreeMap<(i
         let write_rate = (new.bytes_total - old.bytes_total) as f64 / running.adding_replicas.len() as f64 / seconds;
 
         // In-sync followers are never slowed down, but their traffic counts against the leader's throttle (KIP-73).
-        let sent = ((leader, LEADER_RATE), write_rate * (running.replicas.len() - 1) as f64);
-        let received = running
-            .adding_replicas
-            .iter()
-            .map(|id| ((*id, FOLLOWER_RATE), write_rate));
-        for (throttle, rate) in received.chain([sent]) {
-            let demand = by_throttle.entry(throttle).or_default();
+        let followers = running.replicas.len() - 1;
+        let mut add_demand = |broker: i32, config_name: &'static str, rate: f64| {
+            let demand = by_throttle.entry((broker, config_name)).or_default();
             demand.rate += rate as i64;
             demand.partitions.push(partition.clone());
+        };
+        add_demand(leader, LEADER_RATE, write_rate * followers as f64);
+
+        for broker in &running.adding_replicas {
+            add_demand(*broker, FOLLOWER_RATE, write_rate);
         }
     }
     by_throttle

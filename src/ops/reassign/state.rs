@@ -1,7 +1,8 @@
-//! A partition must always keep a live in-sync replica. [`ClusterState::may_redirect`] checks that rule, and everything
-//! that cancels or redirects a move must call it.
+//! [`ClusterState`] is the view of the cluster from which all decisions about running moves (partition reassignments)
+//! are made. Its main user is the *mover*, the loop that carries out a plan in phases.
 //!
-//! [`ClusterState`] is the view of the cluster from which all decisions about running moves are made.
+//! A partition must always keep a live in-sync replica. [`ClusterState::may_redirect`] checks that rule, and everything
+//! that cancels a move, or *redirects* it to other target replicas, must call it.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -35,12 +36,15 @@ pub(super) struct ClusterState {
     pub partitions: BTreeMap<TopicPartition, PartitionState>,
     /// The requested topics that do not exist.
     pub deleted: BTreeSet<String>,
+    /// The cluster id and the topic ids, which reveal a topic that was deleted and created again.
     pub identity: Identity,
 
     // `read` leaves the remaining fields empty. The mover fills them between its phases.
+    /// The brokers that take no new replicas.
     pub cordoned: BTreeSet<i32>,
     pub disks: HashMap<i32, Disks>,
-    /// Why a drained broker whose disks cannot be read may have topics that the user cannot see.
+    /// Set if ACLs may hide topics from the user, and the disks of a drained broker cannot be read to rule that out.
+    /// The text is the reason.
     pub blind_spot: Option<String>,
 }
 
@@ -94,6 +98,7 @@ impl ClusterState {
         Ok(state)
     }
 
+    /// Where a partition is, and where it is moving to. `None` if it is not moving and its topic was not read.
     pub fn placement(&self, partition: &TopicPartition) -> Option<Placement> {
         match self.moving.get(partition) {
             Some(running) => Some(Placement::during(running)),
@@ -107,6 +112,7 @@ impl ClusterState {
             .is_some_and(|running| Placement::during(running).target == replicas)
     }
 
+    /// Whether a partition has exactly these replicas, and is not moving.
     pub fn is_at(&self, partition: &TopicPartition, replicas: &[i32]) -> bool {
         !self.moving.contains_key(partition)
             && self
@@ -125,21 +131,25 @@ impl ClusterState {
 
     /// Whether a partition has a move that cannot finish until a broker returns.
     pub fn is_blocked(&self, partition: &TopicPartition) -> bool {
-        self.moving
-            .get(partition)
-            .map(Placement::during)
-            .is_some_and(|running| {
-                running.target.iter().any(|id| !self.live.contains(id)) || !self.has_source(partition, &running.source)
-            })
+        let Some(running) = self.moving.get(partition).map(Placement::during) else {
+            return false;
+        };
+
+        let is_target_down = running.target.iter().any(|id| !self.live.contains(id));
+        is_target_down || !self.has_source(partition, &running.source)
     }
 
     /// Whether a running move may be cancelled.
     pub fn may_cancel(&self, partition: &TopicPartition) -> bool {
+        // Cancelling drops all replicas that the move has added, as a target without any of them would.
         self.may_redirect(partition, &[])
     }
 
     /// Whether a partition may get another target. Kafka removes old replicas only once new ones are in sync, but it
     /// can drop those that a running move has added at once, even if no other is alive.
+    ///
+    /// For example, a move from `[1]` to `[2, 3]` has copied the data to broker 2, and then broker 1 dies. Cancelling
+    /// the move would drop the only live copy.
     pub fn may_redirect(&self, partition: &TopicPartition, target: &[i32]) -> bool {
         let Some(running) = self.moving.get(partition) else {
             return true;

@@ -1,4 +1,7 @@
 //! Reads from a cluster where its replicas are, how large they are, and how far running moves have copied them.
+//!
+//! A *move* is the reassignment of one partition. `snapshot` reads the input of the planner, and `moves_to` prepares a
+//! plan whose targets the user has given. `moving` and `progress` report on the moves that are running.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -41,7 +44,8 @@ impl Disks {
             .filter_map(|dir| dir.total_bytes.zip(dir.usable_bytes))
             .collect();
         volumes.sort_unstable();
-        volumes.dedup_by(|a, b| a.0 == b.0 && a.1.abs_diff(b.1) < 1 << 20);
+        volumes
+            .dedup_by(|(total_a, free_a), (total_b, free_b)| total_a == total_b && free_a.abs_diff(*free_b) < 1 << 20);
 
         let has_offline_dir = dirs.iter().any(|dir| dir.error.is_some());
         let replicas = dirs.into_iter().flat_map(|dir| dir.replicas);
@@ -53,6 +57,11 @@ impl Disks {
                 .collect(),
             free_bytes: volumes.iter().map(|(_, free)| *free).reduce(i64::saturating_add),
         }
+    }
+
+    /// The space for replicas: what they take up now, plus the free space.
+    fn capacity_bytes(&self) -> Option<i64> {
+        Some(self.free_bytes?.saturating_add(self.sizes.values().sum()))
     }
 }
 
@@ -77,9 +86,9 @@ pub(super) async fn disks(admin: &Admin, brokers: BTreeSet<i32>) -> HashMap<i32,
 #[boxed]
 pub async fn cordoned(admin: &Admin) -> Result<BTreeSet<i32>, ApiError> {
     let live: Vec<i32> = live_brokers(admin).await?.into_keys().collect();
-    let prompt = admin.with_timeout(answer_limit(admin)).once();
+    let quick_admin = admin.with_timeout(answer_limit(admin)).once();
 
-    Ok(prompt.cordoned_brokers(&live).await.into_iter().collect())
+    Ok(quick_admin.cordoned_brokers(&live).await.into_iter().collect())
 }
 
 /// The topics on the disks of these brokers that the user may not describe. No plan can include them.
@@ -133,11 +142,10 @@ pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Sn
         for partition in described.partitions {
             let tp = TopicPartition::new(first.topic.clone(), partition.partition);
             let replicas: Vec<i32> = partition.replicas.iter().map(|node| node.id).collect();
-            let size = replicas.iter().filter_map(|id| all_disks.get(id)?.sizes.get(&tp)).max();
             partitions.push(Partition {
                 topic: topic.clone(),
                 partition: partition.partition,
-                size_bytes: size.copied().unwrap_or(0),
+                size_bytes: largest_replica(&all_disks, &tp, &replicas).unwrap_or(0),
                 replicas: moving
                     .get(&tp)
                     .map_or(replicas, |running| Placement::during(running).target),
@@ -146,17 +154,22 @@ pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Sn
     }
     partitions.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
 
-    let capacity = |disks: &Disks| Some(disks.free_bytes?.saturating_add(disks.sizes.values().sum()));
     let brokers = nodes.into_values().map(|node| Broker {
         id: node.id,
         rack: node.rack,
-        capacity_bytes: all_disks.get(&node.id).and_then(capacity),
+        capacity_bytes: all_disks.get(&node.id).and_then(Disks::capacity_bytes),
     });
     Ok(Snapshot {
         version: Some(1),
         brokers: brokers.collect(),
         partitions,
     })
+}
+
+/// The size of the largest replica that these brokers report. It stands for the size of the partition.
+fn largest_replica(disks: &HashMap<i32, Disks>, partition: &TopicPartition, brokers: &[i32]) -> Option<i64> {
+    let sizes = brokers.iter().filter_map(|id| disks.get(id)?.sizes.get(partition));
+    sizes.max().copied()
 }
 
 fn sizes_error(id: i32, e: &ApiError) -> ApiError {
@@ -180,35 +193,35 @@ pub async fn moves_to(admin: &Admin, targets: &Assignment) -> Result<Vec<Move>, 
     if targets.is_empty() {
         return Ok(Vec::new());
     }
+
+    // A broker that is in no target need not respond.
     let mut may_be_silent: BTreeSet<i32> = live_brokers(admin).await?.into_keys().collect();
     may_be_silent.retain(|id| !targets.values().any(|replicas| replicas.contains(id)));
 
     // The source broker of a running move may just have died, so it need not respond here. The mover decides whether
     // the move can still be reversed.
-    let running = moving(admin)
-        .await?
-        .into_iter()
-        .filter(|(partition, _)| targets.contains_key(partition));
-    may_be_silent.extend(running.flat_map(|(_, running)| running.replicas));
+    for (partition, running) in moving(admin).await? {
+        if targets.contains_key(&partition) {
+            may_be_silent.extend(running.replicas);
+        }
+    }
 
-    let to_move = |current: Partition| {
-        let to = targets
-            .get(&TopicPartition::new(current.topic.as_str(), current.partition))
-            .filter(|to| **to != current.replicas)?;
-        Some(Move {
-            topic: current.topic,
-            partition: current.partition,
-            from: current.replicas,
-            to: to.clone(),
-            size_bytes: current.size_bytes,
-        })
-    };
-    Ok(snapshot(admin, &may_be_silent)
-        .await?
-        .partitions
-        .into_iter()
-        .filter_map(to_move)
-        .collect())
+    let mut moves = Vec::new();
+    for current in snapshot(admin, &may_be_silent).await?.partitions {
+        let partition = TopicPartition::new(current.topic.as_str(), current.partition);
+        if let Some(target) = targets.get(&partition)
+            && *target != current.replicas
+        {
+            moves.push(Move {
+                topic: current.topic,
+                partition: current.partition,
+                from: current.replicas,
+                to: target.clone(),
+                size_bytes: current.size_bytes,
+            });
+        }
+    }
+    Ok(moves)
 }
 
 /// Returns a warning for each topic that the moves leave with fewer replicas than `min.insync.replicas`. Topics whose
@@ -285,28 +298,35 @@ pub async fn progress(
         return HashMap::new();
     }
 
-    let disks = disks(
-        admin,
-        moving
-            .iter()
-            .flat_map(|(_, running)| running.replicas.iter().copied())
-            .collect(),
-    )
-    .await;
+    let mut brokers = BTreeSet::new();
+    for (_, running) in moving {
+        brokers.extend(running.replicas.iter().copied());
+    }
+    let disks = disks(admin, brokers).await;
 
-    let progress_of = |(tp, running): &(TopicPartition, PartitionReassignment)| {
-        // The largest replica stands for the whole partition, and each new replica has to reach its size.
-        let size = *running
-            .replicas
-            .iter()
-            .filter_map(|id| disks.get(id)?.sizes.get(tp))
-            .max()?;
-        let left = |id: &i32| Some(size - disks.get(id)?.sizes.get(tp).unwrap_or(&0));
-        let copied = Copied {
-            bytes_left: running.adding_replicas.iter().map(left).sum::<Option<i64>>()?,
-            bytes_total: running.adding_replicas.iter().map(|_| size).sum(),
-        };
-        Some((tp.clone(), copied))
-    };
-    moving.iter().filter_map(progress_of).collect()
+    let mut by_partition = HashMap::new();
+    for (partition, running) in moving {
+        if let Some(copied) = progress_of(&disks, partition, running) {
+            by_partition.insert(partition.clone(), copied);
+        }
+    }
+    by_partition
+}
+
+/// Returns `None` if no broker reports the partition's size, or if the broker of a new replica has not responded.
+fn progress_of(
+    disks: &HashMap<i32, Disks>,
+    partition: &TopicPartition,
+    running: &PartitionReassignment,
+) -> Option<Copied> {
+    let size = largest_replica(disks, partition, &running.replicas)?;
+
+    // Each new replica has to reach the size of the largest one.
+    let mut copied = Copied::default();
+    for id in &running.adding_replicas {
+        let bytes_so_far = disks.get(id)?.sizes.get(partition).copied().unwrap_or(0);
+        copied.bytes_left += size - bytes_so_far;
+        copied.bytes_total += size;
+    }
+    Some(copied)
 }

@@ -1,4 +1,7 @@
 //! Plans for the goals that need no search: replacing a broker by another, and demoting brokers.
+//!
+//! In each function, `is_chosen` selects the topics that may change. To *demote* a broker is to take its preferred
+//! leaderships away. It keeps its replicas, so nothing is copied.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +32,7 @@ pub fn replace(
 
     let mut proposal = Proposal::default();
     let mut on_both = Vec::new();
-    for partition in chosen(snapshot, is_chosen).filter(|partition| partition.replicas.contains(&old)) {
+    for partition in chosen_partitions(snapshot, is_chosen).filter(|partition| partition.replicas.contains(&old)) {
         if partition.replicas.contains(&new) {
             on_both.push(format!("{}-{}", partition.topic, partition.partition));
         }
@@ -65,11 +68,11 @@ fn rack_count(snapshot: &Snapshot, replicas: &[i32]) -> usize {
 }
 
 fn check_room(snapshot: &Snapshot, broker: &Broker, moves: &[Move]) -> Result<(), Refusal> {
-    let held = snapshot
+    let stored = snapshot
         .partitions
         .iter()
         .filter(|partition| partition.replicas.contains(&broker.id));
-    let needed: i64 = held
+    let needed: i64 = stored
         .map(|partition| partition.size_bytes)
         .chain(moves.iter().map(Move::bytes_to_copy))
         .sum();
@@ -94,44 +97,54 @@ pub fn demote(
 ) -> Result<Proposal, Refusal> {
     demoted.iter().try_for_each(|id| check_known(snapshot, *id))?;
 
-    let mut leaders: BTreeMap<i32, usize> = snapshot.brokers.iter().map(|broker| (broker.id, 0)).collect();
-    leaders.retain(|id, _| !demoted.contains(id));
+    // Only the running brokers that are not demoted are in this map, and so can become leaders.
+    let mut leader_counts: BTreeMap<i32, usize> = snapshot.brokers.iter().map(|broker| (broker.id, 0)).collect();
+    leader_counts.retain(|id, _| !demoted.contains(id));
     for first in snapshot
         .partitions
         .iter()
         .filter_map(|partition| partition.replicas.first())
     {
-        leaders.entry(*first).and_modify(|count| *count += 1);
+        leader_counts.entry(*first).and_modify(|count| *count += 1);
     }
 
     let mut proposal = Proposal::default();
-    let mut stuck = Vec::new();
-    for partition in chosen(snapshot, is_chosen) {
+    let mut without_successor = Vec::new();
+    for partition in chosen_partitions(snapshot, is_chosen) {
         if partition.replicas.first().is_none_or(|first| !demoted.contains(first)) {
             continue;
         }
 
-        let candidates = partition.replicas.iter().copied().filter(|id| leaders.contains_key(id));
-        let Some(successor) = candidates.min_by_key(|id| leaders[id]) else {
-            stuck.push(format!("{}-{}", partition.topic, partition.partition));
+        let candidates = partition
+            .replicas
+            .iter()
+            .copied()
+            .filter(|id| leader_counts.contains_key(id));
+        let Some(successor) = candidates.min_by_key(|id| leader_counts[id]) else {
+            without_successor.push(format!("{}-{}", partition.topic, partition.partition));
             continue;
         };
-        leaders.entry(successor).and_modify(|count| *count += 1);
+        leader_counts.entry(successor).and_modify(|count| *count += 1);
 
+        // `false` sorts first, so the successor comes first and the demoted brokers come last.
         let mut replicas = partition.replicas.clone();
         replicas.sort_by_key(|id| (*id != successor, demoted.contains(id)));
         proposal.moves.push(move_of(partition, replicas));
     }
 
-    if !stuck.is_empty() {
-        proposal
-            .shortfalls
-            .push(format!("no other running broker can lead {}", brief(&stuck)));
+    if !without_successor.is_empty() {
+        proposal.shortfalls.push(format!(
+            "no other running broker can lead {}",
+            brief(&without_successor)
+        ));
     }
     Ok(proposal)
 }
 
-fn chosen<'a>(snapshot: &'a Snapshot, is_chosen: &dyn Fn(&str) -> bool) -> std::vec::IntoIter<&'a Partition> {
+fn chosen_partitions<'a>(
+    snapshot: &'a Snapshot,
+    is_chosen: &dyn Fn(&str) -> bool,
+) -> std::vec::IntoIter<&'a Partition> {
     let mut partitions: Vec<_> = snapshot
         .partitions
         .iter()

@@ -4,6 +4,12 @@
 //! A *unit* is what is counted: a replica, or the leadership of a partition. The nodes of the graph are the brokers.
 //! The weight of the edge from one broker to another is the cost of the cheapest unit that can move between them. Each
 //! iteration moves one unit along every edge of the best path, so only the counts at its two ends change.
+//!
+//! For example, broker A has one replica too many and C has one too few. Moving A's cheapest replica to C costs 50. But
+//! A can give one to B for 5, and B can give another to C for 10. The path A, B, C wins, and B's count stays the same.
+//!
+//! The caller says what is balanced with a *penalty* for each broker's count, such as its distance from the fair share.
+//! A broker is an index here, not a broker id.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -22,9 +28,9 @@ pub trait Units {
     fn len(&self) -> usize;
     fn broker(&self, unit: usize) -> usize;
     /// What it costs to move a unit that has never moved.
-    fn price(&self, unit: usize) -> i64;
-    /// Whether, at the start, every possible move of the unit costs exactly its price.
-    fn is_plain(&self, unit: usize) -> bool;
+    fn base_cost(&self, unit: usize) -> i64;
+    /// Whether, at the start, every possible move of the unit costs exactly its base cost.
+    fn has_uniform_cost(&self, unit: usize) -> bool;
     /// What it costs to move the unit to a broker. `None` if it cannot move there, and negative if that undoes an
     /// earlier move.
     fn cost(&self, unit: usize, to: usize) -> Option<i64>;
@@ -32,25 +38,28 @@ pub trait Units {
     fn set(&mut self, unit: usize, to: usize) -> Range<usize>;
 }
 
-/// The units that could move from one broker to another. Outdated candidates are dropped lazily, in [`Graph::refresh`].
+/// The units that could move from one broker to another. They come from two lists, both with the cheapest unit first:
+/// the source broker's `Graph::initial_units`, which all its edges share, and this edge's own `offered`.
+///
+/// A unit that can no longer take the edge stays in these lists until [`Graph::refresh`] finds it at the front.
 #[derive(Clone, Default)]
 struct Edge {
-    /// How many of the source broker's units in `Graph::original` have been skipped because they cannot take this edge.
-    /// The next one there is the cheapest candidate among them.
+    /// How many units at the front of the source broker's `initial_units` cannot take this edge.
     skipped: usize,
-    /// Units that cost less than their price, or have become movable later, as pairs of cost and unit.
-    others: BinaryHeap<Reverse<(i32, u32)>>,
-    /// The cheapest candidate, or `usize::MAX` if there is none.
-    unit: usize,
+    /// Units that cost less than their base cost, or have become movable later, as pairs of cost and unit.
+    offered: BinaryHeap<Reverse<(i32, u32)>>,
+    /// The cheapest unit of both lists, or `usize::MAX` if there is none.
+    cheapest_unit: usize,
 }
 
 struct Graph<'a, U> {
     units: &'a mut U,
     brokers: usize,
     /// The units that each broker started with, the cheapest first.
-    original: Vec<Vec<usize>>,
-    /// Indexed by `from * brokers + to`, as is `weights`.
+    initial_units: Vec<Vec<usize>>,
+    /// Indexed by `from * brokers + to`.
     edges: Vec<Edge>,
+    /// The weight of each edge, or [`NO_EDGE`] if no unit can take it.
     weights: Vec<i64>,
 }
 
@@ -60,8 +69,8 @@ pub fn balance(units: &mut impl Units, mut counts: Vec<i64>, penalty: impl Fn(us
     let mut graph = Graph::new(units, counts.len());
 
     // Penalties are scaled so that one point of penalty outweighs the cost of any path.
-    let highest_price = (0..graph.units.len()).map(|unit| graph.units.price(unit)).max();
-    let scale = (graph.weight(highest_price.unwrap_or(0)) + 1) * graph.brokers as i64;
+    let highest_cost = (0..graph.units.len()).map(|unit| graph.units.base_cost(unit)).max();
+    let scale = (graph.weight(highest_cost.unwrap_or(0)) + 1) * graph.brokers as i64;
 
     loop {
         let penalty_change =
@@ -81,14 +90,14 @@ pub fn balance(units: &mut impl Units, mut counts: Vec<i64>, penalty: impl Fn(us
         let mut path = Vec::new();
         let mut broker = end;
         while let Some(from) = previous[broker] {
-            path.push((graph.edges[from * graph.brokers + broker].unit, broker));
+            path.push((graph.edges[from * graph.brokers + broker].cheapest_unit, broker));
             broker = from;
         }
 
         counts[broker] -= 1;
         counts[end] += 1;
         for (unit, to) in path {
-            graph.shift(unit, to);
+            graph.move_unit(unit, to);
         }
     }
 }
@@ -97,24 +106,26 @@ impl<'a, U: Units> Graph<'a, U> {
     fn new(units: &'a mut U, brokers: usize) -> Self {
         let mut graph = Self {
             brokers,
-            original: vec![Vec::new(); brokers],
+            initial_units: vec![Vec::new(); brokers],
             edges: vec![Edge::default(); brokers * brokers],
             weights: vec![NO_EDGE; brokers * brokers],
             units,
         };
 
-        let mut by_price: Vec<_> = (0..graph.units.len())
-            .map(|unit| (graph.units.price(unit), unit))
+        let mut by_cost: Vec<_> = (0..graph.units.len())
+            .map(|unit| (graph.units.base_cost(unit), unit))
             .collect();
-        by_price.sort_unstable();
-        for (price, unit) in by_price {
+        by_cost.sort_unstable();
+        for (base_cost, unit) in by_cost {
             let from = graph.units.broker(unit);
-            graph.original[from].push(unit);
-            if graph.units.is_plain(unit) {
+            graph.initial_units[from].push(unit);
+
+            // `initial_units` is sorted by base cost, so a move with another cost must be offered to its edge.
+            if graph.units.has_uniform_cost(unit) {
                 continue;
             }
             for to in 0..brokers {
-                if let Some(cost) = graph.units.cost(unit, to).filter(|cost| *cost != price) {
+                if let Some(cost) = graph.units.cost(unit, to).filter(|cost| *cost != base_cost) {
                     graph.offer(unit, from, to, cost);
                 }
             }
@@ -128,61 +139,57 @@ impl<'a, U: Units> Graph<'a, U> {
         graph
     }
 
-    /// The weight of an edge. The added 1 makes the path with the fewest edges win among paths of equal cost, and the
-    /// factor keeps those additions from outweighing a point of cost. The path with the fewest edges never moves two
-    /// units that exclude each other, such as two replicas of a partition into the same rack.
+    /// The weight of an edge whose cheapest unit has this cost.
+    ///
+    /// Each edge adds 1, so that among paths of equal cost the one with the fewest edges wins. That path never moves
+    /// two units that exclude each other, such as two replicas of a partition into the same rack. A path has fewer
+    /// edges than there are brokers, so the factor keeps these additions from outweighing a point of cost.
     fn weight(&self, cost: i64) -> i64 {
         cost * (self.brokers as i64 + 1) + 1
     }
 
     /// Adds a unit to the candidates of an edge.
     fn offer(&mut self, unit: usize, from: usize, to: usize, cost: i64) {
-        let others = &mut self.edges[from * self.brokers + to].others;
-        others.push(Reverse((cost as i32, unit as u32)));
+        let offered = &mut self.edges[from * self.brokers + to].offered;
+        offered.push(Reverse((cost as i32, unit as u32)));
     }
 
     /// Drops the outdated candidates of an edge, and updates its cheapest unit and its weight.
     fn refresh(&mut self, from: usize, to: usize) {
         let units = &*self.units;
         let edge = &mut self.edges[from * self.brokers + to];
-        let candidate = |unit: usize| {
+        let cost_and_unit = |unit: usize| {
             let cost = units.cost(unit, to)?;
             (units.broker(unit) == from).then_some((cost, unit))
         };
+        let is_outdated = |unit: usize| cost_and_unit(unit).is_none();
 
-        let original = &self.original[from];
-        while original
-            .get(edge.skipped)
-            .is_some_and(|unit| candidate(*unit).is_none())
-        {
+        let initial_units = &self.initial_units[from];
+        while edge.skipped < initial_units.len() && is_outdated(initial_units[edge.skipped]) {
             edge.skipped += 1;
         }
-        while edge
-            .others
-            .peek()
-            .is_some_and(|Reverse((_, unit))| candidate(*unit as usize).is_none())
-        {
-            edge.others.pop();
-        }
+        let first_initial = initial_units.get(edge.skipped).copied();
 
-        let other = edge.others.peek().map(|Reverse((_, unit))| *unit as usize);
-        let best = original
-            .get(edge.skipped)
-            .copied()
-            .into_iter()
-            .chain(other)
-            .filter_map(candidate)
-            .min();
-        edge.unit = best.map_or(usize::MAX, |(_, unit)| unit);
-        self.weights[from * self.brokers + to] = best.map_or(NO_EDGE, |(cost, _)| self.weight(cost));
+        while let Some(&Reverse((_, unit))) = edge.offered.peek()
+            && is_outdated(unit as usize)
+        {
+            edge.offered.pop();
+        }
+        let first_offered = edge.offered.peek().map(|Reverse((_, unit))| *unit as usize);
+
+        let fronts = [first_initial, first_offered].into_iter().flatten();
+        let cheapest = fronts.filter_map(cost_and_unit).min();
+        edge.cheapest_unit = cheapest.map_or(usize::MAX, |(_, unit)| unit);
+        self.weights[from * self.brokers + to] = cheapest.map_or(NO_EDGE, |(cost, _)| self.weight(cost));
     }
 
     /// Moves a unit, and updates the edges that this affects.
-    fn shift(&mut self, moved: usize, to: usize) {
+    fn move_unit(&mut self, moved: usize, to: usize) {
         let old_broker = self.units.broker(moved);
-        let touched = self.units.set(moved, to);
+        let affected = self.units.set(moved, to);
 
-        for unit in touched.clone() {
+        // The affected units may have new costs. An edge needs a refresh if one of them is, or was, its cheapest unit.
+        for unit in affected.clone() {
             let from = self.units.broker(unit);
             for to in 0..self.brokers {
                 let cost = self.units.cost(unit, to);
@@ -192,13 +199,15 @@ impl<'a, U: Units> Graph<'a, U> {
 
                 let edge = from * self.brokers + to;
                 let is_cheaper = cost.is_some_and(|cost| self.weight(cost) < self.weights[edge]);
-                if is_cheaper || touched.contains(&self.edges[edge].unit) {
+                if is_cheaper || affected.contains(&self.edges[edge].cheapest_unit) {
                     self.refresh(from, to);
                 }
             }
         }
+
+        // The edges of the old broker can no longer use the unit that has left it.
         for to in 0..self.brokers {
-            if self.edges[old_broker * self.brokers + to].unit == moved {
+            if self.edges[old_broker * self.brokers + to].cheapest_unit == moved {
                 self.refresh(old_broker, to);
             }
         }
@@ -233,12 +242,12 @@ impl<'a, U: Units> Graph<'a, U> {
     }
 }
 
-/// Replicas as units. A unit is a slot, which is the layout's index for a replica. Its price grows with the size of its
-/// partition.
+/// Replicas as units. A unit is a slot, which is the layout's index for a replica. Its base cost grows with the size of
+/// its partition.
 struct Replicas<'l, 'a> {
     layout: &'l mut Layout<'a>,
     /// How many bytes make one point of cost. This scales the largest partition to at most [`MAX_COST`].
-    unit_bytes: i64,
+    bytes_per_cost: i64,
 }
 
 impl Units for Replicas<'_, '_> {
@@ -250,18 +259,18 @@ impl Units for Replicas<'_, '_> {
         self.layout.brokers()[slot]
     }
 
-    fn price(&self, slot: usize) -> i64 {
-        self.layout.item(slot).source.size_bytes / self.unit_bytes + 1
+    fn base_cost(&self, slot: usize) -> i64 {
+        self.layout.item(slot).partition.size_bytes / self.bytes_per_cost + 1
     }
 
-    fn is_plain(&self, slot: usize) -> bool {
+    fn has_uniform_cost(&self, slot: usize) -> bool {
         let item = self.layout.item(slot);
-        self.layout.replicas(item) == item.old
+        self.layout.replicas(item) == item.old_brokers
     }
 
     fn cost(&self, slot: usize, to: usize) -> Option<i64> {
         let may_move = self.layout.may_move(slot, to);
-        may_move.then(|| self.layout.more_copies(slot, to) * self.price(slot))
+        may_move.then(|| self.layout.change_in_copies(slot, to) * self.base_cost(slot))
     }
 
     fn set(&mut self, slot: usize, to: usize) -> Range<usize> {
@@ -273,8 +282,8 @@ impl Units for Replicas<'_, '_> {
 /// Brings each broker's number of replicas within its limits, and copies as few bytes as possible.
 pub fn balance_replicas(layout: &mut Layout<'_>, limits: &Limits) {
     let counts = layout.loads.iter().map(|load| load[REPLICAS]).collect();
-    let largest = layout.problem.items.iter().map(|item| item.source.size_bytes).max();
-    let unit_bytes = largest.unwrap_or(0) / (MAX_COST - 1) + 1;
-    let penalty = |broker: usize, count| excess(count, limits.0[broker][REPLICAS]);
-    balance(&mut Replicas { layout, unit_bytes }, counts, penalty);
+    let largest = layout.problem.items.iter().map(|item| item.partition.size_bytes).max();
+    let bytes_per_cost = largest.unwrap_or(0) / (MAX_COST - 1) + 1;
+    let penalty = |broker: usize, count| excess(count, limits.by_broker[broker][REPLICAS]);
+    balance(&mut Replicas { layout, bytes_per_cost }, counts, penalty);
 }

@@ -1,7 +1,8 @@
-//! Chooses the first replica of each partition, which is its preferred leader.
+//! Chooses the first replica of each partition, which is its preferred leader. This is the planner's last stage, so the
+//! `Layout` already says which brokers have the replicas.
 //!
-//! An *item* is a partition that the plan may change. `flow::balance` evens out a count over the brokers at the least
-//! cost, and calls what it counts *units*.
+//! An *item* is a partition that the plan may change, and a broker is an index, not a broker id. `flow::balance` evens
+//! out a count over the brokers at the least cost, and calls what it counts *units*. Here it counts leaderships.
 
 use std::ops::Range;
 
@@ -15,29 +16,29 @@ use super::problem::Item;
 struct Leaders<'l, 'a> {
     layout: &'l Layout<'a>,
     /// The preferred leader of each item.
-    first: Vec<usize>,
+    preferred: Vec<usize>,
 }
 
 impl Units for Leaders<'_, '_> {
     fn len(&self) -> usize {
-        self.first.len()
+        self.preferred.len()
     }
 
     fn broker(&self, item: usize) -> usize {
-        self.first[item]
+        self.preferred[item]
     }
 
-    fn price(&self, _: usize) -> i64 {
+    fn base_cost(&self, _: usize) -> i64 {
         1
     }
 
-    fn is_plain(&self, item: usize) -> bool {
-        self.layout.problem.items[item].leader == Some(self.first[item])
+    fn has_uniform_cost(&self, item: usize) -> bool {
+        self.layout.problem.items[item].old_leader == Some(self.preferred[item])
     }
 
     fn cost(&self, index: usize, to: usize) -> Option<i64> {
         let problem = self.layout.problem;
-        let from = self.first[index];
+        let from = self.preferred[index];
         let item = &problem.items[index];
         let replicas = self.layout.replicas(item);
         if to == from || !replicas.contains(&to) {
@@ -45,17 +46,22 @@ impl Units for Leaders<'_, '_> {
         }
 
         // If the old leader is no longer a replica, the leader changes anyway, and any choice is free.
-        let Some(leader) = item.leader.filter(|leader| replicas.contains(leader)) else {
+        let Some(leader) = item.old_leader.filter(|leader| replicas.contains(leader)) else {
             return Some(0);
         };
 
-        // The cost is 1 for leaving the old leader, -1 for returning to it, and otherwise 0.
+        // Only the goal of balancing the leaders may choose any replica. Other goals may choose only an added broker.
         let may_lead = to == leader || *problem.goal == Goal::BalanceLeaders || problem.is_added(to);
-        may_lead.then(|| i64::from(from == leader) - i64::from(to == leader))
+        if !may_lead {
+            return None;
+        }
+
+        // The cost is 1 for leaving the old leader, -1 for returning to it, and otherwise 0.
+        Some(i64::from(from == leader) - i64::from(to == leader))
     }
 
     fn set(&mut self, item: usize, to: usize) -> Range<usize> {
-        self.first[item] = to;
+        self.preferred[item] = to;
         item..item + 1
     }
 }
@@ -64,7 +70,7 @@ impl Units for Leaders<'_, '_> {
 /// over, or the goal is to balance the leaders.
 pub fn choose(layout: &Layout<'_>) -> Vec<usize> {
     let problem = layout.problem;
-    let kept_leader = |item: &Item<'_>| item.leader.filter(|leader| layout.replicas(item).contains(leader));
+    let kept_leader = |item: &Item<'_>| item.old_leader.filter(|leader| layout.replicas(item).contains(leader));
 
     let mut counts = problem.fixed_leaders.clone();
     for leader in problem.items.iter().filter_map(kept_leader) {
@@ -72,25 +78,25 @@ pub fn choose(layout: &Layout<'_>) -> Vec<usize> {
     }
 
     // A partition that has lost its leader gets the replica whose broker leads the fewest partitions.
-    let mut first = Vec::with_capacity(problem.items.len());
+    let mut preferred = Vec::with_capacity(problem.items.len());
     for item in &problem.items {
         if let Some(leader) = kept_leader(item) {
-            first.push(leader);
+            preferred.push(leader);
             continue;
         }
 
-        let idlest = layout
+        let least_busy = layout
             .replicas(item)
             .iter()
             .copied()
             .min_by_key(|broker| counts[*broker]);
-        if let Some(broker) = idlest {
+        if let Some(broker) = least_busy {
             counts[broker] += 1;
         }
-        first.push(idlest.unwrap_or_default());
+        preferred.push(least_busy.unwrap_or_default());
     }
 
-    let mut leaders = Leaders { layout, first };
+    let mut leaders = Leaders { layout, preferred };
     let band = problem.leader_share.band(BAND_PERCENT);
     match problem.goal {
         // The sum of the squares is lowest when all brokers lead equally many partitions.
@@ -108,22 +114,25 @@ pub fn choose(layout: &Layout<'_>) -> Vec<usize> {
         }
         _ => {}
     }
-    leaders.first
+    leaders.preferred
 }
 
-/// The added brokers that lead too few partitions, each with the number that it lacks.
+/// The added brokers that lead too few partitions, each with the number that it lacks. `leaders` has the preferred
+/// leader of each item.
 pub fn lacking(layout: &Layout<'_>, leaders: &[usize]) -> Vec<(usize, i64)> {
     let problem = layout.problem;
-    let (minimum, _) = problem.leader_share.band(BAND_PERCENT);
+    let minimum = problem.leader_share.band(BAND_PERCENT).low;
 
-    let mut lacking: Vec<i64> = problem.fixed_leaders.iter().map(|fixed| minimum - fixed).collect();
+    let mut counts = problem.fixed_leaders.clone();
     for broker in leaders {
-        lacking[*broker] -= 1;
+        counts[*broker] += 1;
     }
 
+    let mut lacking = Vec::new();
+    for (broker, count) in counts.into_iter().enumerate() {
+        if count < minimum && problem.is_added(broker) {
+            lacking.push((broker, minimum - count));
+        }
+    }
     lacking
-        .into_iter()
-        .enumerate()
-        .filter(|(broker, count)| *count > 0 && problem.is_added(*broker))
-        .collect()
 }

@@ -1,59 +1,74 @@
-//! The lower and upper limits on each broker's load after the moves. They express the goal's idea of balance: most are
-//! a band around the broker's fair share.
+//! The lower and upper limits on each broker's load after the moves. The planner's stages try to bring a `Layout`,
+//! which is a candidate placement of the replicas, within them.
+//!
+//! The limits express what balance means for the goal. Most are a *band* around the broker's fair share: with a share
+//! of 100 replicas and 10 percent, the broker may end with 90 to 110. A broker is an index here, not a broker id.
 
 use bytesize::ByteSize;
 
 use super::layout::Layout;
-use super::problem::{BYTES, DISK, Load, Problem, REPLICAS, SOLE};
+use super::problem::{BYTES, DISK, Load, Problem, REPLICAS, SINGLE_REPLICA};
+use super::racks::Band;
 use super::{Goal, Refusal};
 
 /// How far from its share a broker may be.
 pub const BAND_PERCENT: i64 = 10;
-const UNLIMITED: (i64, i64) = (0, i64::MAX);
+const UNLIMITED: Band = Band { low: 0, high: i64::MAX };
 
-/// The inclusive lower and upper limit, for each broker and each part of a [`Load`]. The four parts are the bytes and
-/// the number of the replicas that are being balanced (`BYTES`, `REPLICAS`), the partitions with a single replica,
-/// which their broker has to lead (`SOLE`), and the bytes of all topics (`DISK`).
+/// For each broker, a band for each of the four parts of its [`Load`]:
+///
+/// - `BYTES` and `REPLICAS`: the size and the number of the replicas that are being balanced.
+/// - `SINGLE_REPLICA`: the partitions with only one replica, which their broker has to lead.
+/// - `DISK`: the bytes of all topics.
 #[derive(Clone, Debug)]
-pub struct Limits(pub Vec<[(i64, i64); 4]>);
-
-/// How far a value is outside of its limits.
-pub fn excess(value: i64, (low, high): (i64, i64)) -> i64 {
-    (low - value).max(value.saturating_sub(high)).max(0)
+pub struct Limits {
+    pub by_broker: Vec<[Band; 4]>,
 }
 
-/// Widens limits so that they include a value.
-fn widen((low, high): (i64, i64), value: i64) -> (i64, i64) {
-    (low.min(value).max(0), high.max(value))
+/// How far a value is below or above a band. It is 0 within the band.
+pub fn excess(value: i64, band: Band) -> i64 {
+    let below = band.low - value;
+    let above = value.saturating_sub(band.high);
+    below.max(above).max(0)
+}
+
+/// Widens a band so that it includes a value.
+fn widen(band: Band, value: i64) -> Band {
+    Band {
+        low: band.low.min(value).max(0),
+        high: band.high.max(value),
+    }
 }
 
 impl Limits {
     /// The limits for the problem's goal, with bands of `percent` around each share.
     pub fn new(problem: &Problem<'_>, percent: i64) -> Self {
-        let brokers = 0..problem.ids.len();
-        Self(
-            brokers
-                .map(|broker| Self::of_broker(problem, broker, percent))
-                .collect(),
-        )
+        let by_broker = (0..problem.ids.len())
+            .map(|broker| Self::of_broker(problem, broker, percent))
+            .collect();
+        Self { by_broker }
     }
 
-    /// The limits of one broker, in the order [`BYTES`], [`REPLICAS`], [`SOLE`], [`DISK`].
-    fn of_broker(problem: &Problem<'_>, broker: usize, percent: i64) -> [(i64, i64); 4] {
-        let now = problem.before[broker];
+    /// The limits of one broker, in the order [`BYTES`], [`REPLICAS`], [`SINGLE_REPLICA`], [`DISK`].
+    fn of_broker(problem: &Problem<'_>, broker: usize, percent: i64) -> [Band; 4] {
+        let now = problem.initial_loads[broker];
         let bytes = problem.byte_shares[broker].band(percent);
         let replicas = problem.replica_shares[broker].band(percent);
         // A broker that already holds more than its capacity may keep that much.
         let capacity = problem.capacities[broker].map_or(i64::MAX, |bytes| bytes.max(now[DISK]));
-        let disk = (0, capacity);
+        let disk = Band { low: 0, high: capacity };
 
         match problem.goal {
             Goal::BalanceCount => [UNLIMITED, problem.replica_shares[broker].band(0), UNLIMITED, disk],
             Goal::BalanceSize => [bytes, UNLIMITED, UNLIMITED, disk],
             Goal::BalanceLeaders => [UNLIMITED; 4],
             _ if problem.is_added(broker) => {
-                let (_, max_leaders) = problem.leader_share.band(percent);
-                [bytes, replicas, (0, max_leaders), disk]
+                // The broker must not be forced to lead more than its share of the partitions.
+                let single_replica = Band {
+                    low: 0,
+                    high: problem.leader_share.band(percent).high,
+                };
+                [bytes, replicas, single_replica, disk]
             }
             // Any other broker may stay outside its band, but must not be pushed out of it or further away.
             _ => [
@@ -65,12 +80,13 @@ impl Limits {
         }
     }
 
+    /// How far each part of a load is outside the limits of a broker.
     pub fn excess(&self, broker: usize, load: &Load) -> Load {
-        std::array::from_fn(|part| excess(load[part], self.0[broker][part]))
+        std::array::from_fn(|part| excess(load[part], self.by_broker[broker][part]))
     }
 
     /// Whether every broker is within all its limits.
-    pub fn hold(&self, layout: &Layout<'_>) -> bool {
+    pub fn are_met_by(&self, layout: &Layout<'_>) -> bool {
         layout
             .loads
             .iter()
@@ -80,45 +96,54 @@ impl Limits {
 
     /// Raises a broker's lower limit to `count` more replicas than it has, but not above its upper limit.
     pub fn raise_replicas(&mut self, layout: &Layout<'_>, broker: usize, count: i64) {
-        let (low, high) = &mut self.0[broker][REPLICAS];
-        *low = (layout.loads[broker][REPLICAS] + count).min(*high);
+        let band = &mut self.by_broker[broker][REPLICAS];
+        band.low = (layout.loads[broker][REPLICAS] + count).min(band.high);
     }
 
+    /// Refuses a layout that gives a broker more bytes than its disks can hold.
     pub fn check_disks(&self, layout: &Layout<'_>) -> Result<(), Refusal> {
-        let mut brokers = layout.loads.iter().zip(&self.0).zip(&layout.problem.ids);
-        match brokers.find(|((load, limits), _)| load[DISK] > limits[DISK].1) {
-            None => Ok(()),
-            Some(((load, limits), id)) => Err(Refusal(format!(
-                "broker {id} would hold {}, but its disks have room for {}; add a broker or disks, or lower the retention",
-                size(load[DISK]),
-                size(limits[DISK].1)
-            ))),
+        for (broker, load) in layout.loads.iter().enumerate() {
+            let id = layout.problem.ids[broker];
+            let capacity = self.by_broker[broker][DISK].high;
+
+            if load[DISK] > capacity {
+                return Err(Refusal(format!(
+                    "broker {id} would hold {}, but its disks have room for {}; add a broker or disks, or lower the retention",
+                    size(load[DISK]),
+                    size(capacity)
+                )));
+            }
         }
+        Ok(())
     }
 
-    /// A sentence for each limit that does not hold.
+    /// A sentence for each limit that the layout misses, other than those of the disks.
     pub fn shortfalls(&self, layout: &Layout<'_>) -> Vec<String> {
         let mut sentences = Vec::new();
-        for ((load, limits), id) in layout.loads.iter().zip(&self.0).zip(&layout.problem.ids) {
-            for part in [BYTES, REPLICAS, SOLE]
-                .into_iter()
-                .filter(|part| excess(load[*part], limits[*part]) > 0)
-            {
-                let value = load[part];
-                let (low, high) = limits[part];
-                sentences.push(match part {
-                    BYTES => format!(
-                        "broker {id} ends with {}, not {} to {}",
-                        size(value),
-                        size(low),
-                        size(high)
-                    ),
-                    REPLICAS => format!("broker {id} ends with {value} replicas, not {low} to {high}"),
-                    _ => format!("broker {id} has to lead {value} partitions, not at most {high}"),
-                });
+        for (broker, load) in layout.loads.iter().enumerate() {
+            let id = layout.problem.ids[broker];
+
+            for part in [BYTES, REPLICAS, SINGLE_REPLICA] {
+                let band = self.by_broker[broker][part];
+                if excess(load[part], band) > 0 {
+                    sentences.push(shortfall(id, part, load[part], band));
+                }
             }
         }
         sentences
+    }
+}
+
+fn shortfall(id: i32, part: usize, value: i64, Band { low, high }: Band) -> String {
+    match part {
+        BYTES => format!(
+            "broker {id} ends with {}, not {} to {}",
+            size(value),
+            size(low),
+            size(high)
+        ),
+        REPLICAS => format!("broker {id} ends with {value} replicas, not {low} to {high}"),
+        _ => format!("broker {id} has to lead {value} partitions, not at most {high}"),
     }
 }
 

@@ -122,17 +122,12 @@ pub fn plan_excluding(
     }
     let preferred = choose_leaders(&mut layout, &limits);
 
+    // `balance` may have widened `limits`, so the shortfalls are measured against the original ones.
     let mut shortfalls = Limits::new(&problem, BAND_PERCENT).shortfalls(&layout);
-    shortfalls.extend(
-        leaders::lacking(&layout, &preferred)
-            .into_iter()
-            .map(|(broker, count)| {
-                format!(
-                    "broker {} leads {count} fewer partitions than it should",
-                    problem.ids[broker]
-                )
-            }),
-    );
+    for (broker, count) in leaders::lacking(&layout, &preferred) {
+        let id = problem.ids[broker];
+        shortfalls.push(format!("broker {id} leads {count} fewer partitions than it should"));
+    }
 
     // The first layout resorts to an excluded broker if the racks or the replication factor leave no other.
     let moves = layout.moves(&preferred);
@@ -141,7 +136,7 @@ pub fn plan_excluding(
     Ok(Proposal { moves, shortfalls })
 }
 
-/// Returns the preferred leader of each item.
+/// Returns the preferred leader of each partition that the plan may change.
 ///
 /// An added broker can lead only partitions of which it has a replica. If it cannot get its share of the leaders, this
 /// tries up to three times to give it more replicas, within the limits.
@@ -150,7 +145,7 @@ fn choose_leaders(layout: &mut Layout<'_>, limits: &Limits) -> Vec<usize> {
 
     for _ in 0..3 {
         let lacking = leaders::lacking(layout, &preferred);
-        if lacking.is_empty() || !limits.hold(layout) {
+        if lacking.is_empty() || !limits.are_met_by(layout) {
             break;
         }
 
@@ -161,7 +156,7 @@ fn choose_leaders(layout: &mut Layout<'_>, limits: &Limits) -> Vec<usize> {
 
         let mut candidate = layout.clone();
         search::improve(&mut candidate, &raised, search::STEPS / 4);
-        if limits.hold(&candidate) {
+        if limits.are_met_by(&candidate) {
             preferred = leaders::choose(&candidate);
             *layout = candidate;
         }
@@ -185,29 +180,32 @@ fn balance(layout: &mut Layout<'_>, limits: &mut Limits) {
     if *problem.goal == Goal::BalanceCount {
         flow::balance_replicas(layout, limits);
     }
-    if *problem.goal != Goal::BalanceCount || !limits.hold(layout) {
-        let steps = if problem.copies_for_balance() {
+
+    // The flow considers only the counts of replicas, so it may have missed another limit, such as a full disk.
+    if *problem.goal != Goal::BalanceCount || !limits.are_met_by(layout) {
+        let steps = if problem.may_copy_for_balance() {
             search::STEPS
         } else {
             search::STEPS / 8
         };
         search::improve(layout, limits, steps);
     }
-    if !problem.copies_for_balance() && !limits.hold(layout) {
-        *limits = narrowest(layout);
+
+    if !problem.may_copy_for_balance() && !limits.are_met_by(layout) {
+        *limits = narrowest_reachable_limits(layout);
     }
     spread::topics(layout, limits);
 }
 
 /// Finds the narrowest bands that the search can reach, by bisecting their width, and leaves the layout within them.
-/// This keeps the worst imbalance small.
-fn narrowest(layout: &mut Layout<'_>) -> Limits {
+/// A band is the range of loads within some percent of a broker's fair share, so this keeps the worst imbalance small.
+fn narrowest_reachable_limits(layout: &mut Layout<'_>) -> Limits {
     const MAX_PERCENT: i64 = 1000;
 
     let problem = layout.problem;
     let mut missed = BAND_PERCENT;
     let mut reached = (BAND_PERCENT..MAX_PERCENT)
-        .find(|percent| Limits::new(problem, *percent).hold(layout))
+        .find(|percent| Limits::new(problem, *percent).are_met_by(layout))
         .unwrap_or(MAX_PERCENT);
 
     while reached - missed > 1 {
@@ -216,7 +214,7 @@ fn narrowest(layout: &mut Layout<'_>) -> Limits {
         let mut candidate = layout.clone();
         search::improve(&mut candidate, &limits, search::STEPS / 8);
 
-        if limits.hold(&candidate) {
+        if limits.are_met_by(&candidate) {
             reached = percent;
             *layout = candidate;
         } else {

@@ -3,6 +3,8 @@
 //! Inside the planner, a broker is an index into [`Problem::ids`], not a broker id. Only *usable* brokers have an
 //! index: those that are running and are not being drained. A partition that may change becomes an [`Item`]. All other
 //! partitions are summed up as a fixed load on their brokers.
+//!
+//! A broker's *fair share* is what it would hold if the load were as even as the racks allow.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
@@ -13,7 +15,7 @@ use super::super::snapshot::{Broker, Partition, Snapshot};
 use super::racks::{Racks, Share};
 use super::{Goal, Refusal};
 
-/// What a broker holds, indexed by [`BYTES`], [`REPLICAS`], [`SOLE`] and [`DISK`].
+/// What a broker holds, indexed by [`BYTES`], [`REPLICAS`], [`SINGLE_REPLICA`] and [`DISK`].
 ///
 /// For a drain or a new replication factor, all topics *count for the balance*. For the other goals, only the topics
 /// that the user has chosen do.
@@ -23,24 +25,24 @@ pub const BYTES: usize = 0;
 /// The number of replicas that count for the balance.
 pub const REPLICAS: usize = 1;
 /// Partitions with a single replica, which their broker has to lead.
-pub const SOLE: usize = 2;
+pub const SINGLE_REPLICA: usize = 2;
 /// Bytes, including those of topics that the balance leaves out.
 pub const DISK: usize = 3;
 
 /// A partition that may change.
 #[derive(Debug)]
 pub struct Item<'a> {
-    pub source: &'a Partition,
+    pub partition: &'a Partition,
     /// The index of the partition's topic.
     pub topic: usize,
     /// The usable brokers that have a replica now.
-    pub old: Vec<usize>,
-    /// The first replica, if its broker is usable.
-    pub leader: Option<usize>,
-    /// The slots of its replicas in a layout, one for each replica that it has after the moves.
+    pub old_brokers: Vec<usize>,
+    /// The preferred leader before the moves, if that broker is usable.
+    pub old_leader: Option<usize>,
+    /// The positions of its replicas in the planner's list of all replicas, one for each that it has after the moves.
     pub slots: Range<usize>,
     /// How many of its replicas each rack must have at least, such as 1 for four replicas in three racks.
-    pub level: usize,
+    pub min_per_rack: usize,
     /// The load that one replica adds to its broker.
     pub load: Load,
 }
@@ -50,19 +52,20 @@ pub struct Problem<'a> {
     pub goal: &'a Goal,
     /// The ids of the usable brokers, sorted.
     pub ids: Vec<i32>,
+    /// The disk space of each broker in bytes, if it is known.
     pub capacities: Vec<Option<i64>>,
     pub racks: Racks,
-    /// The brokers that may get copies.
+    /// The brokers that may get new replicas.
     pub targets: Vec<usize>,
     pub items: Vec<Item<'a>>,
     /// What each broker holds now.
-    pub before: Vec<Load>,
+    pub initial_loads: Vec<Load>,
     /// What each broker holds of the partitions that do not change.
-    pub fixed: Vec<Load>,
+    pub fixed_loads: Vec<Load>,
     /// How many of the partitions that stay each broker leads.
     pub fixed_leaders: Vec<i64>,
     /// How many replicas that stay a broker has, by topic and broker.
-    pub fixed_by_topic: HashMap<(usize, usize), i64>,
+    pub fixed_replicas_by_topic: HashMap<(usize, usize), i64>,
     /// Each broker's fair share of the bytes. `replica_shares` and `leader_share` are the same for the counts.
     pub byte_shares: Vec<Share>,
     pub replica_shares: Vec<Share>,
@@ -70,13 +73,28 @@ pub struct Problem<'a> {
 }
 
 /// Adds a load to a sum, or subtracts it if `times` is -1.
-pub fn add(to: &mut Load, load: &Load, times: i64) {
+pub fn add_load(to: &mut Load, load: &Load, times: i64) {
     for (sum, part) in to.iter_mut().zip(load) {
         *sum += part * times;
     }
 }
 
+/// The partitions of one topic.
+struct Topic<'p, 'a> {
+    partitions: &'p [&'a Partition],
+    /// Whether the user has chosen the topic for this plan.
+    is_chosen: bool,
+}
+
+/// The usable brokers that the goal does not add.
+struct ExistingBrokers {
+    indexes: Vec<usize>,
+    /// Their racks. A broker is numbered here by its position in `indexes`.
+    racks: Racks,
+}
+
 impl<'a> Problem<'a> {
+    /// `is_chosen` selects the topics that may change. The `excluded` brokers, given by id, get no new replicas.
     pub fn new(
         snapshot: &'a Snapshot,
         goal: &'a Goal,
@@ -85,93 +103,122 @@ impl<'a> Problem<'a> {
     ) -> Result<Self, Refusal> {
         let mut partitions: Vec<&Partition> = snapshot.partitions.iter().collect();
         partitions.sort_by_key(|partition| (&partition.topic, partition.partition));
-        let topics: Vec<(&[&Partition], bool)> = partitions
-            .chunk_by(|a, b| a.topic == b.topic)
-            .map(|of_topic| (of_topic, is_chosen(&of_topic[0].topic)))
-            .collect();
-        let chosen: Vec<&Partition> = topics
-            .iter()
-            .filter(|(_, is_chosen)| *is_chosen)
-            .flat_map(|(of_topic, _)| of_topic.iter().copied())
-            .collect();
 
-        let brokers = usable_brokers(snapshot, goal, &chosen, excluded)?;
-        let ids: Vec<i32> = brokers.iter().map(|broker| broker.id).collect();
-        let is_added = |broker: &usize| matches!(goal, Goal::Add(added) if added.contains(&ids[*broker]));
-        let (added, others): (Vec<usize>, Vec<usize>) = (0..ids.len()).partition(is_added);
-        let old_racks = Racks::new(others.iter().map(|broker| brokers[*broker].rack.as_deref()));
-
-        let mut problem = Self {
-            goal,
-            capacities: brokers.iter().map(|broker| broker.capacity_bytes).collect(),
-            racks: Racks::new(brokers.iter().map(|broker| broker.rack.as_deref())),
-            targets: if added.is_empty() { others.clone() } else { added },
-            items: Vec::new(),
-            before: vec![Load::default(); ids.len()],
-            fixed: vec![Load::default(); ids.len()],
-            fixed_leaders: vec![0; ids.len()],
-            fixed_by_topic: HashMap::new(),
-            byte_shares: Vec::new(),
-            replica_shares: Vec::new(),
-            leader_share: Share {
-                total: 0,
-                brokers: ids.len() as i128,
-            },
-            ids,
-        };
-
-        // The total size and the number of the partitions that count for the balance, by replication factor.
-        let mut bytes = BTreeMap::new();
-        let mut replicas = BTreeMap::new();
-        for (topic, (partitions, is_chosen)) in topics.into_iter().enumerate() {
-            for source in partitions {
-                let old: Vec<usize> = source
-                    .replicas
-                    .iter()
-                    .filter_map(|id| problem.ids.binary_search(id).ok())
-                    .collect();
-
-                let may_change = is_chosen
-                    && match goal {
-                        // `old` lacks the replicas on drained brokers, because those brokers are not usable.
-                        Goal::Drain(_) => old.len() < source.replicas.len(),
-                        Goal::ReplicationFactor(factor) => old.len() != *factor,
-                        // A partition that already violates rack awareness is left alone: the repair may need a copy to
-                        // an old broker, and this goal copies only to the added ones. A partition without a replica on
-                        // an added broker is judged by the racks that the cluster had before.
-                        Goal::Add(_) => {
-                            // `old_racks` numbers the brokers by their position in `others`.
-                            let renumbered: Option<Vec<_>> =
-                                old.iter().map(|broker| others.binary_search(broker).ok()).collect();
-                            renumbered.map_or_else(|| problem.racks.is_spread(&old), |old| old_racks.is_spread(&old))
-                        }
-                        _ => true,
-                    };
-
-                let factor = match goal {
-                    Goal::ReplicationFactor(factor) if may_change => *factor,
-                    _ => source.replicas.len(),
-                };
-
-                let counts_for_balance = is_chosen || !problem.copies_for_balance();
-                if counts_for_balance {
-                    let factor = factor.min(problem.ids.len());
-                    *bytes.entry(factor).or_default() += i128::from(source.size_bytes);
-                    *replicas.entry(factor).or_default() += 1;
-                    problem.leader_share.total += 1;
-                }
-                problem.push(source, topic, old, may_change.then_some(factor), counts_for_balance);
+        let mut topics = Vec::new();
+        let mut chosen: Vec<&Partition> = Vec::new();
+        for of_topic in partitions.chunk_by(|a, b| a.topic == b.topic) {
+            let topic = Topic {
+                partitions: of_topic,
+                is_chosen: is_chosen(&of_topic[0].topic),
+            };
+            if topic.is_chosen {
+                chosen.extend_from_slice(of_topic);
             }
+            topics.push(topic);
         }
 
-        problem.byte_shares = problem.racks.shares(&bytes);
-        problem.replica_shares = problem.racks.shares(&replicas);
+        let brokers = usable_brokers(snapshot, goal, &chosen, excluded)?;
+        let is_added = |broker: &usize| matches!(goal, Goal::Add(ids) if ids.contains(&brokers[*broker].id));
+        let (added, others): (Vec<usize>, Vec<usize>) = (0..brokers.len()).partition(is_added);
+        let targets = if added.is_empty() { others.clone() } else { added };
+        let existing = ExistingBrokers {
+            racks: Racks::new(others.iter().map(|broker| brokers[*broker].rack.as_deref())),
+            indexes: others,
+        };
+
+        let mut problem = Self::without_partitions(goal, &brokers, targets);
+        problem.add_topics(&topics, &existing);
         problem.exclude(excluded);
         Ok(problem)
     }
 
+    fn without_partitions(goal: &'a Goal, brokers: &[&Broker], targets: Vec<usize>) -> Self {
+        Self {
+            goal,
+            ids: brokers.iter().map(|broker| broker.id).collect(),
+            capacities: brokers.iter().map(|broker| broker.capacity_bytes).collect(),
+            racks: Racks::new(brokers.iter().map(|broker| broker.rack.as_deref())),
+            targets,
+            items: Vec::new(),
+            initial_loads: vec![Load::default(); brokers.len()],
+            fixed_loads: vec![Load::default(); brokers.len()],
+            fixed_leaders: vec![0; brokers.len()],
+            fixed_replicas_by_topic: HashMap::new(),
+            byte_shares: Vec::new(),
+            replica_shares: Vec::new(),
+            leader_share: Share {
+                total: 0,
+                brokers: brokers.len() as i128,
+            },
+        }
+    }
+
+    /// Adds all partitions of the cluster, and computes the fair shares.
+    fn add_topics(&mut self, topics: &[Topic<'_, 'a>], existing: &ExistingBrokers) {
+        // The total size and the number of the partitions that count for the balance, by replication factor.
+        let mut bytes: BTreeMap<usize, i128> = BTreeMap::new();
+        let mut counts: BTreeMap<usize, i128> = BTreeMap::new();
+
+        for (topic_index, topic) in topics.iter().enumerate() {
+            let counts_for_balance = topic.is_chosen || !self.may_copy_for_balance();
+
+            for &partition in topic.partitions {
+                let old_brokers: Vec<usize> = partition
+                    .replicas
+                    .iter()
+                    .filter_map(|id| self.ids.binary_search(id).ok())
+                    .collect();
+                let may_change = topic.is_chosen && self.goal_may_change(partition, &old_brokers, existing);
+                let factor = match self.goal {
+                    Goal::ReplicationFactor(factor) if may_change => *factor,
+                    _ => partition.replicas.len(),
+                };
+
+                if counts_for_balance {
+                    let factor = factor.min(self.ids.len());
+                    *bytes.entry(factor).or_default() += i128::from(partition.size_bytes);
+                    *counts.entry(factor).or_default() += 1;
+                    self.leader_share.total += 1;
+                }
+
+                let item_factor = may_change.then_some(factor);
+                self.add_partition(partition, topic_index, old_brokers, item_factor, counts_for_balance);
+            }
+        }
+
+        self.byte_shares = self.racks.shares(&bytes);
+        self.replica_shares = self.racks.shares(&counts);
+    }
+
+    /// Whether the goal may change a partition of a chosen topic. `old_brokers` are its replicas on usable brokers.
+    fn goal_may_change(&self, partition: &Partition, old_brokers: &[usize], existing: &ExistingBrokers) -> bool {
+        match self.goal {
+            // `old_brokers` lacks the replicas on drained brokers, because those brokers are not usable.
+            Goal::Drain(_) => old_brokers.len() < partition.replicas.len(),
+            Goal::ReplicationFactor(factor) => old_brokers.len() != *factor,
+            // A partition that already violates rack awareness is left alone: the repair may need a copy to an existing
+            // broker, and this goal copies only to the added ones.
+            Goal::Add(_) => {
+                let among_existing: Option<Vec<usize>> = old_brokers
+                    .iter()
+                    .map(|broker| existing.indexes.binary_search(broker).ok())
+                    .collect();
+
+                match among_existing {
+                    // No replica is on an added broker, so the racks that the cluster had before decide.
+                    Some(replicas) => existing.racks.is_spread(&replicas),
+                    None => self.racks.is_spread(old_brokers),
+                }
+            }
+            Goal::BalanceCount | Goal::BalanceSize | Goal::BalanceLeaders => true,
+        }
+    }
+
     /// Adjusts the fair shares for the excluded brokers, which get no new replicas. Such a broker cannot grow to its
     /// share, so the others divide what it lacks.
+    ///
+    /// For example, three brokers have shares of 7 replicas, and the excluded one has 1. The shares become 10, 10
+    /// and 1.
     fn exclude(&mut self, excluded: &BTreeSet<i32>) {
         let (excluded_brokers, other_brokers): (Vec<usize>, Vec<usize>) =
             (0..self.ids.len()).partition(|broker| excluded.contains(&self.ids[*broker]));
@@ -184,93 +231,93 @@ impl<'a> Problem<'a> {
             // A share is the fraction `total / brokers`, so `lacking` is counted in thousandths to keep it precise.
             let mut lacking = 0;
             for &broker in &excluded_brokers {
-                let held = i128::from(self.before[broker][part]);
-                let missing = shares[broker].total * 1000 / shares[broker].brokers - held * 1000;
+                let current = i128::from(self.initial_loads[broker][part]);
+                let missing = shares[broker].total * 1000 / shares[broker].brokers - current * 1000;
                 if missing > 0 {
                     lacking += missing;
                     shares[broker] = Share {
-                        total: held,
+                        total: current,
                         brokers: 1,
                     };
                 }
             }
 
-            // Each other share grows by `lacking / parts`. The two fractions are added over their common denominator.
-            let parts = other_brokers.len() as i128 * 1000;
+            // Each other share grows by `lacking / divisor`. The two fractions are added over their common denominator.
+            let divisor = other_brokers.len() as i128 * 1000;
             for &broker in &other_brokers {
                 let Share { total, brokers } = shares[broker];
                 shares[broker] = Share {
-                    total: total * parts + lacking * brokers,
-                    brokers: brokers * parts,
+                    total: total * divisor + lacking * brokers,
+                    brokers: brokers * divisor,
                 };
             }
         }
     }
 
     /// Adds a partition: as an item with `factor` replicas, or as a fixed load if `factor` is `None`.
-    fn push(
+    fn add_partition(
         &mut self,
-        source: &'a Partition,
+        partition: &'a Partition,
         topic: usize,
-        old: Vec<usize>,
+        old_brokers: Vec<usize>,
         factor: Option<usize>,
         counts_for_balance: bool,
     ) {
-        let size = source.size_bytes;
-        let weight = i64::from(counts_for_balance);
         let mut load = Load::default();
-        load[BYTES] = weight * size;
-        load[REPLICAS] = weight;
-        load[SOLE] = weight * i64::from(source.replicas.len() == 1);
-        load[DISK] = size;
-
-        for broker in &old {
-            add(&mut self.before[*broker], &load, 1);
+        load[DISK] = partition.size_bytes;
+        if counts_for_balance {
+            load[BYTES] = partition.size_bytes;
+            load[REPLICAS] = 1;
+            load[SINGLE_REPLICA] = i64::from(partition.replicas.len() == 1);
         }
-        let leader = old
+
+        for broker in &old_brokers {
+            add_load(&mut self.initial_loads[*broker], &load, 1);
+        }
+        let old_leader = old_brokers
             .first()
             .copied()
-            .filter(|first| self.ids[*first] == source.replicas[0]);
+            .filter(|first| self.ids[*first] == partition.replicas[0]);
 
         let Some(factor) = factor else {
-            for broker in old {
-                add(&mut self.fixed[broker], &load, 1);
-                *self.fixed_by_topic.entry((topic, broker)).or_default() += 1;
+            for broker in old_brokers {
+                add_load(&mut self.fixed_loads[broker], &load, 1);
+                *self.fixed_replicas_by_topic.entry((topic, broker)).or_default() += 1;
             }
-            if let Some(leader) = leader {
-                self.fixed_leaders[leader] += weight;
+            if counts_for_balance && let Some(leader) = old_leader {
+                self.fixed_leaders[leader] += 1;
             }
             return;
         };
 
-        let start = self.items.last().map_or(0, |item| item.slots.end);
-        let slots = start..start + factor;
-        let level = self.racks.level(factor);
+        let first_slot = self.items.last().map_or(0, |item| item.slots.end);
+        let min_per_rack = self.racks.min_per_rack(factor);
         self.items.push(Item {
-            source,
+            partition,
             topic,
-            old,
-            leader,
-            slots,
-            level,
+            old_brokers,
+            old_leader,
+            slots: first_slot..first_slot + factor,
+            min_per_rack,
             load,
         });
     }
 
     /// Whether balance is a reason to copy. A drain and a new factor copy only what they must.
-    pub fn copies_for_balance(&self) -> bool {
+    pub fn may_copy_for_balance(&self) -> bool {
         !matches!(self.goal, Goal::Drain(_) | Goal::ReplicationFactor(_))
     }
 
-    /// Whether the item's replica on this broker has to stay.
+    /// Whether the item's replica on this broker has to stay. A new replication factor keeps the preferred leader.
     pub fn is_pinned(&self, item: &Item<'_>, broker: usize) -> bool {
-        matches!(self.goal, Goal::ReplicationFactor(_)) && item.leader == Some(broker)
+        matches!(self.goal, Goal::ReplicationFactor(_)) && item.old_leader == Some(broker)
     }
 
     pub fn is_added(&self, broker: usize) -> bool {
         matches!(self.goal, Goal::Add(_)) && self.is_target(broker)
     }
 
+    /// Whether a broker may get new replicas.
     pub fn is_target(&self, broker: usize) -> bool {
         self.targets.len() == self.ids.len() || self.targets.binary_search(&broker).is_ok()
     }

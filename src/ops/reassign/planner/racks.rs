@@ -1,9 +1,15 @@
-//! Defines when a partition is spread evenly over the racks, and computes each broker's fair share of a load under that
-//! rule.
+//! The planner's rule for rack awareness, and each broker's fair share of a load (bytes or replicas) under that rule.
 //!
-//! With three racks and a replication factor of 4, the *level* is 1: every rack has one replica, and one rack has a
-//! second. A broker in a small rack may therefore have to hold more than a broker in a large one.
+//! A partition is *spread* if its replicas are divided over the racks as evenly as possible: each rack has
+//! `min_per_rack` of them or one more, as far as it has brokers. With three racks and a replication factor of 4,
+//! `min_per_rack` is 1. Every rack has one replica, and one rack has a second.
+//!
+//! The rule makes the shares unequal. Take 60 partitions with 3 replicas, and racks of 3, 2 and 1 brokers. Each rack
+//! must hold 60 replicas, so a broker's share is 20 in the first rack, 30 in the second, and 60 in the third.
+//!
+//! A broker is an index here, not a broker id.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 /// The racks of the brokers. Both are numbered from 0.
@@ -22,18 +28,35 @@ pub struct Share {
     pub brokers: i128,
 }
 
+/// An inclusive range of allowed values.
+#[derive(Clone, Copy, Debug)]
+pub struct Band {
+    pub low: i64,
+    pub high: i64,
+}
+
 impl Share {
     /// The range from `percent` below the share to `percent` above it, rounded outwards.
-    pub fn band(self, percent: i64) -> (i64, i64) {
+    pub fn band(self, percent: i64) -> Band {
         let percent = i128::from(percent);
-        let whole = self.brokers.max(1) * 100;
-        let low = (self.total * (100 - percent)).div_euclid(whole);
-        let high = (self.total * (100 + percent) + whole - 1).div_euclid(whole);
-        (i64::try_from(low).unwrap_or(0), i64::try_from(high).unwrap_or(i64::MAX))
+        let divisor = self.brokers.max(1) * 100;
+        let low = (self.total * (100 - percent)).div_euclid(divisor);
+        let high = (self.total * (100 + percent) + divisor - 1).div_euclid(divisor);
+
+        Band {
+            low: i64::try_from(low).unwrap_or(0),
+            high: i64::try_from(high).unwrap_or(i64::MAX),
+        }
+    }
+
+    /// Compares the two fractions exactly, by cross-multiplying them.
+    fn compare(self, other: Self) -> Ordering {
+        (self.total * other.brokers).cmp(&(other.total * self.brokers))
     }
 }
 
 impl Racks {
+    /// `names` has the rack name of each broker. The brokers without a name form one rack.
     pub fn new<'a>(names: impl IntoIterator<Item = Option<&'a str>>) -> Self {
         let mut numbers = BTreeMap::new();
         let number = |name| {
@@ -49,17 +72,17 @@ impl Racks {
         Self { of_broker, sizes }
     }
 
-    /// The level for a replication factor. A partition is spread if each rack has this many of its replicas or one
-    /// more, or has a replica on every one of its brokers.
-    pub fn level(&self, factor: usize) -> usize {
+    /// The most replicas that every rack can get from a partition with this replication factor. A rack with fewer
+    /// brokers than that gets a replica on each of its brokers.
+    pub fn min_per_rack(&self, factor: usize) -> usize {
         (0..=factor)
-            .rfind(|level| self.replicas_to_fill(*level) <= factor)
+            .rfind(|per_rack| self.replicas_to_fill(*per_rack) <= factor)
             .unwrap_or(0)
     }
 
-    /// The replicas that it takes to bring all racks to a level.
-    pub fn replicas_to_fill(&self, level: usize) -> usize {
-        self.sizes.iter().map(|size| level.min(*size)).sum()
+    /// How many replicas it takes to give each rack `per_rack` of them, or one for each of its brokers if that is less.
+    pub fn replicas_to_fill(&self, per_rack: usize) -> usize {
+        self.sizes.iter().map(|size| per_rack.min(*size)).sum()
     }
 
     /// How many of the replicas are in the rack of a broker.
@@ -70,23 +93,30 @@ impl Racks {
 
     /// Whether these replicas are spread over the racks as evenly as possible.
     pub fn is_spread(&self, replicas: &[usize]) -> bool {
-        let level = self.level(replicas.len());
+        let min_per_rack = self.min_per_rack(replicas.len());
         // For each replica, how many of the replicas before it are in the same rack.
         let ranks = (0..replicas.len()).map(|index| self.count_in_rack(&replicas[..index], replicas[index]));
 
-        let is_no_rack_overfull = ranks.clone().all(|rank| rank <= level);
-        let is_level_filled = ranks.filter(|rank| *rank < level).count() == self.replicas_to_fill(level);
-        is_no_rack_overfull && is_level_filled
+        let is_no_rack_overfull = ranks.clone().all(|rank| rank <= min_per_rack);
+        let has_every_rack_its_minimum =
+            ranks.filter(|rank| *rank < min_per_rack).count() == self.replicas_to_fill(min_per_rack);
+        is_no_rack_overfull && has_every_rack_its_minimum
     }
 
     /// Whether a spread partition stays spread if its replica on `from` moves to `to`, which must not have one yet.
-    pub fn may_move(&self, replicas: &[usize], level: usize, from: usize, to: usize) -> bool {
-        self.of_broker[from] == self.of_broker[to]
-            || (self.count_in_rack(replicas, from) > level && self.count_in_rack(replicas, to) <= level)
+    pub fn may_move(&self, replicas: &[usize], min_per_rack: usize, from: usize, to: usize) -> bool {
+        if self.of_broker[from] == self.of_broker[to] {
+            return true;
+        }
+
+        // Only a replica above the minimum can leave its rack, and only for a rack that has no such replica.
+        self.count_in_rack(replicas, from) > min_per_rack && self.count_in_rack(replicas, to) <= min_per_rack
     }
 
-    /// What each broker would hold in the most even spread placement, if partitions could be cut finely. `weights` has
-    /// the sum of the partitions' weights for each replication factor.
+    /// What each broker would hold in the most even spread placement, if partitions could be cut finely.
+    ///
+    /// `weights` maps each replication factor to the total of the partitions that have it: their bytes for a share of
+    /// the bytes, or their number for a share of the replicas.
     pub fn shares(&self, weights: &BTreeMap<usize, i128>) -> Vec<Share> {
         // The brokers of small racks may be forced to hold more, so the fullest racks are always the smallest ones.
         let mut by_size: Vec<usize> = (0..self.sizes.len()).collect();
@@ -97,37 +127,43 @@ impl Racks {
             .map(|count| self.forced_load(&by_size[..count], &by_size[count..], weights))
             .collect();
 
-        // Each iteration settles the next smallest racks: as many as gives the highest forced load per broker.
-        let mut of_rack = vec![Share { total: 0, brokers: 1 }; by_size.len()];
-        let mut settled = 0;
-        while settled < by_size.len() {
+        // Each iteration gives one share to the group of racks `by_size[start..end]`. It chooses the `end` at which the
+        // group's forced load per broker is highest, because no other rack can relieve that group.
+        let mut share_of_rack = vec![Share { total: 0, brokers: 1 }; by_size.len()];
+        let mut start = 0;
+        while start < by_size.len() {
             let share_up_to = |end: usize| Share {
-                total: forced[end] - forced[settled],
-                brokers: by_size[settled..end].iter().map(|rack| self.sizes[*rack] as i128).sum(),
+                total: forced[end] - forced[start],
+                brokers: by_size[start..end].iter().map(|rack| self.sizes[*rack] as i128).sum(),
             };
-            let candidates = (settled + 1..=by_size.len()).map(|end| (end, share_up_to(end)));
-            let fullest = candidates.max_by(|(_, a), (_, b)| (a.total * b.brokers).cmp(&(b.total * a.brokers)));
-            let Some((end, share)) = fullest else { break };
+            let groups = (start + 1..=by_size.len()).map(|end| (end, share_up_to(end)));
+            let Some((end, share)) = groups.max_by(|(_, a), (_, b)| a.compare(*b)) else {
+                break;
+            };
 
-            for rack in &by_size[settled..end] {
-                of_rack[*rack] = share;
+            for rack in &by_size[start..end] {
+                share_of_rack[*rack] = share;
             }
-            settled = end;
+            start = end;
         }
 
-        self.of_broker.iter().map(|rack| of_rack[*rack]).collect()
+        self.of_broker.iter().map(|rack| share_of_rack[*rack]).collect()
     }
 
     /// The least load that `racks` hold together in any spread placement. `other_racks` are all the remaining racks.
     fn forced_load(&self, racks: &[usize], other_racks: &[usize], weights: &BTreeMap<usize, i128>) -> i128 {
-        let room = |racks: &[usize], level: usize| racks.iter().map(|rack| level.min(self.sizes[*rack])).sum::<usize>();
+        let replicas_in = |racks: &[usize], per_rack: usize| -> usize {
+            racks.iter().map(|rack| per_rack.min(self.sizes[*rack])).sum()
+        };
 
         let mut load = 0;
         for (&factor, weight) in weights {
-            // These racks must be filled to the level, and must take the replicas that do not fit in the others.
-            let level = self.level(factor);
-            let overflow = factor.saturating_sub(room(other_racks, level + 1));
-            load += weight * room(racks, level).max(overflow) as i128;
+            // These racks must have their minimum, and must take the replicas that do not fit in the others.
+            let min_per_rack = self.min_per_rack(factor);
+            let minimum = replicas_in(racks, min_per_rack);
+            let overflow = factor.saturating_sub(replicas_in(other_racks, min_per_rack + 1));
+
+            load += weight * minimum.max(overflow) as i128;
         }
         load
     }

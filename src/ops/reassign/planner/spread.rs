@@ -1,5 +1,8 @@
 //! Evens out the replicas of each topic over the brokers. This stage tries seeded random changes to the layout, and
 //! keeps a change only if it copies no more data and takes no broker further outside its limits.
+//!
+//! The earlier stages balance only each broker's totals, so an added broker might get all its replicas from one topic.
+//! A *slot* is the layout's index for a replica, and its *item* is the replica's partition. A broker is an index too.
 
 use std::collections::HashMap;
 
@@ -8,13 +11,12 @@ use rand::{RngExt, SeedableRng};
 
 use super::layout::Layout;
 use super::limits::Limits;
-use super::problem::{DISK, Load, add};
+use super::problem::{DISK, Load, add_load};
 
-/// The number of attempts for each candidate replica, and the cap on their total.
-const TRIES: usize = 400;
+const TRIES_PER_CANDIDATE: usize = 400;
 const MAX_TRIES: usize = 500_000;
 
-/// A slot, which is the layout's index for a replica, and the broker that the replica moves to.
+/// The move of one replica: its slot, and the broker that it moves to.
 type Shift = (usize, usize);
 
 /// One half of a shift: a broker loses the replica in `slot` (`by` is -1), or gains it (`by` is 1).
@@ -31,50 +33,58 @@ struct Spreading<'l, 'a> {
     counts: HashMap<(usize, usize), i64>,
 }
 
+/// Changes the layout so that each topic is spread more evenly.
 pub fn topics(layout: &mut Layout<'_>, limits: &Limits) {
     let slots = layout.brokers().len();
     let brokers = layout.loads.len();
 
     // The candidates are the replicas that are copied anyway. With a lower replication factor, there is also the
     // choice of which replicas to drop.
-    let mut candidates: Vec<usize> = (0..slots).filter(|slot| layout.is_copy(*slot)).collect();
-    let shrinks = |slot: &usize| layout.item(*slot).old.len() > layout.item(*slot).slots.len();
+    let mut candidates: Vec<usize> = (0..slots).filter(|slot| layout.needs_copy(*slot)).collect();
+    let shrinks = |slot: &usize| layout.item(*slot).old_brokers.len() > layout.item(*slot).slots.len();
     candidates.extend((0..slots).filter(shrinks));
     if candidates.is_empty() {
         return;
     }
 
-    let mut counts = layout.problem.fixed_by_topic.clone();
+    let mut counts = layout.problem.fixed_replicas_by_topic.clone();
     for (slot, broker) in layout.brokers().iter().enumerate() {
         *counts.entry((layout.item(slot).topic, *broker)).or_default() += 1;
     }
 
     let mut spreading = Spreading { layout, limits, counts };
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(0);
-    let tries = (candidates.len() * TRIES).min(MAX_TRIES);
+    let tries = (candidates.len() * TRIES_PER_CANDIDATE).min(MAX_TRIES);
     for index in (0..candidates.len()).cycle().take(tries) {
         let layout = &*spreading.layout;
         let slot = candidates[index];
         let from = layout.brokers()[slot];
-        let old = &layout.item(slot).old;
+        let old_brokers = &layout.item(slot).old_brokers;
         let other = candidates[rng.random_range(0..candidates.len())];
-        let stand_in = rng.random_range(0..slots);
+        let replacement = rng.random_range(0..slots);
 
         match rng.random_range(0..4) {
             // The replica goes to a random broker.
-            0 => drop(spreading.try_all(&[(slot, rng.random_range(0..brokers))])),
+            0 => {
+                let to = rng.random_range(0..brokers);
+                spreading.apply_if_better(&[(slot, to)]);
+            }
             // The replica swaps brokers with another candidate.
-            1 => drop(spreading.try_all(&[(slot, layout.brokers()[other]), (other, from)])),
+            1 => {
+                let to = layout.brokers()[other];
+                spreading.apply_if_better(&[(slot, to), (other, from)]);
+            }
             // The partition keeps a different one of its old brokers.
-            2 if !old.is_empty() => {
+            2 if !old_brokers.is_empty() => {
                 let sibling = rng.random_range(layout.item(slot).slots.clone());
-                spreading.try_all(&[(sibling, old[rng.random_range(0..old.len())])]);
+                let old_broker = old_brokers[rng.random_range(0..old_brokers.len())];
+                spreading.apply_if_better(&[(sibling, old_broker)]);
             }
             // The replica returns to an old broker, and another partition is copied in its place.
-            _ if !old.is_empty() => {
-                let home = old[rng.random_range(0..old.len())];
-                if spreading.try_all(&[(slot, home), (stand_in, from)]) {
-                    candidates[index] = stand_in;
+            _ if !old_brokers.is_empty() => {
+                let old_broker = old_brokers[rng.random_range(0..old_brokers.len())];
+                if spreading.apply_if_better(&[(slot, old_broker), (replacement, from)]) {
+                    candidates[index] = replacement;
                 }
             }
             _ => {}
@@ -83,8 +93,8 @@ pub fn topics(layout: &mut Layout<'_>, limits: &Limits) {
 }
 
 impl Spreading<'_, '_> {
-    /// Makes the shifts if they are allowed, cost nothing, and leave the topics more even.
-    fn try_all(&mut self, shifts: &[Shift]) -> bool {
+    /// Makes the shifts if they are allowed, cost nothing, and leave the topics more even. Returns whether it did.
+    fn apply_if_better(&mut self, shifts: &[Shift]) -> bool {
         if !self.are_allowed(shifts) || self.need_more_copies(shifts) {
             return false;
         }
@@ -128,7 +138,7 @@ impl Spreading<'_, '_> {
         let mut replicas = 0;
         let mut bytes = 0;
         for &(slot, to) in shifts {
-            let more = self.layout.more_copies(slot, to);
+            let more = self.layout.change_in_copies(slot, to);
             replicas += more;
             bytes += more * self.layout.item(slot).load[DISK];
         }
@@ -144,8 +154,14 @@ impl Spreading<'_, '_> {
         let mut change = 0;
         for (index, delta) in deltas.iter().enumerate() {
             let key = self.count_key(delta);
-            let earlier = deltas[..index].iter().filter(|earlier| self.count_key(earlier) == key);
-            let count = self.counts.get(&key).unwrap_or(&0) + earlier.map(|earlier| earlier.by).sum::<i64>();
+
+            // The count already includes the earlier deltas for the same topic and broker.
+            let mut count = self.counts.get(&key).copied().unwrap_or(0);
+            for earlier in &deltas[..index] {
+                if self.count_key(earlier) == key {
+                    count += earlier.by;
+                }
+            }
 
             // This is (count + by)² - count², where `by` is 1 or -1.
             change += 2 * count * delta.by + 1;
@@ -158,7 +174,7 @@ impl Spreading<'_, '_> {
         let before = self.layout.loads[broker];
         let mut after: Load = before;
         for delta in deltas.iter().filter(|delta| delta.broker == broker) {
-            add(&mut after, &self.layout.item(delta.slot).load, delta.by);
+            add_load(&mut after, &self.layout.item(delta.slot).load, delta.by);
         }
 
         let excess_before = self.limits.excess(broker, &before);

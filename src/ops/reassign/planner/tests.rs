@@ -1,3 +1,6 @@
+//! Tests of the planner on small made-up clusters. Racks are written as a string with a letter for each broker: in
+//! `"aab"`, brokers 1 and 2 are in rack `a`, and broker 3 is in rack `b`. A `-` is a broker without a rack.
+
 use std::collections::BTreeMap;
 
 use rand::rngs::StdRng;
@@ -8,7 +11,7 @@ use super::super::snapshot::{Broker, Partition};
 use super::racks::Racks;
 use super::*;
 
-/// A letter for the rack of each broker from 1, or `-`.
+/// Each partition is its topic, its replicas and its size. The partitions are numbered by their position.
 fn cluster(racks: &str, partitions: &[(&str, &[i32], i64)]) -> Snapshot {
     let broker = |(id, rack): (i32, char)| Broker {
         id,
@@ -28,18 +31,21 @@ fn cluster(racks: &str, partitions: &[(&str, &[i32], i64)]) -> Snapshot {
     }
 }
 
+/// A cluster whose partitions have one or two replicas, on brokers with ids up to `used`.
 fn random_cluster(rng: &mut StdRng, racks: &str, used: i32, partitions: usize) -> Snapshot {
-    let one = |_| {
-        let mut ids = Vec::from_iter(1..=used);
+    let mut generated: Vec<(Vec<i32>, i64)> = Vec::new();
+    for _ in 0..partitions {
+        let mut ids: Vec<i32> = (1..=used).collect();
         ids.shuffle(rng);
         ids.truncate(rng.random_range(1..=2));
-        (ids, rng.random_range(0..100))
-    };
-    let all = Vec::from_iter((0..partitions).map(one));
-    cluster(
-        racks,
-        &Vec::from_iter(all.iter().map(|(ids, size)| ("t", ids.as_slice(), *size))),
-    )
+        generated.push((ids, rng.random_range(0..100)));
+    }
+
+    let partitions: Vec<_> = generated
+        .iter()
+        .map(|(ids, size)| ("t", ids.as_slice(), *size))
+        .collect();
+    cluster(racks, &partitions)
 }
 
 fn moves(snapshot: &Snapshot, goal: &Goal) -> Vec<Move> {
@@ -48,30 +54,85 @@ fn moves(snapshot: &Snapshot, goal: &Goal) -> Vec<Move> {
 
 fn after(snapshot: &Snapshot, moves: &[Move]) -> Snapshot {
     let mut after = snapshot.clone();
-    moves
-        .iter()
-        .for_each(|m| after.partitions[m.partition as usize].replicas.clone_from(&m.to));
+    for planned in moves {
+        after.partitions[planned.partition as usize]
+            .replicas
+            .clone_from(&planned.to);
+    }
     after
 }
 
-fn held(snapshot: &Snapshot, weight: impl Fn(&Partition, usize) -> i64) -> Vec<i64> {
-    let of = |id| {
-        snapshot
-            .partitions
-            .iter()
-            .filter_map(|p| Some(weight(p, p.replicas.iter().position(|r| *r == id)?)))
-            .sum()
-    };
-    snapshot.brokers.iter().map(|broker| of(broker.id)).collect()
+/// For each broker, the sum of `weight` over its replicas. `weight` gets the partition and the replica's position.
+fn sum_by_broker(snapshot: &Snapshot, weight: impl Fn(&Partition, usize) -> i64) -> Vec<i64> {
+    let mut sums = vec![0; snapshot.brokers.len()];
+    for (sum, broker) in sums.iter_mut().zip(&snapshot.brokers) {
+        for partition in &snapshot.partitions {
+            if let Some(position) = partition.replicas.iter().position(|id| *id == broker.id) {
+                *sum += weight(partition, position);
+            }
+        }
+    }
+    sums
 }
 
-/// By the definition: no replica could move to a free broker in a rack with at least two fewer.
+fn replica_counts(snapshot: &Snapshot) -> Vec<i64> {
+    sum_by_broker(snapshot, |_, _| 1)
+}
+
+fn bytes_by_broker(snapshot: &Snapshot) -> Vec<i64> {
+    sum_by_broker(snapshot, |partition, _| partition.size_bytes)
+}
+
+/// Whether replicas are spread evenly over the racks: none could move to a free broker in a rack with at least two
+/// fewer.
 fn is_spread(racks: &str, usable: &[i32], replicas: &[i32]) -> bool {
     let rack = |id: i32| racks.as_bytes()[id as usize - 1];
-    let beside = |id| replicas.iter().filter(|other| rack(**other) == rack(id)).count();
-    let free = usable.iter().filter(|id| !replicas.contains(id));
-    free.flat_map(|to| replicas.iter().map(move |from| (*from, *to)))
-        .all(|(from, to)| beside(from) < beside(to) + 2)
+    let in_rack_of = |id: i32| replicas.iter().filter(|other| rack(**other) == rack(id)).count();
+
+    let mut free = usable.iter().filter(|id| !replicas.contains(id));
+    free.all(|to| replicas.iter().all(|from| in_rack_of(*from) < in_rack_of(*to) + 2))
+}
+
+/// Tries all spread placements on four brokers in the racks `aabb`. Returns the fewest bytes to copy for each
+/// combination of the brokers' replica counts.
+fn least_cost_by_counts(snapshot: &Snapshot) -> BTreeMap<[i64; 4], i64> {
+    let placements: [&[i32]; 10] = [
+        &[1],
+        &[2],
+        &[3],
+        &[4],
+        &[1, 2],
+        &[1, 3],
+        &[1, 4],
+        &[2, 3],
+        &[2, 4],
+        &[3, 4],
+    ];
+
+    let mut least: BTreeMap<[i64; 4], i64> = BTreeMap::from([([0; 4], 0)]);
+    for partition in &snapshot.partitions {
+        let mut next: BTreeMap<[i64; 4], i64> = BTreeMap::new();
+
+        for to in placements {
+            if to.len() != partition.replicas.len() || !is_spread("aabb", &[1, 2, 3, 4], to) {
+                continue;
+            }
+            let copies = to.iter().filter(|id| !partition.replicas.contains(id)).count() as i64;
+
+            for (counts_before, cost_before) in &least {
+                let mut counts = *counts_before;
+                for id in to {
+                    counts[*id as usize - 1] += 1;
+                }
+
+                let cost = cost_before + partition.size_bytes * copies;
+                let lowest = next.entry(counts).or_insert(cost);
+                *lowest = cost.min(*lowest);
+            }
+        }
+        least = next;
+    }
+    least
 }
 
 #[test]
@@ -88,17 +149,21 @@ fn every_goal_gives_spread_replicas_and_is_then_met() {
         ];
         for goal in goals {
             let planned = moves(&snapshot, &goal);
-            let usable = Vec::from_iter((1..=5).filter(|id| !matches!(&goal, Goal::Drain(ids) if ids.contains(id))));
+            let is_drained = |id: &i32| matches!(&goal, Goal::Drain(ids) if ids.contains(id));
+            let usable: Vec<i32> = (1..=5).filter(|id| !is_drained(id)).collect();
+
             for m in &planned {
                 assert!(
                     m.to.iter().all(|id| usable.contains(id)) && is_spread(racks, &usable, &m.to),
                     "{racks} {goal:?} {m:?}"
                 );
+                // The preferred leader stays, unless it loses its replica or the goal is to balance the leaders.
                 assert!(
                     m.to[0] == m.from[0] || !m.to.contains(&m.from[0]) || goal == Goal::BalanceLeaders,
                     "{goal:?} {m:?}"
                 );
             }
+
             snapshot = after(&snapshot, &planned);
             snapshot.check().unwrap();
             assert_eq!(moves(&snapshot, &goal), [], "{racks} {goal:?}");
@@ -108,37 +173,19 @@ fn every_goal_gives_spread_replicas_and_is_then_met() {
 
 #[test]
 fn counts_are_balanced_at_the_least_cost_of_all_placements() {
-    let options: Vec<Vec<i32>> = (1..=4)
-        .flat_map(|a| (a..=4).map(move |b| Vec::from_iter(BTreeSet::from([a, b]))))
-        .collect();
     for seed in 0..20 {
         let snapshot = random_cluster(&mut StdRng::seed_from_u64(seed), "aabb", 3, 6);
-        // The least cost for each way to load the brokers.
-        let mut least = BTreeMap::from([([0; 4], 0)]);
-        for p in &snapshot.partitions {
-            let fitting = options
-                .iter()
-                .filter(|to| to.len() == p.replicas.len() && is_spread("aabb", &[1, 2, 3, 4], to));
-            let mut next = BTreeMap::new();
-            for (to, (mut counts, cost)) in fitting.flat_map(|to| least.clone().into_iter().map(move |way| (to, way))) {
-                to.iter().for_each(|id| counts[*id as usize - 1] += 1);
-                let cost = cost + p.size_bytes * to.iter().filter(|id| !p.replicas.contains(id)).count() as i64;
-                next.entry(counts)
-                    .and_modify(|known: &mut i64| *known = cost.min(*known))
-                    .or_insert(cost);
-            }
-            least = next;
-        }
-        let total: i64 = held(&snapshot, |_, _| 1).iter().sum();
+        let total: i64 = replica_counts(&snapshot).iter().sum();
         let is_even = |counts: &[i64]| counts.iter().all(|count| (total / 4..=(total + 3) / 4).contains(count));
-        let best = least
+        let best = least_cost_by_counts(&snapshot)
             .into_iter()
             .filter(|(counts, _)| is_even(counts))
             .map(|(_, cost)| cost)
             .min();
+
         let planned = moves(&snapshot, &Goal::BalanceCount);
-        assert!(is_even(&held(&after(&snapshot, &planned), |_, _| 1)), "seed {seed}");
-        // Each move also costs a byte.
+        assert!(is_even(&replica_counts(&after(&snapshot, &planned))), "seed {seed}");
+        // The planner adds a byte to the cost of each move, so it may copy slightly more to save a move.
         let excess = planned.iter().map(Move::bytes_to_copy).sum::<i64>() - best.unwrap();
         assert!((0..=2).contains(&excess), "seed {seed}: {excess}");
     }
@@ -147,18 +194,21 @@ fn counts_are_balanced_at_the_least_cost_of_all_placements() {
 #[test]
 fn an_added_broker_gets_its_share_of_everything_and_of_each_topic() {
     let pairs: [&[i32]; 3] = [&[1, 2], &[2, 3], &[3, 1]];
-    let partitions = Vec::from_iter(
-        ["a", "b"]
-            .iter()
-            .flat_map(|topic| (0..12).map(move |n| (*topic, pairs[n % 3], 10))),
-    );
+    let mut partitions = Vec::new();
+    for topic in ["a", "b"] {
+        partitions.extend((0..12).map(|n| (topic, pairs[n % 3], 10)));
+    }
     let snapshot = cluster("----", &partitions);
     let planned = moves(&snapshot, &Goal::Add([4].into()));
     assert!(planned.iter().all(|m| m.gaining().eq([4])));
+
+    // Broker 4 has the index 3.
     let done = after(&snapshot, &planned);
-    assert_eq!(held(&done, |p, _| p.size_bytes)[3], 110);
-    assert!((5..=7).contains(&held(&done, |_, place| i64::from(place == 0))[3]));
-    assert!((5..=6).contains(&held(&done, |p, _| i64::from(p.topic == "a"))[3]));
+    let leaders = sum_by_broker(&done, |_, position| i64::from(position == 0));
+    let replicas_of_a = sum_by_broker(&done, |partition, _| i64::from(partition.topic == "a"));
+    assert_eq!(bytes_by_broker(&done)[3], 110);
+    assert!((5..=7).contains(&leaders[3]));
+    assert!((5..=6).contains(&replicas_of_a[3]));
 
     let mut shuffled = snapshot.clone();
     shuffled.partitions.reverse();
@@ -174,7 +224,9 @@ fn no_disk_gets_more_than_it_holds() {
     );
     snapshot.brokers[1].capacity_bytes = Some(10);
     let drain = Goal::Drain([1].into());
-    assert!(held(&after(&snapshot, &moves(&snapshot, &drain)), |p, _| p.size_bytes)[1] <= 10);
+    let drained = after(&snapshot, &moves(&snapshot, &drain));
+    assert!(bytes_by_broker(&drained)[1] <= 10);
+
     let balanced = plan(&snapshot, &Goal::BalanceSize, &|_| true).unwrap();
     assert!(
         balanced
@@ -183,6 +235,7 @@ fn no_disk_gets_more_than_it_holds() {
             .any(|line| line.starts_with("broker 2 ends with 10 B")),
         "{balanced:?}"
     );
+
     snapshot.brokers[2].capacity_bytes = Some(80);
     assert!(
         plan(&snapshot, &drain, &|_| true)
@@ -221,7 +274,12 @@ fn refusals_name_their_cause() {
 #[test]
 fn small_racks_have_larger_shares() {
     let racks = Racks::new(["a", "a", "a", "b", "b", "c"].map(Some));
-    let shares = |factor| Vec::from_iter(racks.shares(&[(factor, 60)].into()).iter().map(|share| share.band(0).0));
+    // The replicas of each broker, for 60 partitions with this replication factor.
+    let shares = |factor: usize| -> Vec<i64> {
+        let shares = racks.shares(&[(factor, 60)].into());
+        shares.iter().map(|share| share.band(0).low).collect()
+    };
+
     assert_eq!(shares(3), [20, 20, 20, 30, 30, 60]);
     assert_eq!(shares(2), [20; 6]);
 }
