@@ -1,8 +1,10 @@
 //! Writes a record as a JSON object on one line.
 //!
 //! A key or value that a decoder has turned into JSON is embedded as JSON. Other UTF-8 becomes a string, and binary
-//! data goes into a field with the suffix `_base64`. Because the suffix depends on the data, the helpers take a field's
-//! name as `open`: the JSON text up to, but not including, the quote that closes the name.
+//! data goes into a field with the suffix `_base64`.
+//!
+//! Because the suffix depends on the data, the helpers take a field's name without its closing quote, as `name_start`.
+//! For example, they get `,"value` and append either `":"text"` or `_base64":"/w=="`.
 
 use std::io::Write;
 
@@ -75,14 +77,14 @@ fn is_plain(bytes: &[u8]) -> bool {
         .all(|part| !part.iter().fold(false, |any, b| any | is_special(b)))
 }
 
-fn put(out: &mut Vec<u8>, before: &str, value: impl Serialize) {
+fn put_serialized(out: &mut Vec<u8>, before: &str, value: impl Serialize) {
     out.extend_from_slice(before.as_bytes());
     // Serializing a string or a number into a `Vec` cannot fail.
     let _ = serde_json::to_writer(out, &value);
 }
 
 /// Appends a key or value, and the id of its schema.
-fn put_field(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>, decoded: Decoded<'_>) {
+fn put_field(out: &mut Vec<u8>, name_start: &str, bytes: Option<&[u8]>, decoded: Decoded<'_>) {
     let text = if decoded.is_json {
         bytes.and_then(|bytes| std::str::from_utf8(bytes).ok())
     } else {
@@ -92,14 +94,14 @@ fn put_field(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>, decoded: Decod
 
     match valid_json {
         Some(text) => {
-            let _ = write!(out, "{open}\":");
+            let _ = write!(out, "{name_start}\":");
             put_compact(out, text);
         }
-        None => put_bytes(out, open, bytes),
+        None => put_bytes(out, name_start, bytes),
     }
 
     if let Some(id) = decoded.schema {
-        out.extend_from_slice(open.as_bytes());
+        out.extend_from_slice(name_start.as_bytes());
         out.extend_from_slice(b"_schema_id\":");
         // The id is a number or a UUID. A UUID needs quotes, but no escaping.
         let start = out.len();
@@ -112,8 +114,8 @@ fn put_field(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>, decoded: Decod
 }
 
 /// Appends a field with bytes: as null, as a string, or in Base64.
-fn put_bytes(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>) {
-    out.extend_from_slice(open.as_bytes());
+fn put_bytes(out: &mut Vec<u8>, name_start: &str, bytes: Option<&[u8]>) {
+    out.extend_from_slice(name_start.as_bytes());
     let Some(bytes) = bytes else {
         return out.extend_from_slice(b"\":null");
     };
@@ -122,7 +124,7 @@ fn put_bytes(out: &mut Vec<u8>, open: &str, bytes: Option<&[u8]>) {
         out.extend_from_slice(b"\":\"");
         out.extend_from_slice(bytes);
     } else if let Ok(text) = std::str::from_utf8(bytes) {
-        return put(out, "\":", text);
+        return put_serialized(out, "\":", text);
     } else {
         out.extend_from_slice(b"_base64\":\"");
         // Writing to a `Vec` cannot fail, and the encoder finishes when it is dropped.

@@ -3,6 +3,9 @@
 //! Offsets do not tell how many records a range has, because records may be compacted, aborted or filtered out. So
 //! [`find`] reads each partition backwards from its end, in steps that grow fourfold. After each step it drops the
 //! records that can no longer be among the newest, and stops reading the partitions that cannot contribute more.
+//!
+//! For example, `--last 10` with a filter first reads the offsets 990 to 999 of a partition that ends at 1000. If too
+//! few records pass, it reads 950 to 989, and then 790 to 949.
 
 use std::collections::{BinaryHeap, HashMap, VecDeque};
 use std::ops::ControlFlow;
@@ -33,7 +36,8 @@ pub struct Last {
 
 impl Last {
     pub fn follow(self) -> Result<Reader, ApiError> {
-        Reader::of_spans(self.partitions.clone(), self.spans_from_end(), false)
+        let has_end = false;
+        Reader::of_spans(self.partitions.clone(), self.spans_from_end(), has_end)
     }
 
     /// Reads the records that come after these, for ever.
@@ -42,7 +46,8 @@ impl Last {
     /// No thread can be started.
     #[doc(hidden)]
     pub fn consumer(&self) -> Result<Consumer, ApiError> {
-        self.partitions.follow(self.spans_from_end(), false)
+        let has_end = false;
+        self.partitions.follow(self.spans_from_end(), has_end)
     }
 
     /// See [`Partitions::open_transactions`].
@@ -70,7 +75,7 @@ struct Tail {
     read_from: i64,
     records: VecDeque<OwnedRecord>,
     /// The records that the current step has found. They come before `records`.
-    earlier: VecDeque<OwnedRecord>,
+    found_in_step: VecDeque<OwnedRecord>,
 }
 
 /// Finds the last `count` records that pass the selection.
@@ -86,7 +91,7 @@ pub async fn find(mut partitions: Partitions, count: usize, selection: &Selectio
         lowest_offset: starts[partition],
         read_from: ends[partition],
         records: VecDeque::new(),
-        earlier: VecDeque::new(),
+        found_in_step: VecDeque::new(),
     };
     let mut tails: HashMap<_, _> = partitions
         .included
@@ -108,7 +113,8 @@ pub async fn find(mut partitions: Partitions, count: usize, selection: &Selectio
             break;
         }
 
-        let reader = Reader::of_spans(partitions.clone(), spans, true)?;
+        let has_end = true;
+        let reader = Reader::of_spans(partitions.clone(), spans, has_end)?;
         gaps.extend(read_step(reader, &mut tails, count, selection).await?);
         keep_newest(&partitions.included, &mut tails, count);
         step = step.saturating_mul(4);
@@ -118,7 +124,7 @@ pub async fn find(mut partitions: Partitions, count: usize, selection: &Selectio
         .included
         .iter()
         .filter_map(|partition| tails.remove(partition));
-    let records = newest(in_order.map(|tail| tail.records).collect(), count);
+    let records = merge_newest(in_order.map(|tail| tail.records).collect(), count);
     Ok(Last {
         records,
         gaps,
@@ -150,17 +156,17 @@ fn next_spans(tails: &mut HashMap<TopicPartition, Tail>, count: usize, step: i64
 fn keep_newest(order: &[TopicPartition], tails: &mut HashMap<TopicPartition, Tail>, count: usize) {
     let records: Vec<_> = order.iter().map(|partition| &tails[partition].records).collect();
     // For each partition, this starts as the number of its records. Each of the newest is then subtracted.
-    let mut outdated: Vec<_> = records.iter().map(|records| records.len()).collect();
+    let mut to_drop: Vec<_> = records.iter().map(|records| records.len()).collect();
     for index in newest_first(&records, count) {
-        outdated[index] -= 1;
+        to_drop[index] -= 1;
     }
 
-    for (partition, outdated) in order.iter().zip(outdated) {
-        if outdated > 0
+    for (partition, to_drop) in order.iter().zip(to_drop) {
+        if to_drop > 0
             && let Some(tail) = tails.get_mut(partition)
         {
-            tail.records = tail.records.split_off(outdated);
-            tail.lowest_offset = tail.read_from;
+            tail.records = tail.records.split_off(to_drop);
+            tail.stop_reading();
         }
     }
 }
@@ -197,7 +203,7 @@ async fn read_step(
                 {
                     // The partition is not read further back. Either the earlier records are gone as well, or they
                     // would be shown in place of the newer ones that are missing.
-                    tail.lowest_offset = tail.read_from;
+                    tail.stop_reading();
                 }
 
                 // Records that retention has deleted are no longer among the last, so they are not reported.
@@ -216,14 +222,19 @@ async fn read_step(
         }
     }
 
-    for tail in tails.values_mut().filter(|tail| !tail.earlier.is_empty()) {
-        tail.earlier.append(&mut tail.records);
-        std::mem::swap(&mut tail.earlier, &mut tail.records);
+    for tail in tails.values_mut().filter(|tail| !tail.found_in_step.is_empty()) {
+        tail.found_in_step.append(&mut tail.records);
+        std::mem::swap(&mut tail.found_in_step, &mut tail.records);
     }
     Ok(gaps)
 }
 
 impl Tail {
+    /// Keeps the search from going further back in this partition.
+    fn stop_reading(&mut self) {
+        self.lowest_offset = self.read_from;
+    }
+
     fn add_if_selected(&mut self, record: &Record<'_>, count: usize, selection: &Selection) -> Result<(), String> {
         let is_wanted = match selection.preselects(&record.received) {
             Ok(is_wanted) => is_wanted,
@@ -233,9 +244,9 @@ impl Tail {
         };
 
         if is_wanted {
-            self.earlier.push_back(OwnedRecord::new(record));
-            if self.earlier.len() + self.records.len() > count {
-                self.earlier.pop_front();
+            self.found_in_step.push_back(OwnedRecord::new(record));
+            if self.found_in_step.len() + self.records.len() > count {
+                self.found_in_step.pop_front();
             }
         }
         Ok(())
@@ -243,7 +254,7 @@ impl Tail {
 }
 
 /// Merges the ends of partitions by time, without changing the order within a partition. Returns the oldest first.
-fn newest(mut partitions: Vec<VecDeque<OwnedRecord>>, count: usize) -> Vec<OwnedRecord> {
+fn merge_newest(mut partitions: Vec<VecDeque<OwnedRecord>>, count: usize) -> Vec<OwnedRecord> {
     let borrowed: Vec<_> = partitions.iter().collect();
     let order = newest_first(&borrowed, count);
 
@@ -295,7 +306,7 @@ mod tests {
         };
         let all = vec![partition(0, &[10, 40]), partition(1, &[20, 50, 30]), partition(2, &[])];
         let places = |count| -> Vec<(i32, i64)> {
-            let found = newest(all.clone(), count);
+            let found = merge_newest(all.clone(), count);
             found.iter().map(|r| (r.partition, r.offset)).collect()
         };
         assert_eq!(places(3), [(1, 1), (1, 2), (0, 1)]);

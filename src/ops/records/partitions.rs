@@ -47,6 +47,7 @@ pub(super) struct Bounds {
     pub ends: Offsets,
 }
 
+/// The result of looking up the end offsets.
 struct Ends {
     responses: Items<TopicPartition, i64>,
     /// The partitions in which an open transaction hides later records, with the first hidden offset.
@@ -57,6 +58,7 @@ struct Ends {
 #[derive(Clone, Debug)]
 pub struct Partitions {
     props: Properties,
+    /// The partitions to read. A partition is removed if its leader does not respond.
     pub(super) included: Vec<TopicPartition>,
     topics: Vec<KnownTopic>,
     /// Which new partitions and topics a consumer reads in addition to `included`.

@@ -5,6 +5,9 @@
 //! matches. Each step is four times as large as the one before, up to a limit. A buffered match is returned once no
 //! other partition can have a match that comes first: each of them has a buffered match too, is exhausted, or has been
 //! read past the match's timestamp. Within a partition, matches always come in offset order.
+//!
+//! For example, with the newest first, partition 0 has a match at 10:05 and partition 1 has been read back to 10:07
+//! without one. Partition 1 may still have a match at 10:06, so it is read further before anything is returned.
 
 use std::collections::{HashMap, VecDeque};
 use std::ops::{ControlFlow, Range};
@@ -36,7 +39,7 @@ pub enum Found<T> {
 
 /// A match that has not been returned yet.
 #[derive(Debug)]
-struct Hit<T> {
+struct BufferedMatch<T> {
     offset: i64,
     time_ms: i64,
     value: T,
@@ -48,7 +51,7 @@ struct Cursor<T> {
     partition: TopicPartition,
     unread: Range<i64>,
     /// The matches to return, the next one first. They all come before the matches in `unread`.
-    buffered: VecDeque<Hit<T>>,
+    buffered: VecDeque<BufferedMatch<T>>,
     /// The timestamp that the search has reached: that of a record near the boundary of `unread`.
     reached_ms: Option<i64>,
 }
@@ -60,11 +63,18 @@ struct Step<T> {
     cursor: usize,
     offsets: Range<i64>,
     /// The matches in ascending offset order.
-    hits: VecDeque<Hit<T>>,
-    /// Whether the step has found more matches than `hits` may hold.
-    is_full: bool,
+    matches: VecDeque<BufferedMatch<T>>,
+    /// Whether the step has found more matches than `matches` may hold.
+    has_overflowed: bool,
     /// How far in time this step gets: the timestamp of a record near the step's border with the unread offsets.
-    edge_ms: Option<i64>,
+    reached_ms: Option<i64>,
+}
+
+/// The step in progress: its reader, and what it has found in each partition.
+#[derive(Debug)]
+struct RunningStep<T> {
+    reader: Reader,
+    steps: HashMap<TopicPartition, Step<T>>,
 }
 
 #[derive(Debug)]
@@ -74,10 +84,10 @@ pub struct Search<T> {
     times: Times,
     cursors: Vec<Cursor<T>>,
     /// The most matches that are buffered for each partition.
-    max_hits: usize,
+    max_matches: usize,
+    /// How many offsets the next step reads of each partition.
     step_size: i64,
-    /// The reader of the step in progress, and what it has found in each partition.
-    current_step: Option<(Reader, HashMap<TopicPartition, Step<T>>)>,
+    current_step: Option<RunningStep<T>>,
     /// How many offsets the current step has read.
     read_in_step: i64,
     includes_aborted: bool,
@@ -86,7 +96,7 @@ pub struct Search<T> {
 impl<T> Search<T> {
     /// `spans` come from [`scan::extents`] or [`Search::rest`]. `wanted` is about how many matches will be taken.
     pub fn new(partitions: Partitions, spans: Vec<Span>, order: Order, times: Times, wanted: usize) -> Self {
-        let max_hits = wanted.min(MAX_BUFFERED_MATCHES / spans.len().max(1)).max(1);
+        let max_matches = wanted.min(MAX_BUFFERED_MATCHES / spans.len().max(1)).max(1);
         let cursor = |span: Span| Cursor {
             unread: span.start..span.end.unwrap_or(span.start),
             partition: span.partition,
@@ -98,8 +108,8 @@ impl<T> Search<T> {
             order,
             times,
             cursors: spans.into_iter().map(cursor).collect(),
-            max_hits,
-            step_size: max_hits as i64,
+            max_matches,
+            step_size: max_matches as i64,
             current_step: None,
             read_in_step: 0,
             includes_aborted: false,
@@ -153,7 +163,7 @@ impl<T> Search<T> {
         selection: &Selection,
         keep: &dyn Fn(&Record<'_>, &Received<'_>) -> T,
     ) -> Result<Found<T>, ApiError> {
-        let Some((reader, steps)) = &mut self.current_step else {
+        let Some(RunningStep { reader, steps }) = &mut self.current_step else {
             return self.next_match_or_step();
         };
 
@@ -165,7 +175,7 @@ impl<T> Search<T> {
                 }
                 self.read_in_step += chunk.offsets().end - chunk.offsets().start;
                 if let Some(step) = steps.get_mut(chunk.partition()) {
-                    step.add(&chunk, (selection, self.times), self.order, self.max_hits, keep)?;
+                    step.add(&chunk, (selection, self.times), self.order, self.max_matches, keep)?;
                 }
             }
             Event::End => {
@@ -228,15 +238,16 @@ impl<T> Search<T> {
             let step = Step {
                 cursor: index,
                 offsets,
-                hits: VecDeque::new(),
-                is_full: false,
-                edge_ms: None,
+                matches: VecDeque::new(),
+                has_overflowed: false,
+                reached_ms: None,
             };
             steps.insert(partition.clone(), step);
         }
 
-        let reader = Reader::of_spans(self.partitions.clone(), spans, true)?;
-        self.current_step = Some((reader, steps));
+        let has_end = true;
+        let reader = Reader::of_spans(self.partitions.clone(), spans, has_end)?;
+        self.current_step = Some(RunningStep { reader, steps });
         Ok(())
     }
 }
@@ -252,35 +263,36 @@ impl Order {
 }
 
 impl<T> Step<T> {
-    /// Collects the matches of a chunk. If there are more than `max_hits`, it keeps those that come first in `order`.
+    /// Collects the matches of a chunk. If there are more than `max_matches`, it keeps those that come first in
+    /// `order`.
     fn add(
         &mut self,
         chunk: &Chunk,
         wanted: (&Selection, Times),
         order: Order,
-        max_hits: usize,
+        max_matches: usize,
         keep: &dyn Fn(&Record<'_>, &Received<'_>) -> T,
     ) -> Result<(), ApiError> {
-        // A step is always read forwards. Its edge is therefore in the first chunk if the newest records come first,
-        // and otherwise in the last chunk. The chunk's first record is close enough, because an earlier timestamp only
-        // makes the search read further.
-        if order == Order::OldestFirst || self.edge_ms.is_none() {
+        // A step is always read forwards. With the newest first, the search has reached the step's oldest record, which
+        // is in the first chunk. With the oldest first, it reaches a newer time with each chunk. The chunk's first
+        // record is close enough for that, because an earlier timestamp only makes the search read further.
+        if order == Order::OldestFirst || self.reached_ms.is_none() {
             chunk.visit(&mut |record| {
-                self.edge_ms = Some(record.received.timestamp.ms().unwrap_or(-1));
+                self.reached_ms = Some(record.received.timestamp.ms().unwrap_or(-1));
                 ControlFlow::Break(())
             })?;
         }
 
         scan::matches(chunk, wanted, &mut |raw, decoded| {
-            if self.hits.len() == max_hits {
-                self.is_full = true;
+            if self.matches.len() == max_matches {
+                self.has_overflowed = true;
                 match order {
-                    Order::NewestFirst => drop(self.hits.pop_front()),
+                    Order::NewestFirst => drop(self.matches.pop_front()),
                     Order::OldestFirst => return ControlFlow::Break(()),
                 }
             }
 
-            self.hits.push_back(Hit {
+            self.matches.push_back(BufferedMatch {
                 offset: decoded.offset,
                 time_ms: decoded.timestamp.ms().unwrap_or(-1),
                 value: keep(raw, decoded),
@@ -302,18 +314,25 @@ impl<T> Cursor<T> {
 
     /// Buffers the matches of a finished step, and marks its offsets as read. If the step had to drop matches, the
     /// offsets beyond its last kept match stay unread.
+    ///
+    /// For example, a step from the oldest record reads the offsets 0 to 99, and has room only for the matches at 5 and
+    /// 40. The next step then starts at 41, not at 100.
     fn finish_step(&mut self, step: Step<T>, order: Order) {
         self.buffered = match order {
-            Order::NewestFirst => step.hits.into_iter().rev().collect(),
-            Order::OldestFirst => step.hits,
+            Order::NewestFirst => step.matches.into_iter().rev().collect(),
+            Order::OldestFirst => step.matches,
         };
 
-        let cut_off_at = if step.is_full { self.buffered.back() } else { None };
-        self.reached_ms = cut_off_at.map(|hit| hit.time_ms).or(step.edge_ms).or(self.reached_ms);
+        let last_kept = if step.has_overflowed {
+            self.buffered.back()
+        } else {
+            None
+        };
+        self.reached_ms = last_kept.map(|hit| hit.time_ms).or(step.reached_ms).or(self.reached_ms);
 
         match order {
-            Order::NewestFirst => self.unread.end = cut_off_at.map_or(step.offsets.start, |hit| hit.offset),
-            Order::OldestFirst => self.unread.start = cut_off_at.map_or(step.offsets.end, |hit| hit.offset + 1),
+            Order::NewestFirst => self.unread.end = last_kept.map_or(step.offsets.start, |hit| hit.offset),
+            Order::OldestFirst => self.unread.start = last_kept.map_or(step.offsets.end, |hit| hit.offset + 1),
         }
     }
 }

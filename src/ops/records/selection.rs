@@ -2,11 +2,14 @@
 //!
 //! Decoders pass their result to a callback instead of returning it, so that the decoded record can borrow from their
 //! local buffers.
+//!
+//! An Avro record has two JSON forms, called *spellings*: `{"city":"Oslo"}` and Avro's own
+//! `{"city":{"string":"Oslo"}}`. Only one is printed, but each filter is tested against the one that it is written for.
 
 use kt_formats::check::Truth;
 
 use super::Received;
-use super::filter::Filter;
+use super::filter::{Filter, Pass};
 use super::path::Part;
 
 /// A decoder's warning for the user.
@@ -127,7 +130,7 @@ impl Selection {
     /// See [`SelectionError`].
     pub fn apply(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), SelectionError> {
         decode(&self.decoders, record, &mut |decoded| {
-            if self.is_shown(record, decoded, true)? {
+            if self.is_shown(record, decoded, Pass::Final)? {
                 then(decoded);
             }
             Ok(())
@@ -139,7 +142,7 @@ impl Selection {
     pub(super) fn preselects(&self, record: &Received<'_>) -> Result<bool, SelectionError> {
         let mut is_kept = false;
         decode(&self.decoders, record, &mut |decoded| {
-            is_kept = self.is_shown(record, decoded, false)?;
+            is_kept = self.is_shown(record, decoded, Pass::Preselection)?;
             Ok(())
         })?;
 
@@ -147,19 +150,19 @@ impl Selection {
     }
 
     #[inline]
-    fn is_shown(&self, raw: &Received<'_>, decoded: &Received<'_>, counts_shown: bool) -> Result<bool, SelectionError> {
+    fn is_shown(&self, raw: &Received<'_>, decoded: &Received<'_>, pass: Pass) -> Result<bool, SelectionError> {
         if self.filters.is_empty() {
             return Ok(true);
         }
 
-        let test =
-            |filter: &Filter, record: &Received<'_>| Filter::shows(std::slice::from_ref(filter), record, counts_shown);
+        let test = |filter: &Filter, record: &Received<'_>| Filter::shows(std::slice::from_ref(filter), record, pass);
         let result = match self.test_in_preferred_spellings(raw, decoded, test) {
+            // The first rejection or error decides.
             Some(results) => results
                 .into_iter()
                 .find(|result| *result != Ok(true))
                 .unwrap_or(Ok(true)),
-            None => Filter::shows(&self.filters, decoded, counts_shown),
+            None => Filter::shows(&self.filters, decoded, pass),
         };
         result.map_err(SelectionError::Undecided)
     }
@@ -178,13 +181,18 @@ impl Selection {
         first.respell(raw, &mut |other, spelling| {
             // Errors are ignored, because the later decoders have just accepted this record in its printed spelling.
             let _ = decode(later, other, &mut |other| {
-                // `spelling` is the spelling of `other`, and `decoded` has the opposite one.
-                let test = |filter: &Filter| match spelling {
-                    Spelling::Logical if filter.prefers_standard(other, decoded) => test(filter, decoded),
-                    Spelling::Standard if !filter.prefers_standard(decoded, other) => test(filter, decoded),
-                    Spelling::Logical | Spelling::Standard => test(filter, other),
+                let (logical, standard) = match spelling {
+                    Spelling::Logical => (other, decoded),
+                    Spelling::Standard => (decoded, other),
                 };
-                results = Some(self.filters.iter().map(test).collect());
+                let test_preferred = |filter: &Filter| {
+                    if filter.prefers_standard(logical, standard) {
+                        test(filter, standard)
+                    } else {
+                        test(filter, logical)
+                    }
+                };
+                results = Some(self.filters.iter().map(test_preferred).collect());
                 Ok(())
             });
         });
@@ -255,9 +263,9 @@ mod tests {
 
     /// Drops the first byte of a value, and hides records without one.
     #[derive(Debug)]
-    struct Behead;
+    struct DropFirstByte;
 
-    impl Decoder for Behead {
+    impl Decoder for DropFirstByte {
         fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
             if let Some(value) = record.value {
                 let value = Some(value.get(1..).ok_or("empty")?);
@@ -273,7 +281,7 @@ mod tests {
     #[test]
     fn filters_see_what_the_last_decoder_returns() {
         let selection = Selection {
-            decoders: vec![Box::new(Behead), Box::new(Behead)],
+            decoders: vec![Box::new(DropFirstByte), Box::new(DropFirstByte)],
             filters: vec![Filter::parse("value~^c").unwrap()],
         };
         let shown = |value: Option<&[u8]>| {

@@ -61,24 +61,28 @@ impl Delivery {
     /// # Errors
     /// A batch is corrupt. The records before it have been delivered.
     pub fn deliver(self, consumer: &Consumer, chunk: &Chunk, sink: &mut dyn Sink) -> Result<(), ApiError> {
+        // A consumer outside a group has no position to advance.
         if !consumer.is_member() {
             return chunk.visit(&mut |record| sink.take(record).flow()).map(drop);
         }
 
-        // A turn is a guard that delays rebalances until it is dropped, and `is_over` says that one is waiting. There
-        // is no turn if a rebalance has already happened, so that the chunk may belong to another member.
-        let Some(turn) = consumer.turn() else { return Ok(()) };
+        // The guard delays rebalances until it is dropped. There is none if a rebalance has already happened, so that
+        // the chunk may belong to another member.
+        let Some(rebalance_guard) = consumer.turn() else {
+            return Ok(());
+        };
 
+        // Returns false if the flush has failed. A consumer that never commits can advance without one.
         let flush_and_advance = |sink: &mut dyn Sink, next_offset: i64| {
             let is_delivered = !consumer.commits() || sink.flush();
             if is_delivered {
-                turn.advance(chunk, next_offset);
+                rebalance_guard.advance(chunk, next_offset);
             }
             is_delivered
         };
 
         let mut next_offset = chunk.offsets().start;
-        let mut count = 0;
+        let mut records_offered = 0;
         let mut is_stopped = false;
         let mut has_flush_failed = false;
 
@@ -88,11 +92,13 @@ impl Delivery {
                 Taken::Yes | Taken::Last => record.received.offset + 1,
                 Taken::No => record.received.offset,
             };
-            count += 1;
+            records_offered += 1;
+
             is_stopped = taken != Taken::Yes;
-            if !is_stopped && count % self.records_per_flush == 0 {
+            if !is_stopped && records_offered % self.records_per_flush == 0 {
                 has_flush_failed = !flush_and_advance(sink, next_offset);
-                is_stopped = has_flush_failed || turn.is_over();
+                // The guard "is over" once a rebalance is waiting for it.
+                is_stopped = has_flush_failed || rebalance_guard.is_over();
             }
 
             if is_stopped {

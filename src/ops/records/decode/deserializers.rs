@@ -1,4 +1,6 @@
-//! Kafka's deserializers of numbers, UUIDs and windows.
+//! Applies the deserializer classes that a user names as for Kafka's console consumer, such as
+//! `key.deserializer=org.apache.kafka.common.serialization.LongDeserializer`. They turn numbers, UUIDs and the windowed
+//! keys of Kafka Streams into text. `Configured` is one such deserializer with its settings.
 
 use std::borrow::Cow;
 

@@ -37,9 +37,17 @@ pub struct Given {
     message: Vec<usize>,
     /// The value of `--framing`. `None` if it was not given, so that the framing is detected for each record.
     framing: Option<Framing>,
-    /// Avro's schema resolutions, by the address of the writer's schema (which the client keeps alive), and by whether
-    /// the dialect is [`Dialect::Readable`].
-    resolutions: Mutex<HashMap<(usize, bool), Arc<Resolution>>>,
+    /// A cache of Avro's schema resolutions, which convert a writer's data to the given schema.
+    resolutions: Mutex<HashMap<ResolutionKey, Arc<Resolution>>>,
+}
+
+/// Identifies the conversion from one writer's schema to the given schema.
+#[derive(Debug, PartialEq, Eq, Hash)]
+struct ResolutionKey {
+    /// The address of the writer's schema, which the registry client keeps alive.
+    writer_address: usize,
+    /// Whether the dialect is [`Dialect::Readable`].
+    is_readable: bool,
 }
 
 /// A key or value, with the context that is needed to decode it.
@@ -49,7 +57,9 @@ pub(super) struct Part<'a> {
     /// The value of the record header that holds the schema id, if there is one.
     pub header: Option<&'a [u8]>,
     pub subject: Option<&'a str>,
+    /// The form of the JSON to produce, such as Avro's own encoding or a readable one.
     pub dialect: Dialect,
+    /// The cached access to the schema registry.
     pub lookup: &'a Lookup,
     pub warnings: &'a Warnings,
 }
@@ -75,6 +85,7 @@ impl Given {
         self.framing != Some(Framing::None) && !matches!(self.schema, Schema::Json(_))
     }
 
+    /// Decodes a key or value to JSON.
     pub(super) fn read(&self, part: Part<'_>) -> Result<Decoded, String> {
         let framed = match self.framing {
             Some(Framing::None) => None,
@@ -83,17 +94,22 @@ impl Given {
         let Some(framed) = framed else {
             return match self.framing {
                 Some(Framing::Registry) => Err("it has no schema id; '--framing none' reads such records".to_owned()),
-                _ => self.read_bare(part).map_err(|why| self.misfit_error(&why)),
+                _ => self.read_bare(part).map_err(|why| self.mismatch_error(&why)),
             };
         };
 
         if !self.uses_registry() {
             return framed.decode(&self.schema, part.dialect).map_err(|e| e.to_string());
         }
-        if self.framing.is_none() && !framed.is_in_header() && matches!(self.schema, Schema::Avro(_)) {
+
+        // An id in a header is certain, but the first bytes of bare Avro data can look like one.
+        let may_be_bare = !framed.is_in_header() && matches!(self.schema, Schema::Avro(_));
+        if self.framing.is_none() && may_be_bare {
             return self.read_either_way(&framed, part);
         }
-        self.read_framed(&framed, &part.lookup.schema(&framed.id, part.subject), part)
+
+        let writer = part.lookup.schema(&framed.id, part.subject);
+        self.read_framed(&framed, &writer, part)
     }
 
     /// Whether a Protobuf record has none of the fields of the given schema, and so is probably another message type.
@@ -136,37 +152,45 @@ impl Given {
         } else {
             part.lookup.schema(id, part.subject)
         };
-        let fits = |schema: &Schema| reject_flaws(framed.decode(schema, Dialect::Exact)).is_ok();
 
-        match (bare, &writer) {
-            // The record cannot be read as bare, and the registry does not know its id.
-            (Err(why), Err(Missing::Unknown)) => Err(format!(
-                "{}; it begins like a record of schema {id}, which the registry does not know: name the right one with \
-                 --schema-registry, or add '--framing registry' if it was written with {path}",
-                self.misfit_error(&why)
-            )),
+        let bare = match (bare, &writer) {
+            (Ok(bare), _) => bare,
+            (Err(why), Err(Missing::Unknown)) => {
+                return Err(format!(
+                    "{}; it begins like a record of schema {id}, which the registry does not know: name the right \
+                     one with --schema-registry, or add '--framing registry' if it was written with {path}",
+                    self.mismatch_error(&why)
+                ));
+            }
             // The record cannot be read as bare, so it must be framed.
-            (Err(_), _) => self.read_framed(framed, &writer, part),
-            // From here on, the bare reading is valid. It wins, unless the framed reading is valid too.
-            (Ok(bare), Err(Missing::Unknown)) => Ok(bare),
-            (Ok(_), _) if fits(writer.as_deref().unwrap_or(&self.schema)) => Err(format!(
+            (Err(_), _) => return self.read_framed(framed, &writer, part),
+        };
+
+        // The bare reading is valid. It wins, unless the framed reading is valid too, which it cannot be with an id
+        // that the registry does not know.
+        if matches!(writer, Err(Missing::Unknown)) {
+            return Ok(bare);
+        }
+        let framed_schema = writer.as_deref().unwrap_or(&self.schema);
+        if reject_flaws(framed.decode(framed_schema, Dialect::Exact)).is_ok() {
+            return Err(format!(
                 "it can be read both with and without a schema id in its first 5 bytes: add '--framing registry' if it \
                  was written with schema {id} of a registry, or '--framing none' if it was written with {path} alone"
-            )),
-            (Ok(bare), Err(Missing::Failed(why))) => {
-                let text = || format!("reading records that fit {path} as having no schema id, without asking: {why}");
-                part.warnings.add("bare", text);
-                Ok(bare)
-            }
-            (Ok(bare), _) => Ok(bare),
+            ));
         }
+
+        if let Err(Missing::Failed(why)) = &writer {
+            let text = || format!("reading records that fit {path} as having no schema id, without asking: {why}");
+            part.warnings.add_once("bare", text);
+        }
+        Ok(bare)
     }
 
     fn read_bare(&self, part: Part<'_>) -> Result<Decoded, String> {
         reject_flaws(record::decode(&self.schema, &self.message, part.data, part.dialect))
     }
 
-    fn misfit_error(&self, why: &str) -> String {
+    fn mismatch_error(&self, why: &str) -> String {
         format!("it does not fit {}: {why}", self.path)
     }
 
@@ -195,16 +219,16 @@ impl Given {
             Missing::Unknown => "the registry does not know it",
             Missing::Failed(why) => why.as_str(),
         };
-        let read = reject_flaws(framed.decode(&self.schema, part.dialect)).map_err(|misfit| {
-            let misfit = self.misfit_error(&misfit);
+        let read = reject_flaws(framed.decode(&self.schema, part.dialect)).map_err(|mismatch| {
+            let mismatch = self.mismatch_error(&mismatch);
             format!(
-                "{misfit}; it begins like a record of schema {id}, which is unavailable: {}",
+                "{mismatch}; it begins like a record of schema {id}, which is unavailable: {}",
                 why()
             )
         })?;
 
         let text = || format!("assuming that {path} is schema {id}, which records name: {}", why());
-        part.warnings.add("assumed", text);
+        part.warnings.add_once("assumed", text);
         Ok(read)
     }
 
@@ -212,17 +236,19 @@ impl Given {
     fn resolve(&self, framed: &Framed<'_>, writer: &Arc<Schema>, part: Part<'_>) -> Result<Decoded, String> {
         let read = match (&**writer, &self.schema) {
             (Schema::Avro(written), Schema::Avro(given)) => {
-                let mut resolutions = self.resolutions.lock();
-                let known = resolutions.entry((Arc::as_ptr(writer).addr(), part.dialect == Dialect::Readable));
-                let plan = || Arc::new(Resolution::new(written, given, part.dialect));
-                let resolution = Arc::clone(known.or_insert_with(plan));
-                drop(resolutions);
+                let key = ResolutionKey {
+                    writer_address: Arc::as_ptr(writer).addr(),
+                    is_readable: part.dialect == Dialect::Readable,
+                };
+                let build = || Arc::new(Resolution::new(written, given, part.dialect));
+                let resolution = Arc::clone(self.resolutions.lock().entry(key).or_insert_with(build));
+
                 framed.resolve(&resolution)
             }
             (Schema::Protobuf(written), Schema::Protobuf(given)) => {
                 framed.to_json_as(written, given).map(Decoded::from)
             }
-            _ => return Err(other_type(&framed.id, writer, self.schema.schema_type())),
+            _ => return Err(wrong_type_error(&framed.id, writer, self.schema.schema_type())),
         };
         let id = &framed.id;
         let path = &self.path;
@@ -230,7 +256,7 @@ impl Given {
     }
 }
 
-pub(super) fn other_type(id: &SchemaId, schema: &Schema, expected: SchemaType) -> String {
+pub(super) fn wrong_type_error(id: &SchemaId, schema: &Schema, expected: SchemaType) -> String {
     format!("schema {id} is of type {}, not {expected}", schema.schema_type())
 }
 

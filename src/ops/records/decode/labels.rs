@@ -1,4 +1,6 @@
-//! The fields with which an export says how a key or value was decoded, so that an import can encode it again.
+//! Writes *labels*: the JSON fields with which an export says how a key or value was decoded, so that an import can
+//! encode it again. For a value, they are `value_format`, `value_schema_fingerprint` and, for Protobuf,
+//! `value_message`.
 
 use std::collections::BTreeMap;
 
@@ -33,6 +35,7 @@ pub(super) struct Labels {
 }
 
 impl Labels {
+    /// Appends the labels to a JSON object. `part` is `key` or `value`, and `message` names a Protobuf type.
     pub fn write(&self, out: &mut Vec<u8>, part: &str, schema: &Schema, message: Option<&str>, dialect: Dialect) {
         put_label(out, part, "format", format_name(schema.schema_type(), dialect));
 

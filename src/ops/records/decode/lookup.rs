@@ -35,6 +35,7 @@ struct CachedSchema {
 /// Requests each id from the registry only once. After the registry has been unreachable, it sends no more requests.
 #[derive(Debug)]
 pub(super) struct Lookup {
+    /// The registry, or the reason why there is none.
     client: Result<Client, Missing>,
     fast_cache: Mutex<Vec<CachedSchema>>,
     /// The failed lookups, by id and subject.
@@ -135,7 +136,8 @@ pub(super) struct Warnings {
 }
 
 impl Warnings {
-    pub fn add(&self, kind: &'static str, text: impl FnOnce() -> String) {
+    /// Adds a warning, unless one of the same `kind` has been added before.
+    pub fn add_once(&self, kind: &'static str, text: impl FnOnce() -> String) {
         if self.seen_kinds.lock().insert(kind) {
             self.push(DecodingWarning::failure(text()));
         }

@@ -1,13 +1,16 @@
 //! Decodes keys and values to JSON, with schemas from a registry or from a file.
 //!
 //! The keys and the values each have a [`Source`]. If the user has named a format, a record that does not have it is an
-//! error. If the format is detected, such a record is left as it is. Three terms are used here:
+//! error. If the format is detected, such a record is left as it is. These terms are used here:
+//!
+//! A *side* is either the keys or the values. A *part* is one record's key or value, with what is needed to decode it.
 //!
 //! A record has a *flaw* if it can be decoded, but no serializer would have written it that way. A flaw distinguishes
 //! data that only happens to begin like a schema id from a record that really has one.
 //!
 //! An Avro record with unions or logical types has two *spellings* in JSON: Avro's own, such as
 //! `{"city":{"string":"Oslo"}}`, and a readable one, such as `{"city":"Oslo"}`. A filter may be written for either.
+//! The `Dialect` selects the spelling.
 //!
 //! A *label* is a field with which an export records how data was decoded, such as `"value_format":"avro"`.
 
@@ -115,6 +118,13 @@ pub struct SchemaDecoder {
     has_lost_registry: AtomicBool,
 }
 
+/// A key or value as a schema has decoded it.
+struct SchemaOutput {
+    read: record::Decoded,
+    /// `None` if the schema comes from a file.
+    id: Option<SchemaId>,
+}
+
 /// A key or value as text.
 #[derive(Debug)]
 struct Text {
@@ -201,10 +211,10 @@ impl SchemaDecoder {
             return Ok(Texts::default());
         }
 
-        self.read_in(received, self.settings.dialect)
+        self.read_in_dialect(received, self.settings.dialect)
     }
 
-    fn read_in(&self, received: &Received<'_>, dialect: Dialect) -> Result<Texts, String> {
+    fn read_in_dialect(&self, received: &Received<'_>, dialect: Dialect) -> Result<Texts, String> {
         Ok(Texts {
             key: self.decode_side(&self.settings.key, &KEY, received, received.key, dialect)?,
             value: self.decode_side(&self.settings.value, &VALUE, received, received.value, dialect)?,
@@ -225,7 +235,7 @@ impl SchemaDecoder {
             return Ok(None);
         }
 
-        let place = || place_of(names, received);
+        let location = || location_of(names, received);
         let subject = side.subject(names, received, data);
         let part = Part {
             dialect,
@@ -234,40 +244,44 @@ impl SchemaDecoder {
 
         let result = match &side.source {
             Source::Primitive(primitive) => {
-                let text = primitive.decode(data).map_err(|e| format!("{}: {e}", place()))?;
+                let text = primitive.decode(data).map_err(|e| format!("{}: {e}", location()))?;
                 return Ok(Some(Text {
                     text,
                     id: None,
                     is_json: primitive.is_number(),
                 }));
             }
-            Source::File(given) => self.decode_with_file(part, given).map(|read| Some((read, None))),
+            Source::File(given) => self.decode_with_file(part, given).map(Some),
             Source::Registry(kind) => self.decode_with_registry(part, *kind).map(Some),
-            source => self.decode_if_known(part, matches!(source, Source::Auto)),
+            source => {
+                let is_requested = matches!(source, Source::Auto);
+                self.decode_if_known(part, is_requested)
+            }
         };
-        let (read, id) = match result {
+        let SchemaOutput { read, id } = match result {
             Ok(Some(found)) => found,
             Ok(None) => return Ok(None),
             Err(why) if self.settings.is_confluent => return Err(why),
-            Err(why) => return Err(format!("{}: {why}", place())),
+            Err(why) => return Err(format!("{}: {why}", location())),
         };
 
         if let Some(flaw) = read.flaw
             && !self.settings.is_confluent
         {
-            let text = || format!("{} is shown, as are others like it, although {flaw}", place());
-            self.warnings.add("flaw", text);
+            let text = || format!("{} is shown, as are others like it, although {flaw}", location());
+            self.warnings.add_once("flaw", text);
         }
         Ok(Some(self.text(read.json, id)))
     }
 
-    fn decode_with_file(&self, part: Part<'_>, given: &Given) -> Result<record::Decoded, String> {
+    fn decode_with_file(&self, part: Part<'_>, given: &Given) -> Result<SchemaOutput, String> {
         let read = given.read(part)?;
-        self.note_use(&given.schema);
+        self.note_schema_used(&given.schema);
 
         // A schema from a file is checked by default, unlike one from a registry.
         let should_validate = self.settings.validates != Some(false);
-        self.validate_json(&given.schema, read, should_validate)
+        let read = self.validate_json(&given.schema, read, should_validate)?;
+        Ok(SchemaOutput { read, id: None })
     }
 
     fn part<'a>(
@@ -292,11 +306,7 @@ impl SchemaDecoder {
     }
 
     /// Decodes data that must have the id of a registered schema of type `kind`.
-    fn decode_with_registry(
-        &self,
-        part: Part<'_>,
-        kind: SchemaType,
-    ) -> Result<(record::Decoded, Option<SchemaId>), String> {
+    fn decode_with_registry(&self, part: Part<'_>, kind: SchemaType) -> Result<SchemaOutput, String> {
         let no_id = if self.settings.is_confluent {
             "Unknown magic byte!"
         } else {
@@ -320,7 +330,7 @@ impl SchemaDecoder {
 
         let schema = schema.map_err(|e| e.to_string())?;
         if schema.schema_type() != kind {
-            return Err(given::other_type(&framed.id, &schema, kind));
+            return Err(given::wrong_type_error(&framed.id, &schema, kind));
         }
 
         let decode = |formatter: Option<Formatter>| match formatter {
@@ -330,33 +340,37 @@ impl SchemaDecoder {
 
         // A schema from a registry is checked only on request. The record is validated without the formatter, because
         // the defaults that a formatter fills in need not be valid.
-        if kind == SchemaType::Json && self.settings.validates == Some(true) {
-            self.validate_json(&schema, decode(None)?, true)?;
+        let should_validate = kind == SchemaType::Json && self.settings.validates == Some(true);
+        if should_validate {
+            self.validate_json(&schema, decode(None)?, should_validate)?;
         }
 
         let read = decode(self.settings.formatter)?;
-        self.note_use(&schema);
-        Ok((read, Some(framed.id)))
+        self.note_schema_used(&schema);
+        Ok(SchemaOutput {
+            read,
+            id: Some(framed.id),
+        })
     }
 
     /// Decodes data if the registry knows its id, and otherwise returns `None`. Binary data may begin like an id by
     /// chance, so the data must fit that schema to the last byte. `is_requested` makes a failure of the registry an
     /// error.
-    fn decode_if_known(
-        &self,
-        part: Part<'_>,
-        is_requested: bool,
-    ) -> Result<Option<(record::Decoded, Option<SchemaId>)>, String> {
+    fn decode_if_known(&self, part: Part<'_>, is_requested: bool) -> Result<Option<SchemaOutput>, String> {
         let Some(framed) = Framed::read(part.data, part.header) else {
             return Ok(None);
         };
         let id = &framed.id;
 
+        // The arms that do not return give the end of a warning that the data only seems to begin with a schema id.
         let why = match self.lookup.schema(id, part.subject) {
             Ok(schema) => match given::reject_flaws(framed.decode(&schema, part.dialect)) {
                 Ok(read) => {
-                    self.note_use(&schema);
-                    return Ok(Some((read, Some(framed.id))));
+                    self.note_schema_used(&schema);
+                    return Ok(Some(SchemaOutput {
+                        read,
+                        id: Some(framed.id),
+                    }));
                 }
                 Err(why) => format!("and do not fit its schema: {why}"),
             },
@@ -366,7 +380,7 @@ impl SchemaDecoder {
             }
             Err(Missing::Failed(why)) => {
                 self.warnings
-                    .add("undecoded", || format!("showing records without decoding them: {why}"));
+                    .add_once("undecoded", || format!("showing records without decoding them: {why}"));
                 return Ok(None);
             }
             Err(Missing::Unknown) if is_requested => "and the registry has no such schema".to_owned(),
@@ -379,7 +393,7 @@ impl SchemaDecoder {
     }
 
     /// Collects a schema's warnings, and remembers whether its records have two JSON spellings.
-    fn note_use(&self, schema: &Schema) {
+    fn note_schema_used(&self, schema: &Schema) {
         self.warnings.collect_from(schema);
 
         if !self.has_two_spellings.load(Relaxed) && matches!(schema, Schema::Avro(avro) if avro.has_two_spellings()) {
@@ -429,7 +443,7 @@ impl SchemaDecoder {
 
         let compile = || {
             let warn = |e: &_| {
-                self.warnings.add("unchecked", || {
+                self.warnings.add_once("unchecked", || {
                     format!("records are not checked with their schema: {e}")
                 })
             };
@@ -452,6 +466,47 @@ impl SchemaDecoder {
         Ok(read)
     }
 
+    /// Checks data that has a schema id against the registry's schema with that id.
+    fn fit_registered_schema(
+        &self,
+        source: &Source,
+        framed: &Framed<'_>,
+        part: Part<'_>,
+        which: path::Part,
+        validates: bool,
+    ) -> Fit {
+        let is_detected_key = which == path::Part::Key && matches!(source, Source::Auto | Source::Detected);
+        let schema = match self.lookup.schema(&framed.id, part.subject) {
+            Ok(schema) => schema,
+            // A key that is a binary number often begins like a schema id.
+            Err(Missing::Unknown) if is_detected_key => return Fit::NoSchema,
+            Err(Missing::Unknown) => return Fit::No(format!("the registry has no schema {}", framed.id)),
+            Err(Missing::NoRegistry) => return Fit::Unknown("no schema registry is known".to_owned()),
+            Err(Missing::Failed(why)) => return Fit::Unknown(why),
+        };
+
+        if let Source::Registry(kind) = source
+            && schema.schema_type() != *kind
+        {
+            return Fit::No(given::wrong_type_error(&framed.id, &schema, *kind));
+        }
+        // The arguments are the writer's and the reader's schema. Without a file, the registry's schema is both.
+        if validates && framed.has_only_unknown_fields(&schema, &schema) {
+            return other_message_type();
+        }
+
+        let read = given::reject_flaws(framed.decode(&schema, Dialect::Exact));
+        self.fit_of(&schema, read, validates)
+    }
+
+    /// Data fits its schema if it could be decoded, has no flaw, and passes the validation that `validates` requests.
+    fn fit_of(&self, schema: &Schema, read: Result<record::Decoded, String>, validates: bool) -> Fit {
+        match read.and_then(|read| self.validate_json(schema, read, validates)) {
+            Ok(read) => read.flaw.map_or(Fit::Yes, Fit::No),
+            Err(why) => Fit::No(why),
+        }
+    }
+
     /// Removes the quotes if the JSON is a single string, which makes it easier to read and to filter.
     fn text(&self, json: String, id: Option<SchemaId>) -> Text {
         let string = if json.starts_with('"') && !self.settings.is_confluent {
@@ -468,8 +523,12 @@ impl SchemaDecoder {
     }
 }
 
+fn other_message_type() -> Fit {
+    Fit::No("none of its fields fits the Protobuf message".to_owned())
+}
+
 /// Names a key or value in a message.
-fn place_of(names: &SideNames, received: &Received<'_>) -> String {
+fn location_of(names: &SideNames, received: &Received<'_>) -> String {
     let name = names.part;
 
     // `kt dump-log` does not know the topic, and names the file instead.
@@ -489,6 +548,7 @@ impl Decoder for SchemaDecoder {
         Ok(())
     }
 
+    /// Decodes a record again, in the spelling that is not printed.
     fn respell(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>, Spelling)) {
         let (dialect, spelling) = match self.settings.dialect {
             Dialect::Readable => (Dialect::Exact, Spelling::Standard),
@@ -496,7 +556,7 @@ impl Decoder for SchemaDecoder {
         };
 
         if self.has_two_spellings.load(Relaxed)
-            && let Ok(texts) = self.read_in(record, dialect)
+            && let Ok(texts) = self.read_in_dialect(record, dialect)
         {
             then(&texts.replace_in(record), spelling);
         }
@@ -520,6 +580,7 @@ impl Decoder for SchemaDecoder {
         self.has_lost_registry.load(Relaxed)
     }
 
+    /// Checks whether a key or value conforms to its schema. `validates` also applies the rules of a JSON Schema.
     fn fit(&self, received: &Received<'_>, which: path::Part, validates: bool) -> Fit {
         let (side, names, data) = match which {
             path::Part::Key => (&self.settings.key, &KEY, received.key),
@@ -530,36 +591,12 @@ impl Decoder for SchemaDecoder {
         let subject = side.subject(names, received, data);
         let part = self.part(names, received, data, subject.as_deref());
 
-        let judge = |schema: &Schema, read: Result<record::Decoded, String>| {
-            let validated = read.and_then(|read| self.validate_json(schema, read, validates));
-            match validated {
-                Ok(read) => read.flaw.map_or(Fit::Yes, Fit::No),
-                Err(why) => Fit::No(why),
-            }
-        };
-        let other_message = || Fit::No("none of its fields fits the Protobuf message".to_owned());
-
-        let framed = match (&side.source, Framed::read(data, part.header)) {
-            (Source::File(given), _) if validates && given.has_only_unknown_fields(part) => return other_message(),
-            (Source::File(given), _) => return judge(&given.schema, given.read(part)),
-            (Source::AsIs | Source::Primitive(_), _) | (Source::Auto | Source::Detected, None) => return Fit::NoSchema,
-            (Source::Registry(_), None) => return Fit::No("it names no schema".to_owned()),
-            (_, Some(framed)) => framed,
-        };
-
-        // The data has a schema id, so it is checked against the registry's schema.
-        match (self.lookup.schema(&framed.id, part.subject), &side.source) {
-            (Ok(schema), Source::Registry(kind)) if schema.schema_type() != *kind => {
-                Fit::No(given::other_type(&framed.id, &schema, *kind))
-            }
-            // The arguments are the writer's and the reader's schema. Without a file, the registry's schema is both.
-            (Ok(schema), _) if validates && framed.has_only_unknown_fields(&schema, &schema) => other_message(),
-            (Ok(schema), _) => judge(&schema, given::reject_flaws(framed.decode(&schema, Dialect::Exact))),
-            // A key that is a binary number often begins like a schema id.
-            (Err(Missing::Unknown), Source::Auto | Source::Detected) if which == path::Part::Key => Fit::NoSchema,
-            (Err(Missing::Unknown), _) => Fit::No(format!("the registry has no schema {}", framed.id)),
-            (Err(Missing::NoRegistry), _) => Fit::Unknown("no schema registry is known".to_owned()),
-            (Err(Missing::Failed(why)), _) => Fit::Unknown(why),
+        match (&side.source, Framed::read(data, part.header)) {
+            (Source::AsIs | Source::Primitive(_), _) | (Source::Auto | Source::Detected, None) => Fit::NoSchema,
+            (Source::File(given), _) if validates && given.has_only_unknown_fields(part) => other_message_type(),
+            (Source::File(given), _) => self.fit_of(&given.schema, given.read(part), validates),
+            (Source::Registry(_), None) => Fit::No("it names no schema".to_owned()),
+            (source, Some(framed)) => self.fit_registered_schema(source, &framed, part, which, validates),
         }
     }
 

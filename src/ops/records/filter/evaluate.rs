@@ -1,10 +1,9 @@
-//! Evaluates a condition for one record.
+//! Evaluates the condition of a `--filter` for one record. In `value.total>=10`, the *field* is `value.total`, the
+//! *test* is `>=10`, and its *operand* is `10`. The outcome is yes, no or unknown.
 //!
 //! Besides comparing, this module detects comparisons whose plain result would mislead the user, such as text against
-//! binary data, or a date against a number. Those give an unknown result with a [`Reason`].
-//!
-//! An unknown result carries a best guess (`is_shown`) for the commands that only show records. `Reason::outcome`
-//! builds such a result with the guess "no", and `Reason::in_place_of` builds one with the plain result as the guess.
+//! binary data, or a date against a number. Those give an unknown outcome with a [`Reason`], and with a best guess for
+//! the commands that only show records.
 
 use std::cmp::Ordering;
 
@@ -64,22 +63,12 @@ fn looks_like_object_or_list(json: &[u8]) -> bool {
 
 /// Whether the text begins like `2024-01-31`.
 fn is_date(text: &[u8]) -> bool {
-    matches!(
-        text,
-        [
-            b'0'..=b'9',
-            _,
-            _,
-            b'0'..=b'9',
-            b'-',
-            b'0' | b'1',
-            _,
-            b'-',
-            b'0'..=b'3',
-            _,
-            ..
-        ]
-    )
+    let Some(&[year_start, _, _, year_end, b'-', month_tens, _, b'-', day_tens, _]) = text.first_chunk::<10>() else {
+        return false;
+    };
+
+    let is_year = year_start.is_ascii_digit() && year_end.is_ascii_digit();
+    is_year && matches!(month_tens, b'0' | b'1') && matches!(day_tens, b'0'..=b'3')
 }
 
 fn is_number(text: &str) -> bool {
@@ -96,7 +85,7 @@ impl Condition {
         match outcome {
             // An unknown result stays unknown, but its best guess is inverted.
             Truth::Unknown(mut unevaluated) => {
-                unevaluated.is_shown = !unevaluated.is_shown;
+                unevaluated.best_guess = !unevaluated.best_guess;
                 Truth::Unknown(unevaluated)
             }
             known => !known,
@@ -120,10 +109,11 @@ impl Condition {
         };
 
         // There is no outcome if the test needs JSON, and the bytes are not JSON.
-        outcome.unwrap_or_else(|| match bytes {
-            [] => Truth::No,
-            _ => not_json_reason(record, part, bytes).outcome(),
-        })
+        match outcome {
+            Some(outcome) => outcome,
+            None if bytes.is_empty() => Truth::No,
+            None => not_json_reason(record, part, bytes).unknown_guessing_no(),
+        }
     }
 }
 
@@ -139,8 +129,11 @@ fn why_path_is_blocked(json: &[u8], steps: &[Step]) -> Option<Reason> {
             (Value::Array(items), Step::Each) => items.iter().find_map(|item| walk(item, rest)),
             (Value::Array(items), Step::Index(index)) => {
                 // A negative index counts from the end.
-                let from_start = usize::try_from(*index).ok();
-                walk(items.get(from_start.or(items.len().checked_add_signed(*index))?)?, rest)
+                let position = match usize::try_from(*index) {
+                    Ok(position) => position,
+                    Err(_) => items.len().checked_add_signed(*index)?,
+                };
+                walk(items.get(position)?, rest)
             }
             (Value::Object(fields), Step::Field(name)) => walk(fields.get(name)?, rest),
             (Value::Object(fields), Step::Each) => fields.values().find_map(|field| walk(field, rest)),
@@ -156,7 +149,7 @@ fn evaluate_jq(condition: &Jq, json: Json) -> Outcome {
     let (outcome, mismatch) = comparisons::observe(|| {
         Truth::any(condition.run(json).map(|result| match result {
             Ok(result) => Truth::known(result.is_true()),
-            Err(message) => Reason::jq(&message).outcome(),
+            Err(message) => Reason::jq(&message).unknown_guessing_no(),
         }))
     });
 
@@ -165,7 +158,7 @@ fn evaluate_jq(condition: &Jq, json: Json) -> Outcome {
     let is_harmless = outcome == Truth::Yes && mismatch.as_ref().is_some_and(|mismatch| mismatch.is_missed_match);
 
     match mismatch {
-        Some(mismatch) if !is_harmless => Reason::jq_mismatch(&mismatch).in_place_of(&outcome),
+        Some(mismatch) if !is_harmless => Reason::jq_mismatch(&mismatch).unknown_guessing(&outcome),
         _ => outcome,
     }
 }
@@ -178,13 +171,20 @@ impl Test {
             return self.on_nullable(None);
         }
 
-        Truth::any(headers.map(|(_, value)| match (self.on_nullable(*value), self, value) {
-            // A binary header, such as a big-endian number, may have the wanted value without being equal to its text.
-            (Truth::No, Self::Equals { or_null: false, .. }, Some(bytes)) if is_binary(bytes) => {
-                Reason::mismatch(bytes, "text").outcome()
+        Truth::any(headers.map(|(_, value)| self.on_header_value(*value)))
+    }
+
+    fn on_header_value(&self, value: Option<&[u8]>) -> Outcome {
+        let outcome = self.on_nullable(value);
+
+        // A binary header, such as a big-endian number, may have the wanted value without being equal to its text.
+        let is_unequal_to_text = outcome == Truth::No && matches!(self, Self::Equals { or_null: false, .. });
+        match value {
+            Some(bytes) if is_unequal_to_text && is_binary(bytes) => {
+                Reason::mismatch(bytes, "text").unknown_guessing_no()
             }
-            (outcome, ..) => outcome,
-        }))
+            _ => outcome,
+        }
     }
 
     /// Tests a whole key or value. The result is unknown if the data is in a form that the test cannot see into.
@@ -199,34 +199,46 @@ impl Test {
         }
 
         let outcome = self.on_nullable(Some(bytes));
+        if self.holds_for_any_format(&outcome) {
+            return outcome;
+        }
 
-        // The order of the arms matters: the first two name the results that can be trusted whatever the data is, and
-        // so are exceptions to the later ones.
-        match self {
-            // Bytes that are equal are a match in any format. `key=null` and `key=` do not depend on the format either.
-            // `texts[0]` is the operand exactly as it was typed, so it is empty for `key=`.
-            Self::Equals { or_null, texts } if *or_null || outcome == Truth::Yes || texts[0].is_empty() => outcome,
+        let is_still_encoded = is_undecoded(record, part, bytes);
+        if let Self::Matches(regex) = self {
+            let pattern = regex.as_str();
+
             // A pattern with a byte such as `\x00`, or the pattern `^\{`, is meant to distinguish binary data from
             // JSON. It therefore applies to undecoded bytes.
-            Self::Matches(regex)
-                if is_undecoded(record, part, bytes)
-                    && (regex.as_str().contains(r"\x") || regex.as_str() == r"^\{") =>
-            {
-                outcome
+            if is_still_encoded && (pattern.contains(r"\x") || pattern == r"^\{") {
+                return outcome;
             }
+
             // The text that the pattern searches for may be inside the compressed data. A pattern with `^` is taken to
             // be about the first raw bytes, so its result stands.
-            Self::Matches(regex)
-                if outcome == Truth::No && is_compressed(bytes) && !regex.as_str().starts_with('^') =>
-            {
-                Reason::Binary(part.name()).outcome()
+            if outcome == Truth::No && is_compressed(bytes) && !pattern.starts_with('^') {
+                return Reason::Binary(part.name()).unknown_guessing_no();
             }
-            _ if is_undecoded(record, part, bytes) => Reason::Undecoded(part.name()).in_place_of(&outcome),
-            Self::Equals { .. } | Self::Compares { .. } if is_binary(bytes) => {
-                Reason::Binary(part.name()).in_place_of(&outcome)
-            }
-            _ => outcome,
         }
+
+        let compares_with_text = matches!(self, Self::Equals { .. } | Self::Compares { .. });
+        if is_still_encoded {
+            Reason::Undecoded(part.name()).unknown_guessing(&outcome)
+        } else if compares_with_text && is_binary(bytes) {
+            Reason::Binary(part.name()).unknown_guessing(&outcome)
+        } else {
+            outcome
+        }
+    }
+
+    /// Whether an outcome can be trusted whatever format the data has. That is so if the bytes are equal to the
+    /// operand, and for `key=null` and `key=`.
+    fn holds_for_any_format(&self, outcome: &Outcome) -> bool {
+        let Self::Equals { or_null, texts } = self else {
+            return false;
+        };
+
+        // The first text is the operand exactly as it was typed.
+        *or_null || *outcome == Truth::Yes || texts[0].is_empty()
     }
 
     /// Tests the fields at a path. One match is enough. Returns `None` if the bytes are not JSON that can have fields.
@@ -234,16 +246,20 @@ impl Test {
         if !fields.is_jq && !looks_like_object_or_list(json) && json.trim_ascii() != b"null" {
             return None;
         }
-        // The sieve is a byte search that rejects most records without parsing their JSON.
-        if fields.sieve.as_ref().is_some_and(|sieve| sieve.rules_out(json, self)) {
+        // The prefilter is a byte search that rejects most records without parsing their JSON.
+        if fields
+            .prefilter
+            .as_ref()
+            .is_some_and(|prefilter| prefilter.rules_out(json, self))
+        {
             return Some(Truth::No);
         }
 
         Some(Truth::any(fields.results(json)?.map(|field| match field {
             Ok(field) => self.on_json_field(&field),
-            Err(message) if fields.is_jq => Reason::jq(&message).outcome(),
+            Err(message) if fields.is_jq => Reason::jq(&message).unknown_guessing_no(),
             // If the path leads into a number or a missing list, the record has no such field.
-            Err(_) => why_path_is_blocked(json, &fields.steps).map_or(Truth::No, Reason::outcome),
+            Err(_) => why_path_is_blocked(json, &fields.steps).map_or(Truth::No, Reason::unknown_guessing_no),
         })))
     }
 
@@ -272,17 +288,19 @@ impl Test {
 
         let outcome = self.on_text(&text);
         match self.operand() {
+            // A list or an object cannot be compared with a single value.
             Some(wanted) if field.is_container() && !looks_like_object_or_list(wanted.as_bytes()) => {
-                Reason::mismatch(&text, wanted).in_place_of(&outcome)
+                Reason::mismatch(&text, wanted).unknown_guessing(&outcome)
             }
             _ => outcome,
         }
     }
 
+    /// Tests a JSON number, given as its text.
     pub(super) fn on_number(&self, digits: &[u8]) -> Outcome {
         match (self, self.operand()) {
             (Self::Equals { .. }, Some(wanted)) if is_date(wanted.as_bytes()) => {
-                Reason::mismatch(digits, wanted).outcome()
+                Reason::mismatch(digits, wanted).unknown_guessing_no()
             }
             // Numbers are compared by value, because a double may be written as `10.0`.
             (Self::Equals { texts, .. }, _) => Truth::known(
@@ -291,7 +309,7 @@ impl Test {
                     .any(|wanted| compare_numbers(digits, wanted) == Some(Ordering::Equal)),
             ),
             (_, Some(wanted)) if !is_number(wanted) => {
-                Reason::mismatch(digits, wanted).in_place_of(&self.on_text(digits))
+                Reason::mismatch(digits, wanted).unknown_guessing(&self.on_text(digits))
             }
             _ => self.on_text(digits),
         }
@@ -301,7 +319,9 @@ impl Test {
         match self {
             Self::Equals { texts, .. } => match self.operand() {
                 // The user compares with a number, but a decoder may have turned that timestamp into a date.
-                Some(wanted) if is_date(bytes) && is_number(wanted) => Reason::mismatch(bytes, wanted).outcome(),
+                Some(wanted) if is_date(bytes) && is_number(wanted) => {
+                    Reason::mismatch(bytes, wanted).unknown_guessing_no()
+                }
                 _ => Truth::known(texts.iter().any(|text| bytes == text.as_bytes())),
             },
             Self::Matches(regex) => {
@@ -310,17 +330,21 @@ impl Test {
                     Ok(text) => regex.is_match(text),
                     Err(_) => regex.is_match(String::from_utf8_lossy(bytes).as_ref()),
                 };
-                found.map_or_else(|_| Reason::CostlyRegex.outcome(), Truth::known)
+                found.map_or_else(|_| Reason::CostlyRegex.unknown_guessing_no(), Truth::known)
             }
-            Self::Compares { side, or_equal, text } => {
+            Self::Compares {
+                wanted_order,
+                or_equal,
+                text,
+            } => {
                 let order = if is_number(text) {
                     compare_numbers(bytes, text)
                 } else {
                     Some(compare_times(bytes, text).unwrap_or_else(|| bytes.cmp(text.as_bytes())))
                 };
                 match order {
-                    Some(order) => Truth::known(order == *side || *or_equal && order.is_eq()),
-                    None => Reason::mismatch(bytes, text).outcome(),
+                    Some(order) => Truth::known(order == *wanted_order || (*or_equal && order.is_eq())),
+                    None => Reason::mismatch(bytes, text).unknown_guessing_no(),
                 }
             }
             Self::Jq(_) => unreachable!("a jq condition is evaluated on the whole value"),

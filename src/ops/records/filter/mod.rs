@@ -26,7 +26,7 @@ use fancy_regex::Regex;
 use kt_formats::check::Truth;
 use serde_json::value::RawValue;
 
-use self::sieve::Sieve;
+use self::sieve::Prefilter;
 use self::unknown::Outcome;
 pub use self::unknown::Reason;
 use super::Received;
@@ -57,6 +57,15 @@ struct Condition {
     is_negated: bool,
 }
 
+/// Whether a record that passes is going to be tested again. A record with an unknown result is counted for the notes
+/// at the end, and must be counted only once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Pass {
+    /// A record that passes is tested again later, so only a rejected one is counted now.
+    Preselection,
+    Final,
+}
+
 /// The part of a record that a condition tests.
 #[derive(Debug)]
 enum Field {
@@ -78,7 +87,7 @@ enum Test {
     Matches(Regex),
     /// The field is less or greater than the text, or also equal to it. Numbers are compared as numbers.
     Compares {
-        side: Ordering,
+        wanted_order: Ordering,
         or_equal: bool,
         text: String,
     },
@@ -96,7 +105,7 @@ struct Fields {
     /// With these, only that one field has to be parsed.
     split_path: Option<(String, Jq)>,
     /// A fast test that rejects most records without parsing them.
-    sieve: Option<Box<Sieve>>,
+    prefilter: Option<Box<Prefilter>>,
     /// Empty if the user has written the path in jq's language.
     steps: Vec<Step>,
     /// Whether the user has written the path in jq's language.
@@ -105,19 +114,25 @@ struct Fields {
 
 impl Fields {
     /// Like `results`, but skips the errors, and returns nothing if the bytes are not JSON.
-    fn of(&self, json: &[u8]) -> impl Iterator<Item = Json> {
+    fn values(&self, json: &[u8]) -> impl Iterator<Item = Json> {
         self.results(json).into_iter().flatten().flatten()
     }
 
     /// Returns the fields at the path. A missing field is null. Returns `None` if the bytes are not JSON.
     fn results(&self, json: &[u8]) -> Option<impl Iterator<Item = Result<Json, String>>> {
-        let narrowed = self.split_path.as_ref().and_then(|(name, rest)| {
-            let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(std::str::from_utf8(json).ok()?).ok()?;
-            let field = fields.get(name.as_str()).map_or("null", |field| field.get());
-            Some((rest, field.as_bytes()))
-        });
-        let (path, json) = narrowed.unwrap_or((&self.full_path, json));
+        let (path, json) = self.outermost_field(json).unwrap_or((&self.full_path, json));
         Some(path.run(Json::parse(json).ok()?))
+    }
+
+    /// Cuts the path's outermost field out of a JSON object, and returns it with the rest of the path. For `.order.id`
+    /// and `{"order":{"id":1},"note":"x"}`, these are `.id` and `{"id":1}`.
+    fn outermost_field<'j>(&self, json: &'j [u8]) -> Option<(&Jq, &'j [u8])> {
+        let (name, rest_of_path) = self.split_path.as_ref()?;
+        let text = std::str::from_utf8(json).ok()?;
+        let fields: BTreeMap<&'j str, &'j RawValue> = serde_json::from_str(text).ok()?;
+
+        let field = fields.get(name.as_str()).copied().map_or("null", RawValue::get);
+        Some((rest_of_path, field.as_bytes()))
     }
 }
 
@@ -137,10 +152,14 @@ impl Field {
                 let Some(json) = bytes_of(record, *part) else {
                     return false;
                 };
-                if fields.sieve.as_ref().is_some_and(|sieve| sieve.is_absent(json)) {
+                if fields
+                    .prefilter
+                    .as_ref()
+                    .is_some_and(|prefilter| prefilter.is_absent(json))
+                {
                     return false;
                 }
-                fields.of(json).any(|field| !field.is_null())
+                fields.values(json).any(|field| !field.is_null())
             }
             Self::Header(name) => record.headers.iter().any(|(header, _)| header == name),
         }
@@ -218,19 +237,18 @@ impl Filter {
     /// # Errors
     /// A regular expression gave up.
     pub fn test_all(filters: &[Self], record: &Received<'_>) -> Result<bool, String> {
-        Self::shows(filters, record, true)
+        Self::shows(filters, record, Pass::Final)
     }
 
-    /// Like [`Self::test_all`]. `counts_shown` is false if the records that pass will be tested again, so that they are
-    /// not counted twice as unevaluated.
-    pub(super) fn shows(filters: &[Self], record: &Received<'_>, counts_shown: bool) -> Result<bool, String> {
+    /// Like [`Self::test_all`], for either pass over a record.
+    pub(super) fn shows(filters: &[Self], record: &Received<'_>, pass: Pass) -> Result<bool, String> {
         filters.iter().for_each(|filter| filter.note_field_presence(record));
 
         for filter in filters {
             match filter.condition.evaluate(record) {
                 Truth::Yes => {}
                 Truth::No => return Ok(false),
-                Truth::Unknown(_) => return Self::shows_despite_unknown(filters, record, counts_shown),
+                Truth::Unknown(_) => return Self::shows_despite_unknown(filters, record, pass),
             }
         }
         Ok(true)
@@ -239,7 +257,7 @@ impl Filter {
     /// Handles a record for which a filter's result is unknown. This is separate from [`Self::shows`], because carrying
     /// a reason along would slow down every record.
     #[cold]
-    fn shows_despite_unknown(filters: &[Self], record: &Received<'_>, counts_shown: bool) -> Result<bool, String> {
+    fn shows_despite_unknown(filters: &[Self], record: &Received<'_>, pass: Pass) -> Result<bool, String> {
         let (filter, reason) = match Self::evaluate_all(filters, record) {
             Truth::Yes => return Ok(true),
             Truth::No => return Ok(false),
@@ -249,10 +267,10 @@ impl Filter {
 
         // No filter says no. So the record is shown, unless the best guess of a filter with an unknown result is no.
         let is_hidden_by =
-            |filter: &Self| matches!(filter.evaluate(record), Truth::Unknown(unevaluated) if !unevaluated.is_shown);
+            |filter: &Self| matches!(filter.evaluate(record), Truth::Unknown(unevaluated) if !unevaluated.best_guess);
         let is_shown = !filters.iter().any(is_hidden_by);
 
-        if counts_shown || !is_shown {
+        if pass == Pass::Final || !is_shown {
             filter.unevaluated.fetch_add(1, Relaxed);
             filter
                 .first_unevaluated
@@ -302,7 +320,7 @@ impl Filter {
         match &self.condition.field {
             Field::Whole(part) => bytes_of(record, *part).map(text).into_iter().collect(),
             Field::Inside(part, fields) => {
-                let fields = bytes_of(record, *part).into_iter().flat_map(|json| fields.of(json));
+                let fields = bytes_of(record, *part).into_iter().flat_map(|json| fields.values(json));
                 fields
                     .filter(|field| !field.is_null())
                     .map(|field| text(&text_of(&field)))

@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use fancy_regex::{Regex, RegexBuilder};
 use kt_java::regex::MAX_REGEX_STEPS;
 
-use super::sieve::Sieve;
+use super::sieve::Prefilter;
 use super::{Condition, Field, Fields, Test};
 use crate::jq::{Jq, Nesting, comparisons};
 use crate::records::path::{self, Part, Path, Step};
@@ -30,18 +30,10 @@ pub(super) fn condition(text: &str) -> Result<Condition, String> {
         return jq_condition(text);
     }
 
-    // The operator begins at the first operator character. A path may have such characters inside its quotes and
-    // brackets, as in `value."a=b"=1`, so there only those outside of them count.
     let is_path = ["key.", "key[", "value.", "value["]
         .iter()
         .any(|start| text.trim_start().starts_with(start));
-    let mut nesting = Nesting::default();
-    let is_operator = |byte: u8| {
-        // `take` must see every byte of a path, and returns how many quotes and brackets are open after it.
-        let is_nested = is_path && nesting.take(byte) > 0;
-        !is_nested && OPERATORS.contains(&byte)
-    };
-    let operator_start = text.bytes().position(is_operator).ok_or("expected =, !=, ~ or !~")?;
+    let operator_start = find_operator(text, is_path).ok_or("expected =, !=, ~ or !~")?;
 
     let (head, rest) = text.split_at(operator_start);
     let (head, has_not) = match head.strip_suffix('!') {
@@ -56,7 +48,8 @@ pub(super) fn condition(text: &str) -> Result<Condition, String> {
 
     let name = head.trim();
     let field = field(name, is_path)?;
-    let test = test(rest, &field, has_not, head.ends_with(' '))?;
+    let is_spaced = head.ends_with(' ');
+    let test = test(rest, &field, has_not, is_spaced)?;
 
     // The operator `<>` is a negation by itself.
     let is_negated = if rest.starts_with("<>") { !has_not } else { has_not };
@@ -65,6 +58,18 @@ pub(super) fn condition(text: &str) -> Result<Condition, String> {
         name: name.to_owned(),
         test,
         is_negated,
+    })
+}
+
+/// Returns the position of the first operator character. A path may have such characters inside its quotes and
+/// brackets, as in `value."a=b"=1`, so there only those outside of them count.
+fn find_operator(text: &str, is_path: bool) -> Option<usize> {
+    let mut nesting = Nesting::default();
+
+    text.bytes().position(|byte| {
+        // `take` must see every byte of a path, and returns how many quotes and brackets are open after it.
+        let is_nested = is_path && nesting.take(byte) > 0;
+        !is_nested && OPERATORS.contains(&byte)
     })
 }
 
@@ -140,12 +145,13 @@ fn has_assignment(code: &str) -> bool {
     let without_escapes = code.replace("\\\\", "").replace("\\\"", "");
     let is_in_operator = |c: char| "=!<>|+-*/%".contains(c);
 
-    // Without escaped quotes, every second piece between quotes is outside of the strings.
-    let mut outside = without_escapes.split('"').step_by(2);
-    outside.any(|part| {
-        part.split(|c| !is_in_operator(c))
-            .any(|operator| ["=", "=-"].contains(&operator))
-    })
+    let mut operators = outside_quotes(&without_escapes).flat_map(|piece| piece.split(|c| !is_in_operator(c)));
+    operators.any(|operator| operator == "=" || operator == "=-")
+}
+
+/// The pieces of a text that are not between double quotes. An escaped quote counts like any other.
+fn outside_quotes(text: &str) -> impl Iterator<Item = &str> {
+    text.split('"').step_by(2)
 }
 
 /// Parses a field inside a JSON key or value: a plain path, or a path that continues in jq's language, such as
@@ -156,10 +162,7 @@ fn json_field(name: &str) -> Result<Field, String> {
         None => (Part::Value, name.trim_start_matches("value")),
     };
     let as_jq = || Jq::compile(&format!(".{}", rest.strip_prefix('.').unwrap_or(rest)));
-    let has_operator = rest
-        .split('"')
-        .step_by(2)
-        .any(|outside| outside.contains(JQ_OPERATORS) || outside.contains(" - "));
+    let has_operator = outside_quotes(rest).any(|outside| outside.contains(JQ_OPERATORS) || outside.contains(" - "));
 
     // Text that is valid both ways counts as a plain path, unless it has a jq operator.
     let fields = match (name.parse::<Path>(), as_jq()) {
@@ -168,7 +171,7 @@ fn json_field(name: &str) -> Result<Field, String> {
         (_, Ok(full_path)) => Fields {
             full_path,
             split_path: None,
-            sieve: None,
+            prefilter: None,
             steps: Vec::new(),
             is_jq: true,
         },
@@ -178,7 +181,7 @@ fn json_field(name: &str) -> Result<Field, String> {
 }
 
 /// Compiles a plain path, with two shortcuts. `split_path` allows parsing only the outermost field of the path, and
-/// `sieve` is a byte search that rejects most records without any parsing.
+/// `prefilter` is a byte search that rejects most records without any parsing.
 fn fields_at(steps: &[Step]) -> Result<Fields, String> {
     let split_path = match steps {
         [Step::Field(name), rest @ ..] => Some((name.clone(), Jq::compile(&path::as_jq(rest))?)),
@@ -188,7 +191,7 @@ fn fields_at(steps: &[Step]) -> Result<Fields, String> {
     Ok(Fields {
         full_path,
         split_path,
-        sieve: Sieve::new(steps).map(Box::new),
+        prefilter: Prefilter::new(steps).map(Box::new),
         steps: steps.to_vec(),
         is_jq: false,
     })
@@ -238,7 +241,7 @@ fn regex_test(typed: &str, is_spaced: bool, field: &Field) -> Result<Test, Strin
 fn ordering_test(text: &str) -> Test {
     let (operator, operand) = text.split_at(1);
     Test::Compares {
-        side: if operator == "<" {
+        wanted_order: if operator == "<" {
             Ordering::Less
         } else {
             Ordering::Greater

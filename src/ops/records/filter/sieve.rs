@@ -1,12 +1,12 @@
 //! A fast path that rejects most records without parsing their JSON. It must only reject records for which the full
 //! evaluation would say no.
 //!
-//! The sieve searches the bytes for the name of the path's last field, at any depth, and tests the value behind each
-//! occurrence. For `value.order.id=5`, it tests whatever follows each `"id":`. If none of those values passes, the
+//! The prefilter searches the bytes for the name of the path's last field, at any depth, and tests the value behind
+//! each occurrence. For `value.order.id=5`, it tests whatever follows each `"id":`. If none of those values passes, the
 //! value at the filter's path does not pass either.
 //!
-//! A path is *blocked* if it runs into a list or a string where it expects an object. The result is then unknown
-//! instead of no, so the sieve lets such records through.
+//! A path is *blocked* if it runs into a list or a string where it expects an object, as `value.items.sku` does in
+//! `{"items":[{"sku":"a"}]}`. The result is then unknown instead of no, so the prefilter lets such records through.
 
 use memchr::memmem::Finder;
 
@@ -15,13 +15,37 @@ use super::unknown::Outcome;
 use crate::records::path::Step;
 
 #[derive(Debug)]
-pub(super) struct Sieve {
+pub(super) struct Prefilter {
     /// The name of the last field, in quotes.
     name: Finder<'static>,
     /// The list steps (`[]`, `[0]`) before the first field name of the path.
     first_steps: Vec<Step>,
-    /// The name of each parent field in quotes, with the list steps between it and the next name.
-    parents: Vec<(Finder<'static>, Vec<Step>)>,
+    /// The fields before the last one.
+    parents: Vec<Parent>,
+}
+
+/// A field that the path passes through, such as `items[]` in `value.items[].sku`.
+#[derive(Debug)]
+struct Parent {
+    /// The name, in quotes.
+    name: Finder<'static>,
+    /// The list steps between this name and the next.
+    list_steps: Vec<Step>,
+}
+
+impl Parent {
+    /// Whether any field with this name has a value that may block the path.
+    fn may_be_blocked(&self, json: &[u8]) -> bool {
+        for at in self.name.find_iter(json) {
+            let after_name = json[at + self.name.needle().len()..].trim_ascii_start();
+            if let Some(value) = after_name.strip_prefix(b":")
+                && may_block_path(value, &self.list_steps)
+            {
+                return true;
+            }
+        }
+        false
+    }
 }
 
 /// Whether the JSON may write an ASCII character as an escape sequence, such as `\u0061` for `a`, so that a byte search
@@ -41,13 +65,16 @@ fn finder_of(name: &str) -> Option<Finder<'static>> {
 /// object is expected, or the reverse. Of a list, only the first item is examined.
 fn may_block_path(json: &[u8], steps: &[Step]) -> bool {
     match (json.trim_ascii_start(), steps) {
-        ([b'"', ..], _) | ([b'[', ..], []) | ([b'{', ..], [_, ..]) => true,
+        // A string has neither fields nor items.
+        ([b'"', ..], _) => true,
+        // The path expects an object and finds a list, or the reverse.
+        ([b'[', ..], []) | ([b'{', ..], [_, ..]) => true,
         ([b'[', items @ ..], [_, rest @ ..]) => may_block_path(items, rest),
         _ => false,
     }
 }
 
-impl Sieve {
+impl Prefilter {
     /// `None` unless the path ends with a name, and all its names can be found by their bytes.
     pub fn new(steps: &[Step]) -> Option<Self> {
         let [earlier @ .., Step::Field(name)] = steps else {
@@ -55,11 +82,14 @@ impl Sieve {
         };
 
         let mut first_steps = Vec::new();
-        let mut parents: Vec<(_, Vec<Step>)> = Vec::new();
+        let mut parents: Vec<Parent> = Vec::new();
         for step in earlier {
             match (step, parents.last_mut()) {
-                (Step::Field(parent), _) => parents.push((finder_of(parent)?, Vec::new())),
-                (_, Some((_, steps_to_next))) => steps_to_next.push(step.clone()),
+                (Step::Field(parent), _) => parents.push(Parent {
+                    name: finder_of(parent)?,
+                    list_steps: Vec::new(),
+                }),
+                (_, Some(parent)) => parent.list_steps.push(step.clone()),
                 (_, None) => first_steps.push(step.clone()),
             }
         }
@@ -77,16 +107,7 @@ impl Sieve {
     }
 
     fn may_be_blocked(&self, json: &[u8]) -> bool {
-        let is_blocked_after = |(parent, steps): &(Finder<'_>, Vec<Step>)| {
-            parent.find_iter(json).any(|at| {
-                let after_name = json[at + parent.needle().len()..].trim_ascii_start();
-                after_name
-                    .strip_prefix(b":")
-                    .is_some_and(|value| may_block_path(value, steps))
-            })
-        };
-
-        may_block_path(json, &self.first_steps) || self.parents.iter().any(is_blocked_after)
+        may_block_path(json, &self.first_steps) || self.parents.iter().any(|parent| parent.may_be_blocked(json))
     }
 
     /// Whether the record certainly fails `test`. If this returns false, the record has to be parsed.
@@ -97,19 +118,23 @@ impl Sieve {
             match rest.trim_ascii_start() {
                 // The name is a string value here, not a key.
                 [b',' | b']' | b'}', ..] => {}
+                // The name is a key, and its value fails the test.
                 [b':', value @ ..] if test_leading_value(value.trim_ascii_start(), test) == Some(Outcome::No) => {}
                 // The value passes, or cannot be tested without a parser.
                 _ => return false,
             }
         }
 
-        // No occurrence passes. That is only conclusive if a missing field does not pass either, and the byte search
-        // was reliable. The name is also absent from text that only resembles JSON, such as `{status=FAILED}`.
-        let has_name = rest.len() < json.len();
-        !matches!(test, Test::Equals { or_null: true, .. })
-            && !may_escape_names(json)
-            && !self.may_be_blocked(json)
-            && (has_name || serde_json::from_slice::<serde::de::IgnoredAny>(json).is_ok())
+        // No occurrence passes. That proves nothing if a missing field passes, or if the byte search is unreliable.
+        let missing_field_passes = matches!(test, Test::Equals { or_null: true, .. });
+        if missing_field_passes || may_escape_names(json) || self.may_be_blocked(json) {
+            return false;
+        }
+
+        // The quoted name is also absent from text that only resembles JSON, such as `{status=FAILED}`, whose result
+        // must be unknown. So data without the name is rejected only if it is valid JSON.
+        let has_found_name = rest.len() < json.len();
+        has_found_name || serde_json::from_slice::<serde::de::IgnoredAny>(json).is_ok()
     }
 }
 

@@ -1,7 +1,9 @@
-//! Chooses which JSON form of an Avro record a filter is tested against.
+//! Chooses which JSON form, or *spelling*, of an Avro record a filter is tested against. The same record can be:
 //!
-//! The *logical* spelling has readable decimals and dates, and unions without wrappers. The *standard* spelling is
-//! Avro's own JSON encoding. A filter sees the logical spelling, unless it is evidently written for the standard one.
+//! - *logical*, with readable decimals and dates, and unions without wrappers: `{"city":"Oslo","day":"2024-01-01"}`
+//! - *standard*, which is Avro's own JSON encoding: `{"city":{"string":"Oslo"},"day":19723}`
+//!
+//! A filter sees the logical spelling, unless it is evidently written for the standard one.
 
 use kt_formats::check::Truth;
 use memchr::memmem;
@@ -23,14 +25,16 @@ impl Filter {
             return false;
         }
 
+        // jq code can name fields anywhere in its text. Any other filter names them before its operator.
         let path = if self.has_code() { &self.text } else { &condition.name };
         // A union's branch is a key that only the standard spelling has.
-        let names_branch = field_names(path).any(|name| has_key(standard_json, name) && !has_key(logical_json, name));
+        let names_union_branch =
+            field_names(path).any(|name| has_key(standard_json, name) && !has_key(logical_json, name));
 
         let has_known_result = |record: &Received<'_>| !matches!(condition.evaluate(record), Truth::Unknown(_));
         // This ignores a negation, so that `!=` chooses the same spelling as `=`.
         let is_found = |record: &Received<'_>| condition.evaluate(record) == Truth::known(!condition.is_negated);
-        if names_branch || !has_known_result(logical) {
+        if names_union_branch || !has_known_result(logical) {
             return has_known_result(standard);
         }
 
@@ -39,7 +43,7 @@ impl Filter {
         match (&condition.field, &condition.test) {
             (Field::Whole(_), Test::Matches(_)) => is_found(standard),
             (Field::Inside(_, fields), Test::Matches(_) | Test::Equals { .. }) => {
-                is_found(standard) && fields.of(standard_json).any(|field| field.is_number())
+                is_found(standard) && fields.values(standard_json).any(|field| field.is_number())
             }
             _ => false,
         }

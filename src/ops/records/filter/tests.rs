@@ -1,3 +1,5 @@
+//! Tests of how filters are parsed, and of their results: yes, no, or unknown with a reason.
+
 use super::*;
 
 #[test]
@@ -23,7 +25,7 @@ fn filters_work_on_all_fields() {
 }
 
 #[test]
-fn a_regular_expression_matches_or_gives_up_aloud() {
+fn a_regular_expression_matches_or_fails_with_an_error() {
     let test = |text, value: &str| {
         let value = Some(value.as_bytes());
         Filter::parse(text).unwrap().test(&Received {
@@ -160,8 +162,10 @@ fn a_field_that_no_record_had_is_named() {
     assert_eq!(Vec::from_iter(Filter::unseen_fields(&filters)), expected);
 }
 
+/// The prefilter is the byte search that rejects records without parsing them. Each filter runs with and without it, on
+/// each of `records` with each of `values` in the place of `V`.
 #[test]
-fn the_sieve_changes_no_result() {
+fn the_prefilter_changes_no_result() {
     let values =
         r#""x" "\u0078" "id" "é" "" 17 17.0 1.7e1 -0 "17" 9007199254740993 true null [17] {"id":"x"} nonsense"#;
     let records = [
@@ -181,11 +185,13 @@ fn the_sieve_changes_no_result() {
         .iter()
         .flat_map(|path| tests.split(' ').map(move |test| (path, test)))
     {
-        let [sieved, mut plain] = [(); 2].map(|()| Filter::parse(&format!("value.{path}{test}")).unwrap());
+        let text = format!("value.{path}{test}");
+        let prefiltered = Filter::parse(&text).unwrap();
+        let mut plain = Filter::parse(&text).unwrap();
         let Field::Inside(_, fields) = &mut plain.condition.field else {
             panic!("{path}")
         };
-        assert!(fields.sieve.take().is_some());
+        assert!(fields.prefilter.take().is_some());
         for json in records
             .iter()
             .flat_map(|record| values.split(' ').map(|value| record.replace('V', value)))
@@ -194,11 +200,12 @@ fn the_sieve_changes_no_result() {
                 value: Some(json.as_bytes()),
                 ..Received::default()
             };
-            assert_eq!(sieved.test(&record), plain.test(&record), "{path}{test} {json}");
+            assert_eq!(prefiltered.test(&record), plain.test(&record), "{path}{test} {json}");
         }
     }
 }
 
+/// Evaluates filters for a record whose key and value are both `bytes`.
 fn evaluate(texts: &[&str], bytes: &[u8]) -> Truth {
     let filters: Vec<_> = texts.iter().map(|text| Filter::parse(text).unwrap()).collect();
     let record = Received {

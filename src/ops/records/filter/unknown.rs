@@ -1,4 +1,7 @@
-//! Why a filter cannot be evaluated for a record.
+//! Why a filter cannot be evaluated for a record, so that its result is unknown instead of yes or no.
+//!
+//! An unknown result carries a best guess. Commands that only show records follow that guess, and commands that write
+//! records do not.
 
 use kt_formats::printable;
 
@@ -31,9 +34,8 @@ pub enum Reason {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unevaluated {
     pub reason: Reason,
-    /// The best guess: whether the record passes by its plain bytes, or as if it lacked the field. Commands that only
-    /// show records use this.
-    pub(super) is_shown: bool,
+    /// Whether the record passes by its plain bytes, or as if it lacked the field.
+    pub(super) best_guess: bool,
 }
 
 /// The result of a filter: yes, no or unknown. The unknown case is boxed, so that the result for an ordinary record is
@@ -60,15 +62,15 @@ impl Reason {
     }
 
     /// Returns an unknown result whose best guess is "no".
-    pub(super) fn outcome(self) -> Outcome {
-        self.in_place_of(&Outcome::No)
+    pub(super) fn unknown_guessing_no(self) -> Outcome {
+        self.unknown_guessing(&Outcome::No)
     }
 
     /// Returns an unknown result in place of one that cannot be trusted, which becomes the best guess.
-    pub(super) fn in_place_of(self, doubtful: &Outcome) -> Outcome {
+    pub(super) fn unknown_guessing(self, doubtful: &Outcome) -> Outcome {
         Outcome::Unknown(Box::new(Unevaluated {
             reason: self,
-            is_shown: *doubtful == Outcome::Yes,
+            best_guess: *doubtful == Outcome::Yes,
         }))
     }
 }
