@@ -28,13 +28,14 @@ impl Topic {
     #[boxed]
     pub async fn describe(admin: &Admin, name: &str) -> Result<(Self, Vec<ApiError>), ApiError> {
         let names = [name.to_owned()];
-        let described = [admin.describe_topics(&names, false).await.remove(0).1?];
+        let (_, description) = admin.describe_topics(&names, false).await.remove(0);
+        let description = description?;
+
         let resources = [ConfigResource::new(ResourceType::Topic, name)];
         let (mut configs, moves) = tokio::join!(
             admin.describe_configs(&resources, DescribeConfigsOptions::default()),
-            reassignments(admin, &described)
+            reassignments(admin, std::slice::from_ref(&description))
         );
-        let [description] = described;
 
         let mut errors = Vec::new();
         let (_, configs) = configs.remove(0);
@@ -81,7 +82,8 @@ impl Topic {
 /// The topic does not exist, or cannot be described.
 #[boxed]
 pub async fn partitions(admin: &Admin, topic: &str) -> Result<Vec<TopicPartition>, ApiError> {
-    let described = admin.describe_topics(&[topic.to_owned()], false).await.remove(0).1?;
+    let (_, described) = admin.describe_topics(&[topic.to_owned()], false).await.remove(0);
+    let described = described?;
 
     let mut partitions: Vec<_> = described
         .partitions
@@ -99,6 +101,7 @@ fn is_in_progress(partition: &TopicPartitionInfo, reassignment: &PartitionReassi
     partition.replicas.iter().any(|node| changing(&node.id))
 }
 
+/// Reassignments by topic name and partition number.
 pub type ByTopic = HashMap<String, HashMap<i32, PartitionReassignment>>;
 
 /// The ongoing reassignments. Empty if the broker does not support the request or the user is not authorized.

@@ -13,6 +13,14 @@ use kt_formats::record::{BatchOptions, batch};
 /// Beyond this many partitions, [`Lane::tidy`] drops all state, so that the lane gets a new producer id.
 const MAX_PARTITIONS: usize = 10_000;
 
+#[derive(Clone, Copy, Debug)]
+struct NextBatch {
+    producer_id: i64,
+    producer_epoch: i16,
+    base_sequence: i32,
+}
+
+/// The idempotence state of one producer.
 #[derive(Debug)]
 pub struct Lane {
     pub admin: Admin,
@@ -20,7 +28,7 @@ pub struct Lane {
     /// The producer id and epoch for partitions that have none yet.
     id: Option<(i64, i16)>,
     /// The id, the epoch and the sequence number of each partition's next batch.
-    next: HashMap<TopicPartition, ((i64, i16), i32)>,
+    next: HashMap<TopicPartition, NextBatch>,
 }
 
 impl Lane {
@@ -46,28 +54,37 @@ impl Lane {
         if !self.is_idempotent {
             return Ok(BatchOptions::default());
         }
-        let ((producer_id, producer_epoch), base_sequence) = match self.next.get(partition) {
+
+        let next = match self.next.get(partition) {
             Some(next) => *next,
             None => {
-                let id = match self.id {
+                let (producer_id, producer_epoch) = match self.id {
                     Some(id) => id,
                     None => *self.id.insert(self.admin.new_producer().await?),
                 };
-                *self.next.entry(partition.clone()).or_insert((id, 0))
+                let first = NextBatch {
+                    producer_id,
+                    producer_epoch,
+                    base_sequence: 0,
+                };
+                self.next.insert(partition.clone(), first);
+                first
             }
         };
+
         Ok(BatchOptions {
-            producer_id,
-            producer_epoch,
-            base_sequence,
+            producer_id: next.producer_id,
+            producer_epoch: next.producer_epoch,
+            base_sequence: next.base_sequence,
             ..BatchOptions::default()
         })
     }
 
     /// Advances a partition's sequence number past a batch with this many records.
     pub fn advance(&mut self, partition: &TopicPartition, records: usize) {
-        if let Some((_, sequence)) = self.next.get_mut(partition) {
-            *sequence = batch::increment_sequence(*sequence, i32::try_from(records).unwrap_or(i32::MAX));
+        if let Some(next) = self.next.get_mut(partition) {
+            let records = i32::try_from(records).unwrap_or(i32::MAX);
+            next.base_sequence = batch::increment_sequence(next.base_sequence, records);
         }
     }
 

@@ -44,18 +44,22 @@ impl Producer {
         self.0.is_transactional()
     }
 
+    /// Sends batches, and waits for all of them. Returns the offset or the error of each, in the same order.
     pub async fn send(&mut self, batches: &[(TopicPartition, Bytes)]) -> Vec<Result<i64>> {
-        let mut indexes = HashMap::new();
+        // The inner producer gives each batch an id, by which it later reports the outcome.
+        let mut index_by_id = HashMap::new();
         for (index, (partition, bytes)) in batches.iter().enumerate() {
-            indexes.insert(self.0.push(partition, bytes.clone()), index);
+            index_by_id.insert(self.0.push(partition, bytes.clone()), index);
         }
+
+        // A batch for which no outcome arrives keeps this error.
         let mut results = vec![Err(ErrorCode::LEADER_NOT_AVAILABLE.into()); batches.len()];
         loop {
             match self.0.next().await {
                 Progress::Numbered(_) => {}
                 Progress::Done(outcomes) => {
                     for outcome in outcomes {
-                        if let Some(index) = indexes.get(&outcome.part.batch) {
+                        if let Some(index) = index_by_id.get(&outcome.part.batch) {
                             results[*index] = outcome.result.map(|written| written.offset).map_err(Into::into);
                         }
                     }
@@ -83,25 +87,38 @@ pub fn leader(topic: &TopicDescription, partition: i32) -> Option<i32> {
 /// leader, with the labels and batches of one request.
 pub fn requests<T>(routed: impl IntoIterator<Item = (i32, T, Delivery)>) -> Vec<(i32, Vec<T>, Vec<Delivery>)> {
     let mut requests: Vec<(i32, Vec<T>, Vec<Delivery>)> = Vec::new();
-    // For each leader, the index of its last request, and that request's size in bytes.
-    let mut last_request: HashMap<i32, (usize, usize)> = HashMap::new();
+    let mut last_request: HashMap<i32, LastRequest> = HashMap::new();
 
     for (leader, label, batch) in routed {
-        let (index, bytes) = match last_request.get(&leader) {
-            Some(&(index, bytes)) if bytes < REQUEST_BYTES && requests[index].2.len() < REQUEST_BATCHES => {
-                (index, bytes)
-            }
+        let mut request = match last_request.get(&leader) {
+            Some(last) if last.bytes < REQUEST_BYTES && last.batches < REQUEST_BATCHES => *last,
             _ => {
                 requests.push((leader, Vec::new(), Vec::new()));
-                (requests.len() - 1, 0)
+                LastRequest {
+                    index: requests.len() - 1,
+                    bytes: 0,
+                    batches: 0,
+                }
             }
         };
 
-        last_request.insert(leader, (index, bytes + batch.2.len()));
+        let encoded_batch = &batch.2;
+        request.bytes += encoded_batch.len();
+        request.batches += 1;
+        last_request.insert(leader, request);
 
-        let (_, labels, batches) = &mut requests[index];
+        let (_, labels, batches) = &mut requests[request.index];
         labels.push(label);
         batches.push(batch);
     }
     requests
+}
+
+/// The request that a leader's next batch is added to, if it has room.
+#[derive(Clone, Copy)]
+struct LastRequest {
+    /// Its position among all requests.
+    index: usize,
+    bytes: usize,
+    batches: usize,
 }

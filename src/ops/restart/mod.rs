@@ -55,14 +55,19 @@ impl Obstacle {
 impl fmt::Display for Obstacle {
     /// Says what would remove the obstacle.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let would_suffice = self.is_temporary();
-
-        match self.outage {
-            _ if would_suffice && !self.unreachable.is_empty() => {
+        if self.is_temporary() {
+            return if self.unreachable.is_empty() {
+                write!(f, "wait for {} to be in sync", list("node", &self.lagging))
+            } else {
                 write!(f, "kt cannot reach {}", list("node", &self.unreachable))
-            }
-            _ if would_suffice => write!(f, "wait for {} to be in sync", list("node", &self.lagging)),
-            _ if self.total > self.needed => f.write_str("restart fewer nodes at once"),
+            };
+        }
+        if self.total > self.needed {
+            return f.write_str("restart fewer nodes at once");
+        }
+
+        // All replicas or voters are needed, so not even one of them can stop.
+        match self.outage {
             Outage::Quorum => f.write_str("run three controllers, or accept this with --ignore-quorum"),
             Outage::Offline(_) => write!(f, "raise the replication factor to {}", self.needed + 1),
             Outage::BelowMinIsr(_) | Outage::UnderReplicated(_) => write!(
@@ -128,14 +133,14 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
 
     // A crashed broker stays in the ISR until its session expires, so only one that responds counts.
     let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await?;
-    let mut known: BTreeSet<i32> = cluster.nodes.iter().map(|node| node.id).collect();
-    let mut responding = known.clone();
+    let mut known_ids: BTreeSet<i32> = cluster.nodes.iter().map(|node| node.id).collect();
+    let mut responding = known_ids.clone();
     for (node, _) in health::silent_brokers(admin, &cluster.nodes).await {
         responding.remove(&node.id);
     }
 
     let has_controller = cluster.controller.is_some();
-    let voters = quorum::check(admin, stopping, has_controller, &mut assessment).await;
+    let quorum_members = quorum::check(admin, stopping, has_controller, &mut assessment).await;
     if ignored.quorum {
         assessment
             .obstacles
@@ -157,7 +162,7 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
     partitions::check(admin, &metadata, &nodes, is_checked, &mut assessment).await;
 
     // The metadata omits topics that ACLs hide. The log directories of the stopping brokers reveal them.
-    let running: Vec<i32> = stopping.intersection(&known).copied().collect();
+    let running: Vec<i32> = stopping.intersection(&known_ids).copied().collect();
     let may_be_hidden = |topic: &str| is_checked(topic) && !listed.contains(topic);
     if let Truth::Unknown(why) = lag::sees_topics_on(admin, &running, may_be_hidden).await {
         assessment.unknown.insert(why);
@@ -165,13 +170,13 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
 
     // An id is rejected only if nothing is unknown, because an unchecked part of the cluster might contain it.
     let all_partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
-    known.extend(
+    known_ids.extend(
         all_partitions
             .flat_map(|partition| &partition.replica_nodes)
             .map(|id| id.0),
     );
-    known.extend(voters);
-    match stopping.difference(&known).next() {
+    known_ids.extend(quorum_members);
+    match stopping.difference(&known_ids).next() {
         Some(id) if assessment.unknown.is_empty() => Err(Error::NoSuchNode(*id)),
         _ => Ok(assessment),
     }

@@ -1,8 +1,10 @@
-//! Finds the partitions that would go offline, or below `min.insync.replicas`.
+//! Finds the partitions that would go offline, or below `min.insync.replicas`, if some nodes were stopped. Each becomes
+//! an `Obstacle` in the assessment that `kt brokers can-restart` prints.
 
 use std::collections::BTreeSet;
 
-use kt_client::admin::{Admin, ResourceType};
+use kt_client::ApiError;
+use kt_client::admin::{Admin, ConfigEntry, ResourceType};
 use kt_formats::TopicPartition;
 use kt_formats::wire::messages::MetadataResponse;
 use kt_formats::wire::messages::metadata_response::MetadataResponsePartition;
@@ -21,7 +23,7 @@ pub struct Nodes<'a> {
 impl Nodes<'_> {
     /// Whether the partition would lose an in-sync replica. A replica that is out of sync may always restart, because
     /// that makes nothing worse, and may be the cure.
-    fn affect(&self, partition: &MetadataResponsePartition) -> bool {
+    fn would_shrink_isr(&self, partition: &MetadataResponsePartition) -> bool {
         partition.leader_id.0 >= 0 && partition.isr_nodes.iter().any(|id| self.stopping.contains(&id.0))
     }
 
@@ -77,7 +79,7 @@ pub async fn check(
         let mut partitions: Vec<_> = topic
             .partitions
             .iter()
-            .filter(|partition| nodes.affect(partition))
+            .filter(|partition| nodes.would_shrink_isr(partition))
             .collect();
         partitions.sort_by_key(|partition| partition.partition_index);
         if !partitions.is_empty() {
@@ -90,25 +92,29 @@ pub async fn check(
         let names: Vec<String> = chunk.iter().map(|(name, _)| name.to_string()).collect();
 
         for ((name, partitions), entries) in chunk.iter().zip(configs(admin, ResourceType::Topic, &names).await) {
-            let min_isr = entries
-                .as_ref()
-                .ok()
-                .and_then(|entries| setting(entries, "min.insync.replicas")?.parse().ok());
-            if min_isr.is_none() {
-                let why = entries
-                    .as_ref()
-                    .err()
-                    .map_or("the cluster does not report it".to_owned(), crate::lag::why);
-                assessment
-                    .unknown
-                    .insert(format!("cannot read min.insync.replicas of {name}: {why}"));
-            }
+            let min_isr = match min_isr_of(&entries) {
+                Ok(min_isr) => min_isr,
+                Err(why) => {
+                    assessment
+                        .unknown
+                        .insert(format!("cannot read min.insync.replicas of {name}: {why}"));
+                    // The lowest possible value still finds the partitions that would go offline.
+                    1
+                }
+            };
 
             for partition in partitions {
-                assessment
-                    .obstacles
-                    .extend(nodes.obstacle(name, partition, min_isr.unwrap_or(1)));
+                assessment.obstacles.extend(nodes.obstacle(name, partition, min_isr));
             }
         }
     }
+}
+
+/// Returns `min.insync.replicas` from the described configs of a topic, or the reason why it is not known.
+fn min_isr_of(described: &Result<Vec<ConfigEntry>, ApiError>) -> Result<usize, String> {
+    let entries = described.as_ref().map_err(crate::lag::why)?;
+
+    setting(entries, "min.insync.replicas")
+        .and_then(|value| value.parse().ok())
+        .ok_or_else(|| "the cluster does not report it".to_owned())
 }

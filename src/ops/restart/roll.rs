@@ -74,7 +74,7 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
 
     // With KRaft, the cluster's description names an arbitrary broker as the controller, so the quorum's leader is
     // used.
-    let active = quorum
+    let active_controller = quorum
         .as_ref()
         .map(|quorum| quorum.leader_id)
         .or(cluster.controller.map(|node| node.id));
@@ -92,19 +92,20 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
         is_broker: true,
         is_down: false,
         is_controller: voters.contains(&broker.id),
-        is_active_controller: active == Some(broker.id),
+        is_active_controller: active_controller == Some(broker.id),
     });
     let mut nodes: Vec<Node> = brokers.collect();
 
     // Metadata names a broker that is down only among the replicas.
     let topics = identity::metadata(admin, None).await?.topics;
     let partitions = topics.iter().flat_map(|topic| &topic.partitions);
-    let replicas: BTreeSet<i32> = partitions
+    let with_replicas: BTreeSet<i32> = partitions
         .flat_map(|partition| &partition.replica_nodes)
         .map(|id| id.0)
         .collect();
 
-    for &id in voters.union(&replicas) {
+    // These nodes are not running brokers: they are dedicated controllers, or brokers that are down.
+    for &id in voters.union(&with_replicas) {
         if cluster.nodes.iter().any(|broker| broker.id == id) {
             continue;
         }
@@ -113,19 +114,26 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
             id,
             address: quorum.as_ref().and_then(|quorum| controller_address(quorum, id)),
             rack: None,
-            is_broker: replicas.contains(&id),
-            is_down: replicas.contains(&id),
+            is_broker: with_replicas.contains(&id),
+            is_down: with_replicas.contains(&id),
             is_controller: voters.contains(&id),
-            is_active_controller: active == Some(id),
+            is_active_controller: active_controller == Some(id),
         });
     }
 
-    // `false` sorts first, so the order is the brokers rack by rack, the dedicated controllers, and the active
-    // controller. The active controller's rack is the last of the racks.
+    sort_for_restart(&mut nodes);
+    Ok(nodes)
+}
+
+/// The order is the brokers rack by rack, the dedicated controllers, and the active controller. The active controller's
+/// rack is the last of the racks.
+fn sort_for_restart(nodes: &mut [Node]) {
     let last_rack = nodes
         .iter()
         .find(|node| node.is_active_controller)
         .and_then(|node| node.rack.clone());
+
+    // `false` sorts first.
     nodes.sort_by_cached_key(|node| {
         let is_in_last_rack = node.rack.is_some() && node.rack == last_rack;
         (
@@ -136,7 +144,6 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
             node.id,
         )
     });
-    Ok(nodes)
 }
 
 fn controller_address(quorum: &QuorumInfo, id: i32) -> Option<Address> {
@@ -194,11 +201,9 @@ impl Witness {
             };
             // A read that would block shows that the old connection is still open. Any other result means that it was
             // closed while the new one was made.
-            let has_ended_meanwhile = !self
-                .connection
-                .try_read(&mut [0])
-                .is_err_and(|e| e.kind() == io::ErrorKind::WouldBlock);
-            if has_ended_meanwhile {
+            let read = self.connection.try_read(&mut [0]);
+            let is_still_open = read.is_err_and(|e| e.kind() == io::ErrorKind::WouldBlock);
+            if !is_still_open {
                 return;
             }
             self.connection = renewed;
@@ -231,14 +236,14 @@ pub enum Absence {
 pub struct Return {
     node: Node,
     /// The active controller's time at the first check. A voter that catches up after that must be the new process.
-    since_ms: Option<i64>,
+    first_check_ms: Option<i64>,
 }
 
 impl Return {
     pub fn of(node: &Node) -> Self {
         Return {
             node: node.clone(),
-            since_ms: None,
+            first_check_ms: None,
         }
     }
 
@@ -248,23 +253,23 @@ impl Return {
     /// Why it is not back.
     #[boxed]
     pub async fn check(&mut self, admin: &Admin, ignored: &Ignored) -> Result<(), Absence> {
-        let silent = |e: ApiError| Absence::Silent(crate::lag::why(&e));
+        let to_absence = |e: ApiError| Absence::Silent(crate::lag::why(&e));
 
         if self.node.is_controller {
-            let quorum = admin.describe_metadata_quorum().await.map_err(silent)?;
+            let quorum = admin.describe_metadata_quorum().await.map_err(to_absence)?;
             self.check_voter(&quorum)?;
         }
 
         if self.node.is_broker {
             // Another broker may not have heard yet that this one has left the ISR, so the broker's own metadata must
             // agree.
-            let cluster = identity::metadata(admin, None).await.map_err(silent)?;
+            let cluster = identity::metadata(admin, None).await.map_err(to_absence)?;
             admin.update_cache(&cluster);
             self.check_replicas(&cluster, ignored)?;
 
             let its_view = identity::metadata(&admin.at_broker(self.node.id), None)
                 .await
-                .map_err(silent)?;
+                .map_err(to_absence)?;
             self.check_replicas(&its_view, ignored)?;
         }
         Ok(())
@@ -275,11 +280,11 @@ impl Return {
 
         // The leader reports its current time as its own last fetch.
         let now_ms = voter(quorum.leader_id).and_then(|leader| leader.last_fetch_timestamp);
-        self.since_ms = self.since_ms.or(now_ms);
+        self.first_check_ms = self.first_check_ms.or(now_ms);
         let caught_up_ms = voter(self.node.id).and_then(|voter| voter.last_caught_up_timestamp);
 
         // Both times must be known. An unknown `caught_up_ms` fails, because `None` is less than any `Some`.
-        let has_caught_up = self.since_ms.is_some() && caught_up_ms > self.since_ms;
+        let has_caught_up = self.first_check_ms.is_some() && caught_up_ms > self.first_check_ms;
 
         if quorum.leader_id == self.node.id || has_caught_up {
             return Ok(());
@@ -329,10 +334,9 @@ pub async fn restore_leaders(admin: &Admin, broker: i32) -> Result<usize, ApiErr
         let name = topic.name.as_ref().map_or("", |name| name.as_str());
         for partition in &topic.partitions {
             let is_preferred = partition.replica_nodes.first().is_some_and(|node| node.0 == broker);
-            if is_preferred
-                && partition.leader_id.0 != broker
-                && partition.isr_nodes.iter().any(|node| node.0 == broker)
-            {
+            let is_leader = partition.leader_id.0 == broker;
+            let is_in_sync = partition.isr_nodes.iter().any(|node| node.0 == broker);
+            if is_preferred && !is_leader && is_in_sync {
                 partitions.push(TopicPartition::new(name, partition.partition_index));
             }
         }

@@ -1,5 +1,8 @@
 //! Adds configs, hidden topics, reassignments and long-running transactions to a status that `nodes` has begun. A
 //! request that fails is recorded in [`Status::unknown`], and the other parts are still filled in.
+//!
+//! The *evidence* of a status holds the facts from which the rules in `findings` later decide what is wrong. A topic is
+//! *hidden* if ACLs keep the user from describing it, so that the metadata omits it.
 
 use std::collections::BTreeSet;
 
@@ -28,10 +31,11 @@ pub(super) async fn add_all(admin: &Admin, status: &mut Status) {
     let names: Vec<String> = status.evidence.topics.keys().cloned().collect();
     let broker_ids: Vec<String> = status.responding_brokers().iter().map(ToString::to_string).collect();
 
-    let long_running = ListTransactionsOptions {
+    let long_running_filter = ListTransactionsOptions {
         running_longer_than_ms: Some(HANGING_MS),
         ..ListTransactionsOptions::default()
     };
+    // Only the controller can list reassignments.
     let moving = async {
         match status.controller {
             Some(_) => admin.list_partition_reassignments(None).await,
@@ -44,29 +48,29 @@ pub(super) async fn add_all(admin: &Admin, status: &mut Status) {
         configs::configs(admin, ResourceType::Broker, &broker_ids),
         min_isrs(admin, &names),
         visibility(admin, status),
-        admin.list_transactions(&long_running),
+        admin.list_transactions(&long_running_filter),
     );
 
-    let sees_internal_topics = matches!(visibility, Ok(Visibility::Complete));
+    let sees_internal_topics = matches!(visibility, Ok(TopicVisibility::Complete));
     status.add_visibility(visibility);
     status.add_broker_configs(
         broker_ids.into_iter().zip(broker_configs).collect(),
         sees_internal_topics,
     );
     status.add_min_isrs(min_isrs);
-    status.evidence.add_min_isr_rule(admin).await;
+    status.evidence.detect_min_isr_enforcement(admin).await;
 
     match moving {
         Ok(moving) => {
-            status.evidence.discount_new_replicas(&moving);
+            status.evidence.ignore_adding_replicas(&moving);
             status.moving = moving.into_iter().map(|(tp, _)| tp).collect();
         }
-        // Brokers before Kafka 2.4 cannot say.
+        // `tolerates` means that the brokers are too old for the request, here older than Kafka 2.4.
         Err(e) if admin.tolerates(&e) => {}
         Err(e) => status.unknown.push(("reassignments", e)),
     }
-    let behind = status.evidence.degraded.iter().filter(|degraded| degraded.has_leader);
-    status.under_replicated = behind.map(|degraded| degraded.partition.clone()).collect();
+    let with_leader = status.evidence.degraded.iter().filter(|degraded| degraded.has_leader);
+    status.under_replicated = with_leader.map(|degraded| degraded.partition.clone()).collect();
 
     match long_running {
         Ok(listed) => status.add_transactions(admin, listed),
@@ -87,11 +91,11 @@ pub(super) async fn add_for_writes(admin: &Admin, status: &mut Status) -> Result
     names.dedup();
 
     status.add_min_isrs(min_isrs(admin, &names).await);
-    status.evidence.add_min_isr_rule(admin).await;
+    status.evidence.detect_min_isr_enforcement(admin).await;
 
     // Commits also fail if `__consumer_offsets` does not exist and cannot be created, which a broker's configs show.
     // That the topic is not listed proves its absence only if the user may describe all topics.
-    if !status.evidence.topics.contains_key(GROUP_METADATA) && !lag::Visibility::of(admin).await?.lacks_topics {
+    if !status.evidence.topics.contains_key(GROUP_METADATA) && may_describe_all_topics(admin).await? {
         let any_broker: Vec<String> = status
             .responding_brokers()
             .iter()
@@ -99,19 +103,20 @@ pub(super) async fn add_for_writes(admin: &Admin, status: &mut Status) -> Result
             .map(ToString::to_string)
             .collect();
 
-        for entries in configs::configs(admin, ResourceType::Broker, &any_broker)
-            .await
-            .iter()
-            .flatten()
-        {
+        let described = configs::configs(admin, ResourceType::Broker, &any_broker).await;
+        for entries in described.iter().flatten() {
             status.evidence.add_uncreated_topics(entries);
         }
     }
     Ok(())
 }
 
+async fn may_describe_all_topics(admin: &Admin) -> Result<bool, ApiError> {
+    Ok(!lag::Visibility::of(admin).await?.lacks_topics)
+}
+
 /// Which topics the user may describe. Brokers omit the others from their metadata.
-enum Visibility {
+enum TopicVisibility {
     Complete,
     /// The user has no permission on all topics, but none is known to be hidden.
     Limited,
@@ -119,7 +124,7 @@ enum Visibility {
 }
 
 /// Looks for hidden topics. Names that the disks or deny rules mention, but the metadata lacks, are probed.
-async fn visibility(admin: &Admin, status: &Status) -> Result<Visibility, ApiError> {
+async fn visibility(admin: &Admin, status: &Status) -> Result<TopicVisibility, ApiError> {
     let disks = &status.disks;
     let has_seen_disks = disks.error.is_none() && !disks.all.is_empty();
     let mut unlisted: BTreeSet<String> = disks.topic_sizes.iter().map(|(name, _)| name.clone()).collect();
@@ -137,19 +142,19 @@ async fn visibility(admin: &Admin, status: &Status) -> Result<Visibility, ApiErr
 
     let hidden = lag::hidden_topics(admin, &unlisted).await?;
     if !hidden.is_empty() {
-        Ok(Visibility::Hidden(hidden))
-    } else if has_seen_disks || !lag::Visibility::of(admin).await?.lacks_topics {
-        Ok(Visibility::Complete)
+        Ok(TopicVisibility::Hidden(hidden))
+    } else if has_seen_disks || may_describe_all_topics(admin).await? {
+        Ok(TopicVisibility::Complete)
     } else {
-        Ok(Visibility::Limited)
+        Ok(TopicVisibility::Limited)
     }
 }
 
 impl Status {
-    fn add_visibility(&mut self, visibility: Result<Visibility, ApiError>) {
+    fn add_visibility(&mut self, visibility: Result<TopicVisibility, ApiError>) {
         let error = match visibility {
-            Ok(Visibility::Complete | Visibility::Limited) => return,
-            Ok(Visibility::Hidden(names)) => {
+            Ok(TopicVisibility::Complete | TopicVisibility::Limited) => return,
+            Ok(TopicVisibility::Hidden(names)) => {
                 self.evidence.hidden_topics.extend(names);
 
                 let message = format!(
@@ -166,7 +171,7 @@ impl Status {
 
     /// Adds the ongoing transactions, and the error of the first broker that failed.
     fn add_transactions(&mut self, admin: &Admin, listed: Items<i32, Vec<TransactionListing>>) {
-        let mut failed = None;
+        let mut first_error = None;
         for (_, listed) in listed {
             match listed {
                 Ok(found) => {
@@ -176,22 +181,23 @@ impl Status {
                 }
                 // Brokers before Kafka 3.8 cannot say which transactions run for long.
                 Err(e) if admin.tolerates(&e) => {}
-                Err(e) => failed = failed.or(Some(e)),
+                Err(e) => first_error = first_error.or(Some(e)),
             }
         }
-        self.unknown.extend(failed.map(|e| ("transactions", e)));
+        self.unknown.extend(first_error.map(|e| ("transactions", e)));
     }
 
     fn add_broker_configs(&mut self, described: Items<String, Vec<ConfigEntry>>, sees_internal_topics: bool) {
-        let mut failed = None;
+        let mut first_error = None;
 
         for (broker, entries) in described {
             let entries = entries.unwrap_or_else(|e| {
-                failed.get_or_insert(e);
+                first_error.get_or_insert(e);
                 Vec::new()
             });
 
             self.evidence.add_controller_addresses(&entries);
+            // An internal topic that is not listed is known to be missing only if it cannot be hidden.
             if sees_internal_topics {
                 self.evidence.add_uncreated_topics(&entries);
             }
@@ -204,11 +210,11 @@ impl Status {
                 self.throttles.push((broker.clone(), entry.name));
             }
         }
-        self.unknown.extend(failed.map(|e| (BROKER_CONFIGS, e)));
+        self.unknown.extend(first_error.map(|e| (BROKER_CONFIGS, e)));
     }
 
     fn add_min_isrs(&mut self, described: Items<String, Option<usize>>) {
-        let mut failed = None;
+        let mut first_error = None;
 
         for (name, min_isr) in described {
             match (min_isr, self.evidence.topics.get_mut(&name)) {
@@ -216,12 +222,12 @@ impl Status {
                 // A topic may have been deleted since it was listed.
                 (Err(e), _) if e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {
                     self.evidence.unread_min_isrs.push(name);
-                    failed.get_or_insert(e);
+                    first_error.get_or_insert(e);
                 }
                 _ => {}
             }
         }
-        self.unknown.extend(failed.map(|e| (MIN_ISR, e)));
+        self.unknown.extend(first_error.map(|e| (MIN_ISR, e)));
     }
 }
 

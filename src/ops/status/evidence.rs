@@ -1,4 +1,7 @@
-//! The facts that the rules in [`crate::findings`] need in addition to the stable public fields of a status.
+//! The facts about a cluster that `kt status` gathers in addition to the stable public fields of a `Status`.
+//!
+//! The other modules of `status` fill in one [`Evidence`], and the rules in [`crate::findings`] read it to decide what
+//! is wrong. A *degraded* partition has no leader, or has replicas that are out of sync.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -43,16 +46,19 @@ pub struct Evidence {
     pub uncreated_topics: HashMap<&'static str, usize>,
     /// Whether the brokers demand `min.insync.replicas` even of a partition with fewer replicas.
     pub enforces_any_min_isr: bool,
-    /// Whether the first throttle is a default for all brokers.
+    /// Whether the first replication throttle that was found is set as a default for all brokers, not on one broker.
     pub has_default_throttle: bool,
     /// Whether the throttle rates apply to no replica, or belong to a running move between log directories.
     pub(crate) has_harmless_throttles: bool,
+    /// The reassignments that their throttle keeps from finishing.
     pub(crate) stalled_move: Option<crate::reassign::stall::Stall>,
     /// The last stable offsets of the partitions that have an open transaction.
     pub stable_ends: BTreeMap<TopicPartition, i64>,
     /// The transactions at those offsets.
     pub(crate) blockers: BTreeMap<TopicPartition, Blocker>,
+    /// The open transactions that no coordinator is going to end.
     pub orphaned_transactions: Vec<OpenTransaction>,
+    /// When the lag of the groups was read.
     pub groups_time_ms: i64,
     /// Whether `__consumer_offsets` could not be read.
     pub lacks_commit_history: bool,
@@ -60,7 +66,7 @@ pub struct Evidence {
     pub ignored_groups: BTreeSet<String>,
     /// The options with which the user has left out findings.
     pub ignore_options: Vec<String>,
-    /// Empty without a JMX port.
+    /// The load of each broker. Empty without a JMX port.
     pub loads: Vec<BrokerLoad>,
 }
 
@@ -111,9 +117,12 @@ impl Evidence {
 
     pub fn is_below_min_isr(&self, degraded: &Degraded) -> bool {
         let topic = self.topics.get(&*degraded.partition.topic);
-        let min_isr = topic.and_then(|topic| topic.min_isr);
+        let Some(min_isr) = topic.and_then(|topic| topic.min_isr) else {
+            return false;
+        };
 
-        degraded.has_leader && min_isr.is_some_and(|min_isr| degraded.in_sync < min_isr.min(degraded.replicas))
+        let required = min_isr.min(degraded.replicas);
+        degraded.has_leader && degraded.in_sync < required
     }
 
     /// Whether a topic refuses writes even with all replicas in sync. Since Kafka 3.7, no topic does.
@@ -159,7 +168,7 @@ impl Evidence {
     }
 
     /// A replica that is still being copied to its new broker is not missing (KIP-352).
-    pub(super) fn discount_new_replicas(&mut self, moving: &[(TopicPartition, PartitionReassignment)]) {
+    pub(super) fn ignore_adding_replicas(&mut self, moving: &[(TopicPartition, PartitionReassignment)]) {
         let moving: HashMap<&TopicPartition, &PartitionReassignment> =
             moving.iter().map(|(partition, to)| (partition, to)).collect();
 
@@ -200,7 +209,7 @@ impl Evidence {
 
     /// Sets `enforces_any_min_isr`. That takes requests to the brokers, so it is done only if some topic's
     /// `min.insync.replicas` exceeds its replicas, or is unknown.
-    pub(super) async fn add_min_isr_rule(&mut self, admin: &Admin) {
+    pub(super) async fn detect_min_isr_enforcement(&mut self, admin: &Admin) {
         let exceeds_replicas = self.topics.values().any(|topic| topic.min_isr > Some(topic.replicas));
 
         if exceeds_replicas || !self.unread_min_isrs.is_empty() {

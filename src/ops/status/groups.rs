@@ -15,7 +15,7 @@ use crate::lag::{Options, Report, Tracker};
 pub(super) enum Groups<'a> {
     Skipped,
     /// Only the current lags.
-    Amounts,
+    LagOnly,
     /// Also the commit history, which shows whether the groups advance.
     Progress(&'a ConnectConfig),
 }
@@ -34,14 +34,14 @@ impl Groups<'_> {
         }
 
         tokio::select! {
-            report = self.round(admin, timeouts.groups) => return report,
+            report = self.read_once(admin, timeouts.groups) => return report,
             Ok(()) = is_unhealthy => {}
         }
 
-        self.round(admin, timeouts.when_unhealthy).await
+        self.read_once(admin, timeouts.when_unhealthy).await
     }
 
-    async fn round(self, admin: &Admin, limit: Duration) -> Result<Report, ApiError> {
+    async fn read_once(self, admin: &Admin, limit: Duration) -> Result<Report, ApiError> {
         let options = Options {
             limit,
             ..Options::default()
@@ -49,7 +49,7 @@ impl Groups<'_> {
 
         match self {
             Groups::Progress(connect) => Tracker::for_quick_check(admin, connect, options).round().await,
-            Groups::Skipped | Groups::Amounts => Tracker::of_amounts(admin, options).round().await,
+            Groups::Skipped | Groups::LagOnly => Tracker::of_amounts(admin, options).round().await,
         }
     }
 }

@@ -3,6 +3,9 @@
 //!
 //! The search narrows in three steps: the partitions whose last stable offset is below their end, then the producers
 //! there that have been silent for long (the *suspects*), and then the suspects that no coordinator knows.
+//!
+//! A partition with an open transaction is *blocked*, and its *blocker* is the transaction at its last stable offset. A
+//! transaction is *coordinated* if a coordinator has that partition in it, and so is going to commit or abort it there.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -55,11 +58,8 @@ impl Blocked {
     fn is_coordinated(&self, open: &OpenTransaction) -> bool {
         let is_blocker = self.stable_ends.get(&open.partition) == Some(&open.start_offset);
 
-        is_blocker
-            && self
-                .blockers
-                .get(&open.partition)
-                .is_some_and(|blocker| blocker.is_coordinated)
+        let blocker = self.blockers.get(&open.partition);
+        is_blocker && blocker.is_some_and(|blocker| blocker.is_coordinated)
     }
 
     /// Keeps the first error, but lets any later error replace an authorization error, which must not mask a failure.
@@ -102,6 +102,7 @@ pub(super) async fn read(
     let partitions = partitions.await.unwrap_or_default();
     let first_attempt = Box::pin(find(admin, &partitions));
 
+    // `Left` means that the search has ended first, and `Right` that the verdict of the other checks has come first.
     let reachable = match select(first_attempt, reachable_if_unhealthy).await {
         Either::Left((blocked, _)) if blocked.error.is_none() => return blocked,
         // The search has failed. If the cluster is unhealthy, it is repeated without the silent brokers, so that only
@@ -117,8 +118,9 @@ pub(super) async fn read(
     find(&admin.with_timeout(timeouts.when_unhealthy), &reachable).await
 }
 
+/// Runs the three steps of the search.
 async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
-    let mut blocked = with_open_transactions(admin, partitions).await;
+    let mut blocked = find_blocked_partitions(admin, partitions).await;
 
     let blocked_partitions: Vec<TopicPartition> = blocked.stable_ends.keys().cloned().collect();
     let (blockers, described) = blockers_and_producers(admin, &blocked_partitions).await;
@@ -127,16 +129,16 @@ async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
     let mut suspects = Vec::new();
     for (partition, producers) in described {
         match producers {
-            Ok(producers) => suspects.extend(old_transactions(&partition, &producers)),
+            Ok(producers) => suspects.extend(suspects_among(&partition, &producers)),
             Err(e) => blocked.note_error(e),
         }
     }
 
-    // A backfill writes old timestamps in healthy transactions. A transaction that a coordinator has just described
-    // needs no further check.
+    // A suspect may be healthy, because a producer that reprocesses old data writes old timestamps. If a coordinator
+    // has just described its transaction, it needs no further check.
     suspects.retain(|open| !blocked.is_coordinated(open));
     if !suspects.is_empty() {
-        match orphans(admin, partitions, suspects).await {
+        match confirm_orphans(admin, partitions, suspects).await {
             Ok(orphans) => blocked.orphans = orphans,
             Err(e) => blocked.note_error(e),
         }
@@ -145,7 +147,7 @@ async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
 }
 
 /// Returns the suspects that no coordinator knows. Fails if ACLs may hide their transactional ids.
-async fn orphans(
+async fn confirm_orphans(
     admin: &Admin,
     partitions: &[TopicPartition],
     suspects: Vec<OpenTransaction>,
@@ -175,7 +177,7 @@ async fn orphans(
 
 /// Returns the suspects that no coordinator lists, and that are still open afterwards.
 async fn uncoordinated(admin: &Admin, mut suspects: Vec<OpenTransaction>) -> Result<Vec<OpenTransaction>, ApiError> {
-    let coordinated = coordinated(admin, &suspects).await?;
+    let coordinated = known_to_coordinators(admin, &suspects).await?;
     suspects.retain(|open| !coordinated.contains(&(open.producer_id, open.partition.clone())));
 
     // A coordinator also forgets a transaction that has ended in the meantime, so the producers are described again.
@@ -184,7 +186,7 @@ async fn uncoordinated(admin: &Admin, mut suspects: Vec<OpenTransaction>) -> Res
 
     let mut still_open = Vec::new();
     for (partition, producers) in admin.describe_producers(&blocked, None).await {
-        still_open.extend(old_transactions(&partition, &producers?));
+        still_open.extend(suspects_among(&partition, &producers?));
     }
 
     suspects.retain(|open| still_open.contains(open));
@@ -194,7 +196,7 @@ async fn uncoordinated(admin: &Admin, mut suspects: Vec<OpenTransaction>) -> Res
 /// Fails unless the user may describe all transactional ids. Coordinators omit the transactions that the user may not
 /// describe, so those would look orphaned.
 async fn ensure_ids_are_visible(admin: &Admin) -> Result<(), ApiError> {
-    let doubt = |e: &ApiError, reason: &str| ApiError::new(e.code, Some(reason.to_owned()));
+    let with_reason = |e: &ApiError, reason: &str| ApiError::new(e.code, Some(reason.to_owned()));
 
     // The probes are each name in a Deny ACL, and a made-up name that only a permission on all ids covers.
     let denied = denied_names(admin, AclResourceType::TransactionalId).await;
@@ -205,19 +207,25 @@ async fn ensure_ids_are_visible(admin: &Admin) -> Result<(), ApiError> {
         if let Err(e) = described
             && e.is_authorization()
         {
-            return Err(doubt(&e, "this user is not allowed to describe all transactional ids"));
+            return Err(with_reason(
+                &e,
+                "this user is not allowed to describe all transactional ids",
+            ));
         }
     }
 
     match denied {
         Ok(_) => Ok(()),
-        Err(e) => Err(doubt(&e, "kt cannot check whether an ACL hides its transactional id")),
+        Err(e) => Err(with_reason(
+            &e,
+            "kt cannot check whether an ACL hides its transactional id",
+        )),
     }
 }
 
 /// Finds the partitions whose last stable offset is below their end. This uses ListOffsets, which needs only the
 /// Describe permission, whereas DescribeProducers needs Read.
-async fn with_open_transactions(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
+async fn find_blocked_partitions(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
     let mut blocked = Blocked::default();
 
     for chunk in partitions.chunks(lookups_at_once(admin, PARTITIONS_AT_ONCE)) {
@@ -249,7 +257,7 @@ async fn with_open_transactions(admin: &Admin, partitions: &[TopicPartition]) ->
 }
 
 /// The open transactions of the producers whose last record is older than [`HANGING_MS`].
-fn old_transactions(partition: &TopicPartition, producers: &[ProducerState]) -> Vec<OpenTransaction> {
+fn suspects_among(partition: &TopicPartition, producers: &[ProducerState]) -> Vec<OpenTransaction> {
     let silent = producers
         .iter()
         .filter(|producer| now_ms().saturating_sub(producer.last_timestamp) > HANGING_MS);
@@ -265,7 +273,10 @@ fn old_transactions(partition: &TopicPartition, producers: &[ProducerState]) -> 
 }
 
 /// The producers and partitions of the transactions that coordinators know.
-async fn coordinated(admin: &Admin, suspects: &[OpenTransaction]) -> Result<HashSet<(i64, TopicPartition)>, ApiError> {
+async fn known_to_coordinators(
+    admin: &Admin,
+    suspects: &[OpenTransaction],
+) -> Result<HashSet<(i64, TopicPartition)>, ApiError> {
     let admin = admin.remembering_coordinators();
     let filter = ListTransactionsOptions {
         producer_ids: suspects.iter().map(|open| open.producer_id).collect(),

@@ -112,7 +112,7 @@ pub struct GroupLag {
 /// The cluster or its topics cannot be described. Other failures leave out a part of the status.
 #[boxed]
 pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, ApiError> {
-    gather(admin, wait, Groups::Amounts).await
+    gather(admin, wait, Groups::LagOnly).await
 }
 
 /// Like [`status`], with the checks that need further connections: the bootstrap servers, the commits of groups, and
@@ -123,7 +123,7 @@ pub async fn status(admin: &Admin, wait: Option<Duration>) -> Result<Status, Api
 #[doc(hidden)]
 #[boxed]
 pub async fn for_clients(admin: &Admin, connect: &ConnectConfig, wait: Option<Duration>) -> Result<Status, ApiError> {
-    let mut status = with_servers(admin, connect, wait, Groups::Progress(connect)).await?;
+    let mut status = gather_with_bootstrap_servers(admin, connect, wait, Groups::Progress(connect)).await?;
     moves::check_progress(admin, &mut status, WatchTime::Long).await;
 
     let loads = broker_load::read(&connect.props, &status.brokers, wait).await;
@@ -138,13 +138,13 @@ pub async fn for_clients(admin: &Admin, connect: &ConnectConfig, wait: Option<Du
 #[doc(hidden)]
 #[boxed]
 pub async fn for_services(admin: &Admin, connect: &ConnectConfig) -> Result<Status, ApiError> {
-    let mut status = with_servers(admin, connect, None, Groups::Skipped).await?;
+    let mut status = gather_with_bootstrap_servers(admin, connect, None, Groups::Skipped).await?;
 
     moves::check_progress(admin, &mut status, WatchTime::Short).await;
     Ok(status)
 }
 
-async fn with_servers(
+async fn gather_with_bootstrap_servers(
     admin: &Admin,
     connect: &ConnectConfig,
     wait: Option<Duration>,
@@ -171,7 +171,7 @@ struct Timeouts {
 impl Timeouts {
     fn new(admin: &Admin, wait: Option<Duration>) -> Self {
         let to_connect = admin.time_to_connect();
-        let timeout = |nearby: Duration| wait.unwrap_or(nearby + to_connect);
+        let timeout = |on_fast_network: Duration| wait.unwrap_or(on_fast_network + to_connect);
 
         Timeouts {
             ping: timeout(health::ANSWER_LIMIT),
@@ -199,7 +199,8 @@ pub(crate) async fn of_writes(admin: &Admin) -> Result<Status, ApiError> {
         ..Timeouts::new(admin, None)
     };
 
-    let (mut status, _) = nodes::check(admin, &brokers, timeouts, drop).await?;
+    let on_metadata = |_: Vec<TopicPartition>| ();
+    let (mut status, _) = nodes::check(admin, &brokers, timeouts, on_metadata).await?;
     details::add_for_writes(admin, &mut status).await?;
     Ok(status)
 }
@@ -209,21 +210,25 @@ pub(crate) async fn of_writes(admin: &Admin) -> Result<Status, ApiError> {
 async fn gather(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Result<Status, ApiError> {
     let brokers = known_brokers(admin).await?;
     let timeouts = Timeouts::new(admin, wait);
-    let (report_unhealthy, is_unhealthy) = oneshot::channel();
+
+    // The check of the transactions starts when it gets the partitions that have a leader.
     let (report_partitions, partitions) = oneshot::channel();
+    // These two are sent only if the cluster is unhealthy: a signal to the check of the groups, and the partitions
+    // whose leaders respond to the check of the transactions.
+    let (report_unhealthy, is_unhealthy) = oneshot::channel();
     let (report_reachable, reachable_if_unhealthy) = oneshot::channel();
 
-    // The leaders are looked up once, however long the checks take at a distance.
-    let with_leaders = admin.with_leader_max_age(timeouts.groups);
+    // This client keeps the cached leaders for the whole status, so that a slow network causes no second lookup.
+    let caching_admin = admin.with_leader_max_age(timeouts.groups);
 
-    let of_groups = async { Ok(groups.read(admin, timeouts, is_unhealthy).await) };
-    let of_transactions =
-        async { Ok(hanging::read(&with_leaders, timeouts, partitions, reachable_if_unhealthy).await) };
-    let of_cluster = async {
+    let group_check = async { Ok(groups.read(admin, timeouts, is_unhealthy).await) };
+    let transaction_check =
+        async { Ok(hanging::read(&caching_admin, timeouts, partitions, reachable_if_unhealthy).await) };
+    let cluster_check = async {
         let on_metadata = |partitions| drop(report_partitions.send(partitions));
         let (mut status, reachable) = nodes::check(admin, &brokers, timeouts, on_metadata).await?;
 
-        let mut admin = with_leaders.clone();
+        let mut admin = caching_admin.clone();
         if status.is_unhealthy() {
             admin = admin.with_timeout(timeouts.when_unhealthy);
 
@@ -237,7 +242,7 @@ async fn gather(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Re
         Ok::<_, ApiError>(status)
     };
 
-    let (report, blocked, mut status) = try_join3(of_groups, of_transactions, of_cluster).await?;
+    let (report, blocked, mut status) = try_join3(group_check, transaction_check, cluster_check).await?;
 
     status.add_blocked(admin, blocked);
     match report {
@@ -271,11 +276,12 @@ impl Status {
         self.evidence.lacks_commit_history = report.is_sampled;
         self.visibility = report.visibility;
 
+        // The groups whose lag is unknown come first, and then the others with the furthest behind first.
         self.lags = report.groups;
         self.lags
             .sort_by_cached_key(|group| (group.lag().is_some(), std::cmp::Reverse((group.lag_ms(), group.lag()))));
 
-        let known = |group: &lag::Group| {
+        let with_known_lag = |group: &lag::Group| {
             let lag = group.lag()?;
             Some(GroupLag {
                 group: group.name.clone(),
@@ -284,6 +290,6 @@ impl Status {
                 lag_ms: if lag > 0 { group.lag_ms() } else { None },
             })
         };
-        self.groups = self.lags.iter().filter_map(known).collect();
+        self.groups = self.lags.iter().filter_map(with_known_lag).collect();
     }
 }

@@ -15,15 +15,18 @@ pub(super) async fn check_idle_throttles(admin: &Admin, status: &mut Status) {
     }
 
     let (of_leaders, of_followers) = tokio::join!(
-        may_apply(admin, status, LEADER_RATE, LEADERS),
-        may_apply(admin, status, FOLLOWER_RATE, FOLLOWERS),
+        may_limit_replicas(admin, status, LEADER_RATE, LEADERS),
+        may_limit_replicas(admin, status, FOLLOWER_RATE, FOLLOWERS),
     );
-    status.evidence.has_harmless_throttles = !(of_leaders || of_followers) || moves_between_dirs(admin, status).await;
+
+    // Rates are harmless if they limit no replica, or if a move between log directories explains them.
+    let limits_replicas = of_leaders || of_followers;
+    status.evidence.has_harmless_throttles = !limits_replicas || moves_between_dirs(admin, status).await;
 }
 
 /// Whether the config `rate` is set on a broker, and some topic has a non-empty `list` of throttled replicas. A rate
 /// limits only the replicas in such a list.
-async fn may_apply(admin: &Admin, status: &Status, rate: &str, list: &'static str) -> bool {
+async fn may_limit_replicas(admin: &Admin, status: &Status, rate: &str, list: &'static str) -> bool {
     if status.throttles.iter().all(|(_, name)| name != rate) {
         return false;
     }
@@ -31,10 +34,11 @@ async fn may_apply(admin: &Admin, status: &Status, rate: &str, list: &'static st
     let topics: Vec<String> = status.evidence.topics.keys().cloned().collect();
     let lists = topic_values::<String>(admin, &topics, list).await;
     lists
-        .into_iter()
-        .any(|(_, list)| list.is_ok_and(|list| list.is_some_and(|list| !list.is_empty())))
+        .iter()
+        .any(|(_, value)| matches!(value, Ok(Some(replicas)) if !replicas.is_empty()))
 }
 
+/// Whether a replica is moving between the log directories of its broker. Kafka calls the new copy a future replica.
 async fn moves_between_dirs(admin: &Admin, status: &Status) -> bool {
     let described = admin.describe_log_dirs(&status.responding_brokers()).await;
     let dirs = described.into_iter().flat_map(|(_, dirs)| dirs.unwrap_or_default());

@@ -15,39 +15,40 @@ use crate::health::{self, Quorum};
 /// Topics are described in chunks of this size, because all descriptions of a large cluster would take much memory.
 const TOPICS_AT_ONCE: usize = 1000;
 
-/// Returns the beginning of a status, and the partitions whose leaders respond. `known` has the brokers of the cached
-/// metadata.
+/// Returns the beginning of a status, and the partitions whose leaders respond. `cached_brokers` has the brokers of the
+/// cached metadata.
 ///
 /// `on_metadata` gets all partitions that have a leader, without waiting for the connections to those leaders.
 pub(super) async fn check(
     admin: &Admin,
-    known: &[NodeInfo],
+    cached_brokers: &[NodeInfo],
     timeouts: Timeouts,
     on_metadata: impl FnOnce(Vec<TopicPartition>),
 ) -> Result<(Status, Vec<TopicPartition>), ApiError> {
     // These checks get separate connections. They count a timeout as a fault, so they must not wait behind large
     // responses, and a broker handles the requests of a connection in order. The quorum gets its own, because that
     // request blocks its connection while there is no controller.
-    let for_brokers = admin.with_separate_connections().with_timeout(timeouts.ping);
-    let for_quorum = admin.with_separate_connections().with_timeout(timeouts.ping);
+    let ping_admin = admin.with_separate_connections().with_timeout(timeouts.ping);
+    let quorum_admin = admin.with_separate_connections().with_timeout(timeouts.ping);
 
+    // `describe` returns the beginning of the status, and the leader of each partition.
     let describing = describe(admin).inspect_ok(|(_, leaders)| on_metadata(partitions(leaders)));
-    let (described, mut silent_brokers, mut quorum) = tokio::join!(
+    let (described, mut silent_brokers, (mut quorum, mut voters)) = tokio::join!(
         describing,
-        health::silent_brokers(&for_brokers, known),
-        health::quorum_with_voters(&for_quorum)
+        health::silent_brokers(&ping_admin, cached_brokers),
+        health::quorum_with_voters(&quorum_admin)
     );
     let (mut status, mut leaders) = described?;
 
     // The cached list of brokers was outdated, so the current brokers are checked.
-    if status.brokers != known {
-        silent_brokers = health::silent_brokers(&for_brokers, &status.brokers).await;
+    if status.brokers != cached_brokers {
+        silent_brokers = health::silent_brokers(&ping_admin, &status.brokers).await;
     }
     status.silent_brokers = silent_brokers;
     let responding = status.responding_brokers();
 
     if let Some(timeout) = timeouts.disks {
-        status.disks = disks::describe(&for_brokers.with_timeout(timeout), &responding).await;
+        status.disks = disks::describe(&ping_admin.with_timeout(timeout), &responding).await;
 
         // Managed clusters refuse to show their disks, which is no problem. So only a retriable error is reported.
         let disk_error = status.disks.error.clone().filter(ApiError::is_retriable);
@@ -55,11 +56,12 @@ pub(super) async fn check(
     }
 
     // The first request may have gone to a broker that does not respond.
-    if quorum.0 == Quorum::Lost && !status.silent_brokers.is_empty() {
-        quorum = health::quorum_with_voters(&for_brokers).await;
+    if quorum == Quorum::Lost && !status.silent_brokers.is_empty() {
+        (quorum, voters) = health::quorum_with_voters(&ping_admin).await;
     }
 
-    (status.quorum, status.evidence.controllers) = quorum;
+    status.quorum = quorum;
+    status.evidence.controllers = voters;
     match status.quorum {
         Quorum::Led { leader, .. } => status.controller = Some(leader),
         Quorum::Lost => status.controller = None,
@@ -140,6 +142,7 @@ async fn describe_existing(admin: &Admin, names: &[String]) -> Result<Vec<TopicD
 
 impl Status {
     fn add_topics(&mut self, topics: &[TopicDescription], live: &BTreeSet<i32>) {
+        // This is called for each chunk of topics, so the brokers that earlier chunks have found missing are kept.
         let mut missing: BTreeSet<i32> = self.missing_brokers.drain(..).collect();
         self.topics += topics.len();
         for topic in topics {

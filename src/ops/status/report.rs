@@ -1,4 +1,8 @@
 //! Summarizes a status: its problems, what could not be checked, and its JSON form.
+//!
+//! A *finding* is something that the rules in `findings` have noticed, and a *problem* is a finding that makes the
+//! cluster unhealthy. Something is *unchecked* if kt could not look at it, for example for lack of a permission. A
+//! cluster without problems counts as healthy only if nothing is unchecked.
 
 use std::collections::BTreeMap;
 
@@ -51,10 +55,11 @@ pub(crate) fn is_harmless(part: &str, e: &ApiError) -> bool {
 /// Whether the cluster is healthy. The reasons are those of [`unchecked`].
 #[doc(hidden)]
 pub fn is_healthy(status: &Status, problems: &[Problem]) -> Truth<Vec<String>> {
-    match unchecked(status) {
-        reasons if problems.is_empty() && !reasons.is_empty() => Truth::Unknown(reasons),
-        _ => Truth::known(problems.is_empty()),
+    let reasons = unchecked(status);
+    if problems.is_empty() && !reasons.is_empty() {
+        return Truth::Unknown(reasons);
     }
+    Truth::known(problems.is_empty())
 }
 
 /// One sentence for each thing that could not be checked for a reason that is not a fault of the cluster.
@@ -79,7 +84,7 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
     // A group whose lag is unknown (`None`) does not count as behind. The last loop reports it.
     let behind: Vec<&Group> = groups.clone().filter(|group| group.lag() > Some(0)).collect();
     if !snapshot.lacks_commit_history {
-        sentences.extend(unread_evidence(&behind));
+        sentences.extend(unknown_progress(&behind));
     } else if behind.iter().any(|group| !group.members.is_empty()) {
         sentences.push(
             "whether the groups with lag are stuck: that needs Read on __consumer_offsets, or kt lag --interval 1m"
@@ -96,13 +101,22 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
     }
 
     for group in groups.filter(|group| group.lag().is_none()) {
-        let cause = group.findings.of_group.as_ref().map(ToString::to_string);
-        let mut causes = group.findings.causes.iter().filter(|(_, cause)| cause.hides_lag());
-        let cause = cause.or_else(|| causes.next().map(|(tp, cause)| format!("{cause} in {tp}")));
-        let text = format!("the lag of group {}: {}", group.name, cause.unwrap_or_default());
+        let text = format!("the lag of group {}: {}", group.name, why_lag_is_unknown(group));
         sentences.push(printable::line(&text).into_owned());
     }
     sentences
+}
+
+/// The cause that concerns the whole group, or else that of the first partition whose lag is unknown.
+fn why_lag_is_unknown(group: &Group) -> String {
+    if let Some(cause) = &group.findings.of_group {
+        return cause.to_string();
+    }
+
+    match group.findings.causes.iter().find(|(_, cause)| cause.hides_lag()) {
+        Some((partition, cause)) => format!("{cause} in {partition}"),
+        None => String::new(),
+    }
 }
 
 /// The text of a refusal. For an API that the cluster does not offer, the default text is replaced, because it blames
@@ -134,7 +148,7 @@ pub fn skipped_checks(status: &Status) -> Vec<String> {
 }
 
 /// Names the groups that may be stuck unnoticed, in one sentence for each reason.
-fn unread_evidence(groups: &[&Group]) -> Vec<String> {
+fn unknown_progress(groups: &[&Group]) -> Vec<String> {
     let mut by_reason = BTreeMap::<&str, Vec<&str>>::new();
 
     for group in groups {

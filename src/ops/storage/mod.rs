@@ -126,7 +126,8 @@ pub async fn read_committed(
     let mut props = consumer.clone();
     props.set("isolation.level", "read_committed");
     let partitions = Partitions::of_topics(&props, &[topic], LeaderTimeouts::default()).await?;
-    let mut reader = Reader::of_spans(partitions, spans, true)?;
+    let has_end = true;
+    let mut reader = Reader::of_spans(partitions, spans, has_end)?;
 
     let mut flow = ControlFlow::Continue(());
     while flow.is_continue() {

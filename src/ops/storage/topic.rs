@@ -24,14 +24,16 @@ impl Topic {
     /// Creates the topic if it is missing. Returns whether this call has created it.
     #[boxed]
     pub async fn ensure(&self, admin: &Admin) -> Result<bool> {
-        self.create_if_missing(admin, false).await
+        let only_validates = false;
+        self.create_if_missing(admin, only_validates).await
     }
 
     /// Fails where [`Topic::ensure`] would, and changes nothing. Returns whether the topic is missing.
     #[doc(hidden)]
     #[boxed]
     pub async fn dry_run(&self, admin: &Admin) -> Result<bool> {
-        self.create_if_missing(admin, true).await
+        let only_validates = true;
+        self.create_if_missing(admin, only_validates).await
     }
 
     /// Fails unless the topic is compacted, because retention would delete the service's state. `content` names that
@@ -75,7 +77,8 @@ impl Topic {
             configs: self.configs.clone(),
             ..NewTopic::default()
         };
-        match admin.create_topics(&[topic], only_validates).await.remove(0).1 {
+        let (_, created) = admin.create_topics(&[topic], only_validates).await.remove(0);
+        match created {
             Ok(_) => Ok(true),
             Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS => Ok(false),
             Err(e) if e.code == ErrorCode::INVALID_REPLICATION_FACTOR => {

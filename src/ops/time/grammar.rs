@@ -11,7 +11,7 @@ use super::parse_duration;
 /// milliseconds.
 const OLDEST_MS: i64 = 631_152_000_000;
 /// Five years. An epoch time that is further in the future is more likely a date.
-const HORIZON_MS: i64 = 5 * 365 * 86_400_000;
+const MAX_FUTURE_MS: i64 = 5 * 365 * 86_400_000;
 
 /// Parses a time on the command line of `kt TOOL` to milliseconds since 1970, or 0 if it is earlier. Accepts ISO-8601
 /// with or without its separators (by default in UTC), `2h ago`, `now`, `yesterday`, and seconds, milliseconds,
@@ -46,9 +46,9 @@ pub fn record_timestamp(number: u64, now: DateTime<Utc>) -> Result<i64, String> 
 }
 
 /// The part of an error message that follows "is not a time", such as " without a unit". It may be empty.
-type Reason = String;
+type ErrorSuffix = String;
 
-fn parse(text: &str, now: DateTime<Utc>) -> Result<i64, Reason> {
+fn parse(text: &str, now: DateTime<Utc>) -> Result<i64, ErrorSuffix> {
     let now_ms = now.timestamp_millis();
     let lower = text.to_ascii_lowercase();
     if lower == "now" {
@@ -58,6 +58,7 @@ fn parse(text: &str, now: DateTime<Utc>) -> Result<i64, Reason> {
         return age_ms(text[..age.len()].trim()).map(|age| now_ms.saturating_sub(age));
     }
 
+    // As in `date`, an `@` may precede an epoch time. Epoch seconds may have a fraction.
     let count = lower.strip_prefix('@').unwrap_or(&lower);
     if is_digits(count) {
         return parse_number(count, now_ms);
@@ -79,7 +80,7 @@ fn is_digits(text: &str) -> bool {
 }
 
 /// Parses the duration in `2h ago` or `an hour ago`.
-fn age_ms(text: &str) -> Result<i64, Reason> {
+fn age_ms(text: &str) -> Result<i64, ErrorSuffix> {
     if is_digits(text) {
         return Err(" without a unit".into());
     }
@@ -91,13 +92,13 @@ fn age_ms(text: &str) -> Result<i64, Reason> {
     let age = match parse_duration(&duration) {
         Ok(age) => age,
         Err(_) if text.ends_with('M') => return Err(", because M can mean minutes (min) or months".into()),
-        Err(_) => return Err(Reason::new()),
+        Err(_) => return Err(ErrorSuffix::new()),
     };
     Ok(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))
 }
 
 /// Parses digits as a date or an epoch time. Other numbers are milliseconds, if they are small or plausible.
-fn parse_number(digits: &str, now_ms: i64) -> Result<i64, Reason> {
+fn parse_number(digits: &str, now_ms: i64) -> Result<i64, ErrorSuffix> {
     if let Some(ms) = parse_by_length(digits, now_ms)? {
         return Ok(ms);
     }
@@ -106,16 +107,20 @@ fn parse_number(digits: &str, now_ms: i64) -> Result<i64, Reason> {
         (6, Ok(year_month @ 200_101..=209_912)) if (1..=12).contains(&(year_month % 100)) => {
             Err(", but perhaps a month".into())
         }
-        // Three kinds of numbers are milliseconds: those too short for a date, epoch times since 1990, and `i64::MAX`.
-        (..=7, Ok(ms)) | (12 | 13, Ok(ms @ OLDEST_MS..)) | (_, Ok(ms @ i64::MAX)) => Ok(ms),
+        // The number is too short for a date.
+        (..=7, Ok(ms)) => Ok(ms),
+        // The number is an epoch time since 1990, or the largest possible timestamp.
+        (12 | 13, Ok(ms)) if ms >= OLDEST_MS => Ok(ms),
+        (_, Ok(i64::MAX)) => Ok(i64::MAX),
         _ => Err(", neither as a date nor as a count since 1970".into()),
     }
 }
 
 /// Interprets digits by their length, as a compact date or as an epoch time in one of four units. Returns `None` if
 /// they are neither.
-fn parse_by_length(digits: &str, now_ms: i64) -> Result<Option<i64>, Reason> {
-    let per_second = match digits.len() {
+fn parse_by_length(digits: &str, now_ms: i64) -> Result<Option<i64>, ErrorSuffix> {
+    let units_per_second = match digits.len() {
+        // These are the lengths of `20261121` alone, and with minutes, seconds or milliseconds.
         8 | 12 | 14 | 17 => return Ok(parse_compact(digits).map(|time| time.and_utc().timestamp_millis())),
         10 => 1,
         13 => 1_000,
@@ -124,9 +129,9 @@ fn parse_by_length(digits: &str, now_ms: i64) -> Result<Option<i64>, Reason> {
         _ => return Ok(None),
     };
 
-    let ms = digits.parse::<i128>().ok().map(|count| count * 1000 / per_second);
+    let ms = digits.parse::<i128>().ok().map(|count| count * 1000 / units_per_second);
     let ms = ms.and_then(|ms| i64::try_from(ms).ok());
-    let ms = ms.filter(|ms| *ms <= now_ms.saturating_add(HORIZON_MS));
+    let ms = ms.filter(|ms| *ms <= now_ms.saturating_add(MAX_FUTURE_MS));
 
     // `ms` is `None` if the epoch time is too far in the future. If the digits then start with a valid date and hour,
     // as in `2026112109`, they are rejected as ambiguous.
@@ -149,7 +154,7 @@ fn parse_compact(digits: &str) -> Option<NaiveDateTime> {
 }
 
 /// Parses a day, optionally followed by a time of day and a zone. `text` must be in lower case.
-fn parse_calendar(text: &str, today: NaiveDate) -> Result<i64, Reason> {
+fn parse_calendar(text: &str, today: NaiveDate) -> Result<i64, ErrorSuffix> {
     let (date, rest) = split_date(text, today)?;
 
     let rest = rest.strip_prefix(['t', ' ', '_']).unwrap_or(rest);
@@ -162,13 +167,14 @@ fn parse_calendar(text: &str, today: NaiveDate) -> Result<i64, Reason> {
         _ => parse_clock(time),
     };
 
-    let local_ms = date.and_time(time.ok_or("")?).and_utc().timestamp_millis();
+    let time = time.ok_or_else(ErrorSuffix::new)?;
+    let local_ms = date.and_time(time).and_utc().timestamp_millis();
     let offset_minutes = zone_minutes(zone.trim()).ok_or(" with a zone such as Z, UTC or +01:00")?;
     Ok(local_ms - offset_minutes * 60_000)
 }
 
 /// Parses the date or the name of a day at the start of `text`, and returns it with the rest of the text.
-fn split_date(text: &str, today: NaiveDate) -> Result<(NaiveDate, &str), Reason> {
+fn split_date(text: &str, today: NaiveDate) -> Result<(NaiveDate, &str), ErrorSuffix> {
     let named_days = [
         ("today", Some(today)),
         ("yesterday", today.checked_sub_days(Days::new(1))),
