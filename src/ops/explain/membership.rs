@@ -13,19 +13,20 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The state of a group at one poll.
 #[derive(PartialEq, Eq)]
-struct Sample {
+struct GroupSnapshot {
     state: GroupState,
     epoch: Option<i32>,
     member_ids: BTreeSet<String>,
 }
 
-impl Sample {
+impl GroupSnapshot {
     async fn take(admin: &Admin, group: &Group) -> Result<Self, ApiError> {
         let names = std::slice::from_ref(&group.name);
 
-        let mut described = match group.kind() {
+        let mut results = match group.kind() {
             Some("streams") => {
-                let described = admin.describe_streams_groups(names).await.remove(0).1?;
+                let (_, result) = admin.describe_streams_groups(names).await.remove(0);
+                let described = result?;
                 return Ok(Self {
                     state: described.state,
                     epoch: Some(described.group_epoch),
@@ -36,7 +37,8 @@ impl Sample {
             _ => admin.describe_consumer_groups(names).await,
         };
 
-        let described = described.remove(0).1?;
+        let (_, result) = results.remove(0);
+        let described = result?;
         Ok(Self {
             state: described.state,
             epoch: described.group_epoch,
@@ -44,29 +46,30 @@ impl Sample {
         })
     }
 
-    /// Whether no rebalance is in progress.
-    fn is_settled(&self) -> bool {
-        self.state == GroupState::Stable || self.member_ids.is_empty()
+    /// Whether a rebalance is in progress.
+    fn is_rebalancing(&self) -> bool {
+        self.state != GroupState::Stable && !self.member_ids.is_empty()
     }
 }
 
+/// Polls one group, and sums up how its members change.
 pub struct Poller<'a> {
     admin: &'a Admin,
     group: &'a Group,
     members_at_first: usize,
-    last: Sample,
+    last: GroupSnapshot,
     membership: Membership,
 }
 
 impl<'a> Poller<'a> {
     pub async fn start(admin: &'a Admin, group: &'a Group) -> Result<Self, ApiError> {
-        let first = Sample::take(admin, group).await?;
+        let first = GroupSnapshot::take(admin, group).await?;
         let membership = Membership {
             growth: 0,
             has_been_empty: first.member_ids.is_empty(),
-            rebalances: usize::from(!first.is_settled()),
+            rebalances: usize::from(first.is_rebalancing()),
             has_had_members: !first.member_ids.is_empty(),
-            never_settled: !first.is_settled(),
+            was_always_rebalancing: first.is_rebalancing(),
         };
 
         Ok(Self {
@@ -85,22 +88,23 @@ impl<'a> Poller<'a> {
         while started.elapsed() < duration {
             tokio::time::sleep(POLL_INTERVAL).await;
 
-            let sample = Sample::take(self.admin, self.group).await?;
-            self.add(sample);
+            let snapshot = GroupSnapshot::take(self.admin, self.group).await?;
+            self.add(snapshot);
         }
         Ok(self.membership.clone())
     }
 
-    fn add(&mut self, sample: Sample) {
-        // Any change after a settled state begins a rebalance. Further changes belong to the same rebalance.
-        if self.last.is_settled() && sample != self.last {
+    fn add(&mut self, snapshot: GroupSnapshot) {
+        // Any change while the group was not rebalancing begins a rebalance. Further changes belong to the same
+        // rebalance.
+        if !self.last.is_rebalancing() && snapshot != self.last {
             self.membership.rebalances += 1;
         }
 
-        self.membership.has_had_members |= !sample.member_ids.is_empty();
-        self.membership.has_been_empty |= sample.member_ids.is_empty();
-        self.membership.never_settled &= !sample.is_settled();
-        self.membership.growth = sample.member_ids.len().saturating_sub(self.members_at_first);
-        self.last = sample;
+        self.membership.has_had_members |= !snapshot.member_ids.is_empty();
+        self.membership.has_been_empty |= snapshot.member_ids.is_empty();
+        self.membership.was_always_rebalancing &= snapshot.is_rebalancing();
+        self.membership.growth = snapshot.member_ids.len().saturating_sub(self.members_at_first);
+        self.last = snapshot;
     }
 }

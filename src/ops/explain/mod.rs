@@ -50,7 +50,8 @@ impl Explanation {
         Self {
             summary: summary(evidence, &diagnosis.causes),
             unknown: doubts(evidence, &diagnosis),
-            is_partial: !diagnosis.ignored.is_empty() || evidence.checked().count() < evidence.partitions.len(),
+            is_partial: !diagnosis.ignored.is_empty()
+                || evidence.unignored_partitions().count() < evidence.partitions.len(),
             causes: diagnosis.causes,
         }
     }
@@ -109,7 +110,7 @@ fn summary(evidence: &Evidence<'_>, causes: &[Cause]) -> String {
     );
 
     let has_no_members = causes.iter().any(|cause| matches!(cause, Cause::NoMembers { .. }));
-    if has_no_members && evidence.may_have_standalone_consumers() && !evidence.observation.exceeds_commit_interval {
+    if has_no_members && evidence.may_have_standalone_consumers() && !evidence.observation.has_explicit_duration {
         text += "; its last commit came from a reset, or from a consumer with manual assignment that may commit again";
     }
 
@@ -119,8 +120,8 @@ fn summary(evidence: &Evidence<'_>, causes: &[Cause]) -> String {
     }
 
     let waiting = evidence
-        .standing_still()
-        .filter(|progress| evidence.waits_its_turn(progress));
+        .partitions_standing_still()
+        .filter(|progress| evidence.is_queued_behind_backlog(progress));
     let waiting: Vec<_> = waiting.map(|progress| &progress.row.partition).collect();
     if !waiting.is_empty() {
         text += &format!(

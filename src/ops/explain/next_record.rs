@@ -1,7 +1,12 @@
 //! Finds out what is at the offset where a group stands still: a record, a corrupt batch or an open transaction.
+//!
+//! `kt groups explain` calls it after it has watched the group. A partition "stands still" if records are waiting in it
+//! and its committed offset does not advance. The "stable end" of a partition is its last stable offset, where its
+//! oldest open transaction begins. Without such a transaction, it is the end of the log.
 
 use std::collections::BTreeMap;
 
+use kt_client::ApiError;
 use kt_client::admin::{Admin, Ahead, IsolationLevel, Items, OffsetSpec};
 use kt_client::consumer::is_corrupt;
 use kt_formats::TopicPartition;
@@ -12,7 +17,7 @@ use crate::lag::{self, Report};
 use crate::status::transactions::{Blocker, blockers};
 
 /// Sets `Progress::next` for each partition in which the group stands still. A lookup that fails is added to the
-/// observation's `gaps`, which list what could not be checked.
+/// observation's `failed_checks`.
 pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Evidence<'_>) {
     let standing: Vec<_> = evidence
         .partitions
@@ -28,17 +33,18 @@ pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Ev
         .map(|(partition, _)| (partition.clone(), OffsetSpec::Latest))
         .collect();
 
-    // A partition's stable end is its last stable offset, where its oldest open transaction begins. Without such a
-    // transaction, it is the end of the log.
     let stable_ends = admin.list_offsets(&latest, IsolationLevel::ReadCommitted).await;
-    let ahead = admin.look_ahead(&positions, IsolationLevel::ReadCommitted).await;
-    evidence.observation.other_causes.extend(unread_batches(&ahead));
+    let fetches = admin.look_ahead(&positions, IsolationLevel::ReadCommitted).await;
+    evidence.observation.other_causes.extend(unread_batches(&fetches));
 
-    for ((progress, (partition, stable_end)), (_, ahead)) in standing.into_iter().zip(stable_ends).zip(ahead) {
+    // Both results are in the order of `standing`.
+    let results = stable_ends.into_iter().zip(fetches);
+    for (progress, (listed, (_, fetched))) in standing.into_iter().zip(results) {
+        let (partition, stable_end) = listed;
         let stable_end = match stable_end {
             Ok(found) => found.offset,
             Err(e) => {
-                evidence.observation.gaps.push(format!(
+                evidence.observation.failed_checks.push(format!(
                     "cannot check for open transactions in {partition}: {}",
                     lag::why(&e)
                 ));
@@ -46,47 +52,61 @@ pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Ev
             }
         };
 
-        if let Err(e) = &ahead
-            && is_corrupt(e)
-        {
-            progress.next = Some(Next::CorruptBatch(e.text().to_owned()));
-            continue;
-        }
-
-        let committed = progress.position();
-
-        // If the last offset cannot be fetched, a lag of 1 may be only a transaction marker, which no consumer reads.
-        let may_be_marker = ahead.is_err() && progress.row.lag == Some(1) && !evidence.group.findings.has_no_markers;
-        let (next, is_at_stable_end) = match ahead {
-            // In each of these cases, there is no record between the committed offset and `offset`.
-            Ok(Ahead::Record { offset, .. } | Ahead::Nothing { until: offset } | Ahead::Unseen { from: offset }) => {
-                (offset.max(committed), offset >= stable_end)
-            }
-            // The fetch has failed, for example for lack of the Read permission. One offset before the stable end
-            // counts as being there, because that offset may be the marker of the previous transaction.
-            Err(_) => (committed, committed + 1 >= stable_end),
+        let log = LogState {
+            stable_end,
+            end: report.partition(&partition).and_then(|log| log.end),
+            may_have_markers: !evidence.group.findings.has_no_markers,
         };
-
-        let log_end = report.partition(&partition).and_then(|log| log.end);
-        let has_transaction = log_end.is_some_and(|end| stable_end < end);
-
-        // A group that has committed beyond the last stable offset reads uncommitted records, so no transaction blocks
-        // it.
-        if has_transaction && is_at_stable_end && committed <= stable_end {
-            progress.next = Some(Next::OpenTransaction {
-                offset: stable_end,
-                blocker: Blocker::default(),
-            });
-        } else if may_be_marker {
-            evidence.observation.gaps.push(format!(
+        match classify_next(progress, &fetched, &log) {
+            Some(next) => progress.next = Some(next),
+            None => evidence.observation.failed_checks.push(format!(
                 "the last offset of {partition} cannot be read; it may be a record or a transaction marker"
-            ));
-        } else {
-            progress.next = Some(Next::Record(next));
+            )),
         }
     }
 
     describe_transactions(admin, &mut evidence.partitions).await;
+}
+
+/// What is known about the log of one partition.
+struct LogState {
+    stable_end: i64,
+    end: Option<i64>,
+    /// Whether any offset may be a transaction marker instead of a record.
+    may_have_markers: bool,
+}
+
+/// Decides what the group would read next. `fetched` is the result of searching for the first record at or after the
+/// group's position. Returns `None` if the only unread offset cannot be fetched, and may be a transaction marker.
+fn classify_next(progress: &Progress<'_>, fetched: &Result<Ahead, ApiError>, log: &LogState) -> Option<Next> {
+    let position = progress.position();
+
+    let (next_offset, is_at_stable_end) = match fetched {
+        Err(e) if is_corrupt(e) => return Some(Next::CorruptBatch(e.text().to_owned())),
+        // In each of these cases, there is no record between the position and `offset`.
+        Ok(Ahead::Record { offset, .. } | Ahead::Nothing { until: offset } | Ahead::Unseen { from: offset }) => {
+            (position.max(*offset), *offset >= log.stable_end)
+        }
+        // The fetch has failed, for example for lack of the Read permission. One offset before the stable end counts as
+        // being there, because that offset may be the marker of the previous transaction.
+        Err(_) => (position, position + 1 >= log.stable_end),
+    };
+
+    // A group that has committed beyond the stable end reads uncommitted records, so no transaction blocks it.
+    let reads_uncommitted = position > log.stable_end;
+    let has_open_transaction = log.end.is_some_and(|end| log.stable_end < end);
+    if has_open_transaction && is_at_stable_end && !reads_uncommitted {
+        return Some(Next::OpenTransaction {
+            offset: log.stable_end,
+            blocker: Blocker::default(),
+        });
+    }
+
+    let may_be_marker = fetched.is_err() && progress.row.lag == Some(1) && log.may_have_markers;
+    if may_be_marker {
+        return None;
+    }
+    Some(Next::Record(next_offset))
 }
 
 /// Looks up the transactional id and the start time of each transaction that blocks the group.

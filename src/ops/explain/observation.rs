@@ -1,8 +1,10 @@
-//! Watches one group for a while, and gathers the evidence about it.
+//! Watches one group for a while, and gathers the evidence about it for `kt groups explain`.
 //!
-//! The watcher takes a round of the lag tracker, which reads the group's members, offsets and lag, before and after the
-//! wait, and compares the two. The more expensive checks run afterwards, and most of them only if the group stands
-//! still.
+//! A "round" of the lag tracker reads the group's members, offsets and lag into a [`Report`]. The [`Watcher`] takes one
+//! round before the wait and one after it, and compares the two. The more expensive checks run afterwards, and most of
+//! them only if the group stands still: records are waiting, and its offsets do not advance.
+//!
+//! The watcher only fills in the [`Evidence`]. The rules in `findings::group` draw the conclusions.
 
 use std::time::Duration;
 
@@ -16,8 +18,8 @@ use crate::findings::group::other_causes::{
     add_cluster_faults, large_metadata, missing_topics, node_faults, unchecked_writes,
 };
 use crate::findings::group::{
-    Diagnosis, Evidence, Observation, OtherCause, Sample, Traffic, diagnose, possible_acl_faults, possible_quotas,
-    time_to_be_sure,
+    Diagnosis, Evidence, Observation, ObservedPartition, OtherCause, Traffic, diagnose, extra_observation_time,
+    possible_acl_faults, possible_quotas,
 };
 use crate::findings::{Id, Ignored, Snapshot, coordinator_fault};
 use crate::lag::{self, Group, Report, Tracker};
@@ -69,6 +71,7 @@ impl<'a> Watcher<'a> {
 
     /// Explains the group, and watches it first if that is needed. `None` if there is no such group.
     pub async fn explain(mut self) -> Result<Option<Explanation>, ApiError> {
+        // This quick check of the cluster covers only what can keep clients from writing.
         let cluster = status::of_writes(&self.quick_admin).await?;
 
         // Without a coordinator, every request about the group would only time out.
@@ -93,10 +96,11 @@ impl<'a> Watcher<'a> {
         // A lag of zero alone is not enough to skip the observation, because a consumer in a retry loop commits the end
         // of its partition now and then.
         let history = Evidence::new(Snapshot::of(&cluster).with_groups(&before), group, self.ignored);
-        let has_caught_up = history.standing_still().count() == 0
+        let has_caught_up = history.partitions_standing_still().count() == 0
             && group.lag() == Some(0)
             && matches!(group.state, Some("Stable" | "Empty"));
-        if (self.duration.is_some() || !has_caught_up) && group.state.is_some() {
+        let should_watch = self.duration.is_some() || !has_caught_up;
+        if should_watch && group.state.is_some() {
             return self.watch(group, &before, &cluster).await;
         }
 
@@ -133,7 +137,7 @@ impl<'a> Watcher<'a> {
             surroundings::add_quotas(&self.quick_admin, &mut evidence).await;
             surroundings::add_pending_offsets(&self.quick_admin, &mut evidence).await;
 
-            if may_extend && let Some(rest) = time_to_be_sure(&evidence, &diagnose(&evidence, self.ignored)) {
+            if may_extend && let Some(rest) = extra_observation_time(&evidence, &diagnose(&evidence, self.ignored)) {
                 duration = rest;
                 may_extend = false;
                 continue;
@@ -232,33 +236,32 @@ impl<'a> Watcher<'a> {
         let mut evidence = Evidence::new(Snapshot::of(cluster).with_groups(after), group, self.ignored);
         let mut observation = Observation {
             duration_ms: after.time_ms - before.time_ms,
-            exceeds_commit_interval: self.duration.is_some(),
-            gaps: after.gaps.clone(),
+            has_explicit_duration: self.duration.is_some(),
+            failed_checks: after.gaps.clone(),
             coordinator_fault: coordinator_fault(cluster, self.name),
             ..Observation::default()
         };
 
         for progress in &mut evidence.partitions {
             let partition = &progress.row.partition;
-            let found = earlier
-                .partitions
-                .binary_search_by(|other| other.partition.cmp(partition));
-            let first = found.ok().map(|index| &earlier.partitions[index]);
             let log = after.partition(partition);
-            let is_uncommitted = [earlier, group]
-                .iter()
-                .all(|group| group.findings.causes.get(partition) == Some(&lag::Cause::NeverCommitted));
 
-            progress.sample = Some(Sample {
+            let earlier_row = match earlier.partitions.binary_search_by(|row| row.partition.cmp(partition)) {
+                Ok(index) => Some(&earlier.partitions[index]),
+                Err(_) => None,
+            };
+            let start_if_never_committed = if has_no_commit(earlier, partition) && has_no_commit(group, partition) {
+                log.and_then(|log| log.start)
+            } else {
+                None
+            };
+
+            progress.observed = Some(ObservedPartition {
                 duration_ms: observation.duration_ms,
-                first_offset: first.and_then(|row| row.committed()),
-                first_lag: first.and_then(|row| row.lag),
+                first_offset: earlier_row.and_then(|row| row.committed()),
+                first_lag: earlier_row.and_then(|row| row.lag),
                 is_offline: log.is_some_and(|log| log.leader.is_none()),
-                uncommitted_from: if is_uncommitted {
-                    log.and_then(|log| log.start)
-                } else {
-                    None
-                },
+                start_if_never_committed,
             });
 
             // `Evidence::new` has guessed the next record from the offsets alone. That guess is dropped, so that a
@@ -278,12 +281,17 @@ impl<'a> Watcher<'a> {
 
         if after.visibility.lacks_topics && group.members.is_empty() {
             let gap = "the group may have offsets in topics that this user is not allowed to describe";
-            observation.gaps.push(gap.to_owned());
+            observation.failed_checks.push(gap.to_owned());
         }
 
         evidence.observation = observation;
         Some(evidence)
     }
+}
+
+/// Whether the partition has records, but the group has never committed in it.
+fn has_no_commit(group: &Group, partition: &TopicPartition) -> bool {
+    group.findings.causes.get(partition) == Some(&lag::Cause::NeverCommitted)
 }
 
 fn traffic(before: &Report, after: &Report, partition: &TopicPartition) -> Option<Traffic> {

@@ -1,4 +1,11 @@
 //! Gathers the evidence for causes outside a group: ACLs, refused requests, offsets in an open transaction, and quotas.
+//!
+//! `kt groups explain` calls these functions after it has watched the group. Most of them add to
+//! `evidence.observation`, from which the rules draw their conclusions. A partition "stands still" if records are
+//! waiting in it and its committed offset does not advance.
+//!
+//! A check that fails is recorded as an [`OtherCause`], because its cause cannot be ruled out. The exception is a
+//! cluster that is too old for the request (`Admin::tolerates`).
 
 use std::collections::BTreeMap;
 
@@ -21,7 +28,7 @@ use crate::status::transactions::blockers;
 
 /// Adds the cluster's ACLs to the evidence, if the group stands still.
 pub(super) async fn add_acls(admin: &Admin, evidence: &mut Evidence<'_>) {
-    if evidence.standing_still().next().is_none() {
+    if evidence.partitions_standing_still().next().is_none() {
         return;
     }
 
@@ -48,22 +55,26 @@ async fn denies_by_default(admin: &Admin, broker: i32) -> bool {
         "kafka.security.authorizer.AclAuthorizer",
     ];
 
-    // Without the configs, the rules allow for both defaults.
+    // If the configs cannot be read, the setting is not known to be off.
     let Some(Ok(entries)) = configs(admin, ResourceType::Broker, &[broker.to_string()]).await.pop() else {
         return false;
     };
     let is_listed = |name: &str| entries.iter().any(|entry| entry.name == name);
 
-    // A managed cluster may hide such configs altogether.
-    setting(&entries, "authorizer.class.name").is_some_and(|class| KAFKAS_AUTHORIZERS.contains(&class))
-        && is_listed("super.users")
-        && !is_listed("allow.everyone.if.no.acl.found")
+    let uses_kafkas_authorizer =
+        setting(&entries, "authorizer.class.name").is_some_and(|class| KAFKAS_AUTHORIZERS.contains(&class));
+
+    // A managed cluster may hide the authorizer's configs altogether. If `super.users` is listed, this one does not.
+    let lists_authorizer_configs = is_listed("super.users");
+
+    uses_kafkas_authorizer && lists_authorizer_configs && !is_listed("allow.everyone.if.no.acl.found")
 }
 
 /// Reads from the brokers' JMX metrics which requests they have refused recently. Finds nothing without a JMX port.
 pub(super) async fn refused_requests(props: &Properties, report: &Report) -> Vec<OtherCause> {
     let loads = broker_load::read(props, &report.brokers, None).await;
 
+    // If kt's own reads have been refused, the metrics of refused reads may count only those.
     let may_read_all = !report.visibility.lacks_topics && !report.is_sampled;
     let recent = refusals::recent(&loads, may_read_all);
     let mut causes: Vec<_> = recent.into_iter().map(OtherCause::RefusedRequests).collect();
@@ -80,14 +91,15 @@ pub(super) async fn refused_requests(props: &Properties, report: &Report) -> Vec
 /// Checks whether an open transaction holds an offset commit for a partition that stands still. A consumer does not
 /// start on such a partition (KIP-447).
 pub(super) async fn add_pending_offsets(admin: &Admin, evidence: &mut Evidence<'_>) {
-    let standing = evidence.standing_still();
+    let standing = evidence.partitions_standing_still();
     let standing: Vec<TopicPartition> = standing.map(|progress| progress.row.partition.clone()).collect();
     if standing.is_empty() || evidence.group.kind() == Some("share") {
         return;
     }
 
     let request = [(evidence.group.name.clone(), Some(standing.clone()))];
-    let (_, listed) = admin.list_group_offsets(&request, true).await.remove(0);
+    let require_stable = true;
+    let (_, listed) = admin.list_group_offsets(&request, require_stable).await.remove(0);
 
     let observation = &mut evidence.observation;
     match listed {

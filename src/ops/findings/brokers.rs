@@ -1,5 +1,8 @@
 //! The rules about brokers, controllers, disks, throttles and connectors: whether clients can connect, and whether the
 //! nodes do their work.
+//!
+//! Each rule looks at a [`Status`], which is one check of the cluster, and returns the [`Finding`]s that `kt status`
+//! prints: what was seen, advice, and a `kt` command to run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +26,7 @@ pub(super) fn find(snapshot: Snapshot<'_>) -> Vec<Finding> {
     findings.extend(missing_brokers(status));
     findings.extend(failed_controllers(status));
     findings.extend(disks(status));
-    findings.extend(snapshot.loads.iter().flat_map(of_load));
+    findings.extend(snapshot.loads.iter().flat_map(load_findings));
     findings.extend(leftover_throttles(status));
     findings.extend(stalled_move(status));
     findings.extend(failed_connectors(status));
@@ -47,7 +50,8 @@ fn split_cluster(status: &Status) -> Option<Finding> {
         }
     }
 
-    let (_, other) = by_cluster.iter().nth(1)?;
+    // There is no second cluster if all servers agree.
+    let servers_of_second_cluster = by_cluster.values().nth(1)?;
     let parts: Vec<String> = by_cluster
         .iter()
         .map(|(id, addresses)| format!("{} in {id}", brief(addresses)))
@@ -58,8 +62,8 @@ fn split_cluster(status: &Status) -> Option<Finding> {
     );
 
     let finding = Finding::new(Id::SplitCluster, printable::line(&what), Subjects::Cluster)
-        .advising("List the brokers of one cluster only. If they should be one, format them with the same cluster id and controllers. This shows one of them:")
-        .running(format!("brokers list --bootstrap-server {}", shell_word(other[0])));
+        .with_advice("List the brokers of one cluster only. If they should be one, format them with the same cluster id and controllers. This shows one of them:")
+        .with_command(format!("brokers list --bootstrap-server {}", shell_word(servers_of_second_cluster[0])));
     Some(finding)
 }
 
@@ -81,8 +85,8 @@ fn shared_addresses(status: &Status) -> Vec<Finding> {
         );
 
         Finding::new(Id::SharedAddress, what, Subjects::Nodes(ids))
-            .advising("Give each broker its own advertised.listeners, and restart it. This lists the addresses:")
-            .running("brokers list")
+            .with_advice("Give each broker its own advertised.listeners, and restart it. This lists the addresses:")
+            .with_command("brokers list")
     });
     findings.collect()
 }
@@ -92,8 +96,8 @@ fn no_controller(status: &Status) -> Option<Finding> {
         Quorum::Lost => Some(no_quorum(status)),
         Quorum::Unknown if status.controller.is_none() && !status.brokers.is_empty() => Some(
             Finding::new(Id::NoController, "there is no active controller", Subjects::Cluster)
-                .advising("Check that the brokers can reach ZooKeeper or the controllers. This lists the brokers:")
-                .running("brokers list"),
+                .with_advice("Check that the brokers can reach ZooKeeper or the controllers. This lists the brokers:")
+                .with_command("brokers list"),
         ),
         Quorum::Unknown | Quorum::Led { .. } => None,
     }
@@ -111,8 +115,8 @@ fn no_quorum(status: &Status) -> Finding {
     );
 
     Finding::new(Id::NoQuorum, "the controllers have no quorum", Subjects::Cluster)
-        .advising(advice)
-        .running("metadata-quorum describe --status")
+        .with_advice(advice)
+        .with_command("metadata-quorum describe --status")
 }
 
 /// All unreachable brokers share one finding, so that it can explain the problems that they cause together.
@@ -134,7 +138,7 @@ fn unreachable_brokers(status: &Status) -> Option<Finding> {
     }
 
     let finding = Finding::new(Id::BrokerUnreachable, brief(&reasons), Subjects::Nodes(ids))
-        .advising("Start the broker, or check that this machine can reach its advertised address. One that resets connections may be at its max.connections.per.ip. This lists the addresses:").running("brokers list");
+        .with_advice("Start the broker, or check that this machine can reach its advertised address. One that resets connections may be at its max.connections.per.ip. This lists the addresses:").with_command("brokers list");
     Some(finding)
 }
 
@@ -151,18 +155,18 @@ fn missing_brokers(status: &Status) -> Option<Finding> {
     let finding = Finding::new(Id::BrokerDown, what, Subjects::Nodes(missing.clone()));
 
     // A drain is possible only if no partition has more replicas than there are live brokers.
-    if status
+    let can_drain = status
         .evidence
         .degraded
         .iter()
-        .any(|degraded| degraded.replicas > status.brokers.len())
-    {
+        .all(|degraded| degraded.replicas <= status.brokers.len());
+    if !can_drain {
         let advice =
             format!("{START} If it is gone for good, start a new one with its id. This lists what waits for it:");
         return Some(
             finding
-                .advising(advice)
-                .running("topics --describe --under-replicated-partitions"),
+                .with_advice(advice)
+                .with_command("topics --describe --under-replicated-partitions"),
         );
     }
 
@@ -170,8 +174,8 @@ fn missing_brokers(status: &Status) -> Option<Finding> {
     let advice = format!("{START} If it is gone for good, this plans the move of its partitions:");
     Some(
         finding
-            .advising(advice)
-            .running(format!("reassign-partitions plan --drain {}", ids.join(","))),
+            .with_advice(advice)
+            .with_command(format!("reassign-partitions plan --drain {}", ids.join(","))),
     )
 }
 
@@ -185,8 +189,8 @@ fn failed_controllers(status: &Status) -> Option<Finding> {
 
     let what = format!("{} down: {}", count(silent.len(), "controller"), brief(silent));
     let finding = Finding::new(Id::ControllerDown, what, Subjects::Nodes(silent.clone()))
-        .advising("Start the controller. This shows when it has caught up:")
-        .running("metadata-quorum describe --replication");
+        .with_advice("Start the controller. This shows when it has caught up:")
+        .with_command("metadata-quorum describe --replication");
     Some(finding.caused_by(silent.iter().copied()))
 }
 
@@ -200,21 +204,21 @@ fn disks(status: &Status) -> Vec<Finding> {
             let what = format!("log directory {} of broker {} is offline", disk.log_dir, disk.broker);
             findings.push(
                 Finding::new(Id::LogDirOffline, what, broker)
-                    .advising("Free or repair the disk, and restart the broker. Its log says what failed. On its machine, this checks the files:")
-                    .running(format!("dump-log --verify {}", shell_word(&disk.log_dir))),
+                    .with_advice("Free or repair the disk, and restart the broker. Its log says what failed. On its machine, this checks the files:")
+                    .with_command(format!("dump-log --verify {}", shell_word(&disk.log_dir))),
             );
         } else if disk.is_nearly_full() {
             findings.push(
                 Finding::new(Id::DiskFull, format!("the disk is nearly full: {}", disk_text(disk)), broker)
-                    .advising("Lower retention.ms or retention.bytes of the largest topics, or move partitions away. This shows the broker's disks:")
-                    .running(format!("brokers describe {}", disk.broker)),
+                    .with_advice("Lower retention.ms or retention.bytes of the largest topics, or move partitions away. This shows the broker's disks:")
+                    .with_command(format!("brokers describe {}", disk.broker)),
             );
         }
     }
     findings
 }
 
-fn of_load(entry: &BrokerLoad) -> Vec<Finding> {
+fn load_findings(entry: &BrokerLoad) -> Vec<Finding> {
     let Ok(load) = &entry.load else {
         return Vec::new();
     };
@@ -228,11 +232,11 @@ fn of_load(entry: &BrokerLoad) -> Vec<Finding> {
                 format!("broker {id} is saturated: its {pool}"),
                 Subjects::Nodes(vec![id]),
             )
-            .advising(format!(
+            .with_advice(format!(
                 "Move partitions away, or raise {}. This compares the brokers:",
                 pool.config
             ))
-            .running("brokers list"),
+            .with_command("brokers list"),
         );
     }
 
@@ -243,8 +247,8 @@ fn of_load(entry: &BrokerLoad) -> Vec<Finding> {
                 format!("broker {id} has {fault}"),
                 Subjects::Nodes(vec![id]),
             )
-            .advising("Its log has the cause. Remove that, and restart the broker. This checks that it can stop:")
-            .running(format!("brokers can-restart {id}")),
+            .with_advice("Its log has the cause. Remove that, and restart the broker. This checks that it can stop:")
+            .with_command(format!("brokers can-restart {id}")),
         );
     }
     findings
@@ -258,14 +262,15 @@ fn stalled_move(status: &Status) -> Option<Finding> {
         Subjects::Partitions(stall.partitions.clone()),
     );
 
-    Some(finding.advising("Raise the throttle:").running(stall.remedy()))
+    Some(finding.with_advice("Raise the throttle:").with_command(stall.remedy()))
 }
 
+/// Finds replication throttles that are still set although no reassignment is running.
 fn leftover_throttles(status: &Status) -> Option<Finding> {
     if !status.moving.is_empty() || status.evidence.has_harmless_throttles {
         return None;
     }
-    let (first, _) = status.throttles.first()?;
+    let (first_broker, _) = status.throttles.first()?;
 
     let throttles: Vec<String> = status
         .throttles
@@ -280,8 +285,9 @@ fn leftover_throttles(status: &Status) -> Option<Finding> {
         by_broker.entry(id).or_default().insert(name);
     }
 
-    // The command fails for a broker that lacks one of the configs.
-    let names = &by_broker[first];
+    // The suggested command deletes the throttle configs of the first broker. It fails for a broker that lacks one of
+    // them, so it names only the brokers that have them all.
+    let names = &by_broker[first_broker];
     let with_same_configs = by_broker.iter().filter(|(_, others)| others.is_superset(names));
     let entities: Vec<String> = if status.evidence.has_default_throttle {
         vec!["--broker-defaults".to_owned()]
@@ -291,8 +297,8 @@ fn leftover_throttles(status: &Status) -> Option<Finding> {
 
     let names: Vec<&str> = names.iter().copied().collect();
     let finding = Finding::new(Id::LeftoverThrottle, what, Subjects::Nodes(brokers.collect()))
-        .advising("If a reassignment has left them, kt reassign-partitions verify with its plan removes them. Otherwise run this, and check again:")
-        .running(format!("configs alter {} --delete-config {}", entities.join(" "), names.join(",")));
+        .with_advice("If a reassignment has left them, kt reassign-partitions verify with its plan removes them. Otherwise run this, and check again:")
+        .with_command(format!("configs alter {} --delete-config {}", entities.join(" "), names.join(",")));
     Some(finding)
 }
 
@@ -304,8 +310,8 @@ fn failed_connectors(status: &Status) -> Vec<Finding> {
             let what = format!("connector {} has failed: {failure}", printable::line(&connector.name));
             findings.push(
                 Finding::new(Id::ConnectorFailed, what, Subjects::Connector(connector.name.clone()))
-                    .advising("Remove the cause, then:")
-                    .running(format!("connect restart {} --failed", shell_word(&connector.name))),
+                    .with_advice("Remove the cause, then:")
+                    .with_command(format!("connect restart {} --failed", shell_word(&connector.name))),
             );
         }
     }
@@ -323,7 +329,7 @@ pub(super) fn failed_checks(status: &Status) -> Vec<Finding> {
                 format!("connectors: not known: {e}"),
                 Subjects::Cluster,
             )
-            .advising("Check the workers, or wait longer with --wait."),
+            .with_advice("Check the workers, or wait longer with --wait."),
         );
     }
 
@@ -331,7 +337,7 @@ pub(super) fn failed_checks(status: &Status) -> Vec<Finding> {
         let what = format!("{part}: not fully known: {}", wording::obstacle(e));
         findings.push(
             Finding::new(Id::CheckFailed, what, Subjects::Cluster)
-                .advising("Try again when the cluster has recovered, or wait longer with --wait."),
+                .with_advice("Try again when the cluster has recovered, or wait longer with --wait."),
         );
     }
     findings

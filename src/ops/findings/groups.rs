@@ -2,6 +2,9 @@
 //!
 //! Only a group with running consumers can fail a check of the cluster. A crashed application looks the same as a group
 //! that was left behind after debugging, so a group without consumers is only a risk.
+//!
+//! The rules return [`Cause`]s for one group. Each cause maps to the [`Id`] of a finding, and all groups with the same
+//! id share one [`Finding`], such as "3 groups stuck".
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,29 +14,29 @@ use crate::lag::Group;
 use crate::status::{HANGING_MS, Status};
 use crate::words::{argument, count, shell_word};
 
-/// The groups with the same trouble share a finding.
+/// The groups with the same key share a finding.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Trouble {
+struct FindingKey {
     id: Id,
-    /// The finding about the cluster that explains this trouble, if any.
-    follows: Option<Id>,
+    /// The finding about the cluster that explains this one, if any.
+    explained_by: Option<Id>,
 }
 
 pub(super) fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
-    let mut by_trouble: BTreeMap<Trouble, Vec<&Group>> = BTreeMap::new();
+    let mut groups_by_key: BTreeMap<FindingKey, Vec<&Group>> = BTreeMap::new();
 
     for group in snapshot.groups.iter().filter(|group| !ignored.has_group(&group.name)) {
         let evidence = Evidence::new(snapshot, group, ignored);
         let causes = diagnose(&evidence, ignored).causes;
 
-        for trouble in troubles(&causes, &evidence, snapshot.status) {
-            by_trouble.entry(trouble).or_default().push(group);
+        for key in finding_keys(&causes, &evidence, snapshot.status) {
+            groups_by_key.entry(key).or_default().push(group);
         }
     }
 
-    let findings = by_trouble.iter().map(|(trouble, groups)| Finding {
-        follows: trouble.follows,
-        ..finding(trouble.id, groups)
+    let findings = groups_by_key.iter().map(|(key, groups)| Finding {
+        explained_by: key.explained_by,
+        ..finding(key.id, groups)
     });
     findings.collect()
 }
@@ -44,46 +47,49 @@ pub(crate) fn may_be_stuck(snapshot: Snapshot<'_>, group: &Group) -> bool {
         return true;
     }
 
-    let nothing_ignored = Ignored::default();
-    group
+    let has_undecided_partition = group
         .partitions
         .iter()
-        .any(|row| is_undecided(group, row, snapshot.now_ms))
-        && diagnose(&Evidence::new(snapshot, group, &nothing_ignored), &nothing_ignored)
-            .causes
-            .is_empty()
+        .any(|row| is_undecided(group, row, snapshot.now_ms));
+    if !has_undecided_partition {
+        return false;
+    }
+
+    let nothing_ignored = Ignored::default();
+    let evidence = Evidence::new(snapshot, group, &nothing_ignored);
+    diagnose(&evidence, &nothing_ignored).causes.is_empty()
 }
 
-/// Turns the causes of one group into one trouble for each finding id, linked to any cluster fault that explains it.
-fn troubles(causes: &[Cause], evidence: &Evidence<'_>, status: &Status) -> Vec<Trouble> {
+/// Turns the causes of one group into one key for each finding id, linked to any cluster fault that explains it.
+fn finding_keys(causes: &[Cause], evidence: &Evidence<'_>, status: &Status) -> Vec<FindingKey> {
     let ids: BTreeSet<Id> = causes.iter().filter_map(|cause| id_of(cause, evidence)).collect();
 
-    let troubles = ids.into_iter().map(|id| {
-        let follows = match id {
+    let finding_keys = ids.into_iter().map(|id| {
+        let explained_by = match id {
             Id::StuckGroup | Id::Rebalancing => coordinator_fault(status, &evidence.group.name).map(|fault| fault.id()),
             Id::OpenTransaction if causes.iter().any(|cause| is_old_transaction(cause, evidence)) => {
                 Some(Id::HangingTransaction)
             }
             _ => None,
         };
-        Trouble { id, follows }
+        FindingKey { id, explained_by }
     });
-    troubles.collect()
+    finding_keys.collect()
 }
 
 /// The id under which a cause is reported. `None` for a cause that affects no running consumer.
 fn id_of(cause: &Cause, evidence: &Evidence<'_>) -> Option<Id> {
     let progress = cause.partition().and_then(|partition| evidence.progress_in(partition));
-    let is_consumed = progress.is_none_or(|progress| evidence.is_consumed(progress));
+    let has_consumer = progress.is_none_or(|progress| evidence.expects_progress_in(progress));
 
     match cause {
         // Records that were deleted unread harm no running consumer here. They only show that an empty group is idle.
-        Cause::OffsetDeleted { .. } if !is_consumed => evidence.group.members.is_empty().then_some(Id::IdleGroup),
+        Cause::OffsetDeleted { .. } if !has_consumer => evidence.group.members.is_empty().then_some(Id::IdleGroup),
         Cause::OffsetBeyondEnd { .. }
         | Cause::OpenTransaction { .. }
         | Cause::YoungTransaction { .. }
         | Cause::Unassigned { .. }
-            if !is_consumed =>
+            if !has_consumer =>
         {
             None
         }
@@ -163,6 +169,6 @@ fn finding(id: Id, groups: &[&Group]) -> Finding {
     let what = format!("{} {state}", count(groups.len(), "group"));
     let names = groups.iter().map(|group| group.name.clone()).collect();
     Finding::new(id, what, Subjects::Groups(names))
-        .advising(advice)
-        .running(command)
+        .with_advice(advice)
+        .with_command(command)
 }

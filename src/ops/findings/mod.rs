@@ -109,9 +109,9 @@ pub struct Finding {
     /// The findings that follow from this one.
     pub consequences: Vec<Finding>,
     /// The brokers whose failure would explain it.
-    culprits: BTreeSet<i32>,
-    /// The finding that explains it, if there is one of that id.
-    follows: Option<Id>,
+    suspected_brokers: BTreeSet<i32>,
+    /// The id of the finding that explains this one, if such a finding is present.
+    explained_by: Option<Id>,
 }
 
 /// What a finding is about.
@@ -162,9 +162,9 @@ impl Ignored {
         let mut behind = group.partitions.iter().filter(|row| row.lag != Some(0));
 
         // Without rows, or with a cause that concerns the whole group, the rows do not tell where the group lags.
-        let is_described = !group.partitions.is_empty() && group.findings.of_group.is_none();
+        let is_lag_located = !group.partitions.is_empty() && group.findings.of_group.is_none();
 
-        self.has_group(&group.name) || is_described && behind.all(|row| self.has_topic(&row.partition.topic))
+        self.has_group(&group.name) || (is_lag_located && behind.all(|row| self.has_topic(&row.partition.topic)))
     }
 
     fn has_cause(&self, cause: &Cause) -> bool {
@@ -191,8 +191,8 @@ impl Finding {
             advice: String::new(),
             command: None,
             consequences: Vec::new(),
-            culprits: BTreeSet::new(),
-            follows: None,
+            suspected_brokers: BTreeSet::new(),
+            explained_by: None,
         }
     }
 
@@ -206,23 +206,23 @@ impl Finding {
 
         Finding {
             command: Some(remedy.command),
-            ..Finding::new(cause.id(), cause.to_string(), subjects).advising(remedy.advice)
+            ..Finding::new(cause.id(), cause.to_string(), subjects).with_advice(remedy.advice)
         }
     }
 
-    fn advising(mut self, advice: impl Into<String>) -> Self {
+    fn with_advice(mut self, advice: impl Into<String>) -> Self {
         self.advice = advice.into();
         self
     }
 
     /// Sets the suggested command. `command` is given without the leading `kt`.
-    fn running(mut self, command: impl AsRef<str>) -> Self {
+    fn with_command(mut self, command: impl AsRef<str>) -> Self {
         self.command = Some(format!("kt {}", command.as_ref()));
         self
     }
 
     fn caused_by(mut self, brokers: impl IntoIterator<Item = i32>) -> Self {
-        self.culprits.extend(brokers);
+        self.suspected_brokers.extend(brokers);
         self
     }
 
@@ -296,32 +296,36 @@ fn nest(findings: Vec<Finding>) -> Vec<Finding> {
     let mut roots: Vec<Finding> = Vec::new();
 
     for finding in findings {
-        let root = match finding.id {
-            // A check that could not be made is blamed on a lost quorum, or on any failed broker.
-            Id::CheckFailed => roots
-                .iter()
-                .position(|root| root.id == Id::NoQuorum || !failed_nodes(root).is_empty()),
-            // The finding names the id of its cause. That cause may be a root, or already be nested below one.
-            _ if finding.follows.is_some() => roots
-                .iter()
-                .position(|root| root.with_consequences().any(|other| Some(other.id) == finding.follows)),
-            _ if finding.culprits.is_empty() => None,
-            // One root must cover all culprits. A problem that several separate failures cause together is blamed on
-            // none of them.
-            _ => roots
-                .iter()
-                .position(|root| finding.culprits.iter().all(|id| failed_nodes(root).contains(id))),
-        };
-
-        match root {
-            Some(index) => {
-                roots[index].severity = roots[index].severity.max(finding.severity);
-                roots[index].consequences.push(finding);
+        match roots.iter_mut().find(|root| explains(root, &finding)) {
+            Some(root) => {
+                root.severity = root.severity.max(finding.severity);
+                root.consequences.push(finding);
             }
             None => roots.push(finding),
         }
     }
     roots
+}
+
+/// Whether `root` is the root cause of `finding`. For example, "broker 3 is down" explains a partition whose only
+/// lagging replica is on broker 3.
+fn explains(root: &Finding, finding: &Finding) -> bool {
+    let failed_brokers = failed_nodes(root);
+
+    // A check that could not be made is blamed on a lost quorum, or on any failed broker.
+    if finding.id == Id::CheckFailed {
+        return root.id == Id::NoQuorum || !failed_brokers.is_empty();
+    }
+
+    // The finding names the id of its cause. That cause may be the root, or already be nested below it.
+    if let Some(cause_id) = finding.explained_by {
+        return root.with_consequences().any(|other| other.id == cause_id);
+    }
+
+    // One root must cover all suspected brokers. A problem that several separate failures cause together is blamed on
+    // none of them.
+    let suspects = &finding.suspected_brokers;
+    !suspects.is_empty() && suspects.iter().all(|id| failed_brokers.contains(id))
 }
 
 /// The brokers that a finding reports as failed. Empty for any other kind of finding.

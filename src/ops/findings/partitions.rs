@@ -1,5 +1,9 @@
 //! The rules about partitions: whether clients can write and read, whether transactions hang, and whether groups can
 //! store their offsets.
+//!
+//! Each rule looks at a [`Status`], which is one check of the cluster, and returns the [`Finding`]s that `kt status`
+//! prints: what was seen, advice, and a `kt` command to run. A "degraded" partition has no leader, or has replicas that
+//! are not in sync.
 
 use std::collections::HashSet;
 
@@ -49,11 +53,11 @@ pub(crate) fn coordinator_fault(status: &Status, group: &str) -> Option<Cause> {
     };
 
     let partition = TopicPartition::new(GROUP_METADATA, offsets_partition(group, topic.partitions));
-    let in_sync = match evidence
+    let degraded = evidence
         .degraded
         .iter()
-        .find(|degraded| degraded.partition == partition)
-    {
+        .find(|degraded| degraded.partition == partition);
+    let in_sync = match degraded {
         Some(degraded) if !degraded.has_leader => return Some(Cause::CoordinatorOffline { partition }),
         Some(degraded) if evidence.is_below_min_isr(degraded) => degraded.in_sync,
         _ if evidence.has_too_few_replicas(topic) => topic.replicas,
@@ -84,8 +88,10 @@ fn offsets_topic(status: &Status) -> Option<Finding> {
         count(live, "live broker")
     );
     let finding = Finding::new(Id::OffsetsTopicMissing, what, Subjects::Cluster)
-        .advising("Start more brokers, or lower the setting and restart them. This creates the topic at once instead:")
-        .running(create_offsets_topic(live));
+        .with_advice(
+            "Start more brokers, or lower the setting and restart them. This creates the topic at once instead:",
+        )
+        .with_command(create_offsets_topic(live));
 
     let down = &status.missing_brokers;
     // If the brokers that are down would make up the number, their failure is the root cause.
@@ -119,10 +125,10 @@ fn partition_finding(status: &Status, id: Id, state: &str, partitions: Vec<Topic
         .degraded
         .iter()
         .filter(|degraded| chosen.contains(&degraded.partition));
-    let culprits: Vec<i32> = degraded.flat_map(|degraded| degraded.lagging.iter().copied()).collect();
+    let suspected_brokers: Vec<i32> = degraded.flat_map(|degraded| degraded.lagging.iter().copied()).collect();
 
     let what = format!("{} {state}", count(partitions.len(), "partition"));
-    Some(Finding::new(id, what, Subjects::Partitions(partitions)).caused_by(culprits))
+    Some(Finding::new(id, what, Subjects::Partitions(partitions)).caused_by(suspected_brokers))
 }
 
 /// A more specific effect if the finding includes internal topics, which affect clients that never name them.
@@ -146,8 +152,8 @@ fn offline(status: &Status, ignored: &Ignored) -> Option<Finding> {
     )?;
     finding.effect = internal_effect(&finding).unwrap_or(finding.effect);
 
-    let finding = finding.advising("Start a broker that has a replica. This lists them:");
-    Some(finding.running("topics --describe --unavailable-partitions"))
+    let finding = finding.with_advice("Start a broker that has a replica. This lists them:");
+    Some(finding.with_command("topics --describe --unavailable-partitions"))
 }
 
 fn below_min_isr(status: &Status, ignored: &Ignored) -> Option<Finding> {
@@ -166,8 +172,8 @@ fn below_min_isr(status: &Status, ignored: &Ignored) -> Option<Finding> {
     )?;
     finding.effect = internal_effect(&finding).unwrap_or(finding.effect);
 
-    let finding = finding.advising("Bring the other replicas back. Lowering min.insync.replicas also helps, at the risk of losing records. This lists them:");
-    Some(finding.running("topics --describe --under-min-isr-partitions"))
+    let finding = finding.with_advice("Bring the other replicas back. Lowering min.insync.replicas also helps, at the risk of losing records. This lists them:");
+    Some(finding.with_command("topics --describe --under-min-isr-partitions"))
 }
 
 fn min_isr_above_replicas(status: &Status, ignored: &Ignored) -> Option<Finding> {
@@ -181,8 +187,8 @@ fn min_isr_above_replicas(status: &Status, ignored: &Ignored) -> Option<Finding>
     );
     let names = topics.iter().map(|(name, _)| (*name).clone()).collect();
     let finding = Finding::new(Id::MinIsrAboveReplicas, what, Subjects::Topics(names))
-        .advising("Add replicas, or lower the setting:")
-        .running(set_min_isr(name, first.replicas.saturating_sub(1).max(1)));
+        .with_advice("Add replicas, or lower the setting:")
+        .with_command(set_min_isr(name, first.replicas.saturating_sub(1).max(1)));
     Some(finding)
 }
 
@@ -199,8 +205,8 @@ fn under_replicated(status: &Status, ignored: &Ignored) -> Option<Finding> {
         partitions,
     )?;
 
-    let finding = finding.advising("Check the brokers of the lagging replicas. This lists them:");
-    Some(finding.running("topics --describe --under-replicated-partitions"))
+    let finding = finding.with_advice("Check the brokers of the lagging replicas. This lists them:");
+    Some(finding.with_command("topics --describe --under-replicated-partitions"))
 }
 
 fn hanging(status: &Status, ignored: &Ignored) -> Option<Finding> {
@@ -229,14 +235,14 @@ fn hanging(status: &Status, ignored: &Ignored) -> Option<Finding> {
     let what = format!("{} running for over 15 minutes", count(names.len(), "transaction"));
     let mut finding = Finding::new(Id::HangingTransaction, what, Subjects::Transactions(names));
 
-    finding.follows = transaction_log_fault(status, ignored);
-    if finding.follows.is_some() {
+    finding.explained_by = transaction_log_fault(status, ignored);
+    if finding.explained_by.is_some() {
         let advice = format!(
             "Restore {TRANSACTION_STATE} first, so that the producers can commit. This lists the transactions:"
         );
-        return Some(finding.advising(advice).running("transactions list"));
+        return Some(finding.with_advice(advice).with_command("transactions list"));
     }
 
     let advice = "Unless its producer is still at work, this aborts the first, and discards its records:";
-    Some(finding.advising(advice).running(command))
+    Some(finding.with_advice(advice).with_command(command))
 }

@@ -161,8 +161,8 @@ pub(super) fn find(loads: &[BrokerLoad]) -> Vec<Finding> {
         let brokers = Subjects::Nodes(refusal.total.brokers.iter().copied().collect());
 
         Finding::new(refusal.id, format!("the brokers refuse {refusal}"), brokers)
-            .advising(format!("{} This shows whether the count still rises:", refusal.advice))
-            .running(&refusal.command)
+            .with_advice(format!("{} This shows whether the count still rises:", refusal.advice))
+            .with_command(&refusal.command)
     });
     findings.collect()
 }

@@ -62,8 +62,8 @@ fn dead_bootstrap_servers(status: &Status) -> Option<Finding> {
 
     let what = format!("a bootstrap server does not respond: {}", brief(&dead));
     let finding = Finding::new(Id::BootstrapAddressDown, what, Subjects::Cluster)
-        .advising("Replace it with the address of a broker. This lists them:")
-        .running("brokers list");
+        .with_advice("Replace it with the address of a broker. This lists them:")
+        .with_command("brokers list");
     (!dead.is_empty()).then_some(finding)
 }
 
@@ -75,7 +75,7 @@ fn transactions_topic(status: &Status) -> Option<Finding> {
         "{TRANSACTION_STATE} cannot be created: transaction.state.log.replication.factor is {needed}, but the cluster has {}",
         count(live, "live broker")
     );
-    let finding = Finding::new(Id::TransactionsTopicMissing, what, Subjects::Cluster).advising(
+    let finding = Finding::new(Id::TransactionsTopicMissing, what, Subjects::Cluster).with_advice(
         "To use transactions, lower that setting and transaction.state.log.min.isr, and restart the brokers.",
     );
     (needed > live && status.missing_brokers.is_empty()).then_some(finding)
@@ -92,8 +92,8 @@ fn unreplicated_internal_topics(status: &Status, topics: &Topics<'_>) -> Option<
         "of Kafka's own with a single replica",
         &topics,
     )
-    .advising("Add replicas:")
-    .running(format!(
+    .with_advice("Add replicas:")
+    .with_command(format!(
         "reassign-partitions plan --replication-factor {} {} --execute --wait",
         brokers.min(3),
         topics_option(first)
@@ -111,8 +111,8 @@ fn min_isr_equals_replicas(topics: &Topics<'_>) -> Option<Finding> {
         "whose min.insync.replicas needs all replicas",
         &topics,
     )
-    .advising("Add a replica, or lower the setting:")
-    .running(set_min_isr(name, first.replicas - 1));
+    .with_advice("Add a replica, or lower the setting:")
+    .with_command(set_min_isr(name, first.replicas - 1));
     Some(finding)
 }
 
@@ -129,8 +129,8 @@ fn single_rack(status: &Status, topics: &Topics<'_>) -> Option<Finding> {
 
     let (first, _) = topics.first()?;
     let finding = topic_finding(Id::SingleRack, "with all replicas of a partition in one rack", &topics)
-        .advising("Spread the replicas over the racks:")
-        .running(format!(
+        .with_advice("Spread the replicas over the racks:")
+        .with_command(format!(
             "reassign-partitions plan --balance count {} --execute --wait",
             topics_option(first)
         ));
@@ -163,10 +163,12 @@ fn skewed_leaders(status: &Status) -> Option<Finding> {
     let finding = Finding::new(Id::SkewedLeaders, what, Subjects::Nodes(vec![*id]));
     Some(if is_skewed(leaders.preferred) {
         finding
-            .advising("The assignment itself is uneven. This balances it:")
-            .running("reassign-partitions plan --balance leaders --execute --wait")
+            .with_advice("The assignment itself is uneven. This balances it:")
+            .with_command("reassign-partitions plan --balance leaders --execute --wait")
     } else {
         let elect = "leader-election --election-type preferred --all-topic-partitions";
-        finding.advising("Restore the preferred leaders:").running(elect)
+        finding
+            .with_advice("Restore the preferred leaders:")
+            .with_command(elect)
     })
 }

@@ -1,3 +1,5 @@
+//! Tests which findings a cluster's status leads to, and how they are nested.
+
 use std::sync::Arc;
 
 use kt_client::admin::NodeInfo;
@@ -9,6 +11,8 @@ use crate::status::report::unchecked;
 
 const NOW_MS: i64 = 10_000_000;
 
+/// The ids of the findings, as in `broker-down > under-replicated, disk-full`. A comma separates root causes, and `>`
+/// precedes each consequence.
 fn ids(status: &Status, ignored: &Ignored) -> String {
     let snapshot = Snapshot {
         now_ms: NOW_MS,
@@ -26,7 +30,8 @@ fn ids(status: &Status, ignored: &Ignored) -> String {
         .join(", ")
 }
 
-/// Partition t-0 has three replicas, and needs two.
+/// A cluster whose partition t-0 has three replicas, and needs two. The replicas on the brokers `lagging` are out of
+/// sync, and `missing_brokers` are down.
 fn with_lagging(lagging: &[i32], missing_brokers: &[i32]) -> Status {
     let partition = TopicPartition::new("t", 0);
     let mut status = Status {
@@ -93,8 +98,8 @@ fn brokers_must_not_share_an_address() {
     assert_eq!(ids(&status, &Ignored::default()), "shared-address");
 }
 
-/// A group with lag, whose offset last advanced at a time, and whose generations began at times with so many members.
-/// The times are seconds ago.
+/// A cluster with one group, which has lag in t-0. Its offset last advanced `advanced` seconds ago. Each of
+/// `generations` is a rebalance, as `(seconds ago, members afterwards)`.
 fn with_generations(advanced: i64, generations: &[(i64, usize)]) -> Status {
     let commit = |offset, seconds: i64| Commit {
         offset,

@@ -237,7 +237,7 @@ impl Cause {
     }
 
     /// Whether this cause can stop all of the group's partitions, and so explains any symptom.
-    pub(super) fn holds_back_everything(&self) -> bool {
+    pub(super) fn stops_whole_group(&self) -> bool {
         matches!(
             self,
             Self::CommitsRefused { .. }

@@ -1,6 +1,13 @@
-//! The evidence about one group, from which the rules in this folder draw their conclusions.
+//! [`Evidence`] is what is known about one consumer group. The rules in this folder draw their conclusions from it.
 //!
-//! [`Evidence::new`] derives it from the commit history alone. `kt groups explain` then fills in the [`Observation`].
+//! [`Evidence::new`] derives it from the history of the group's commits alone, which is all that `kt status` has. `kt
+//! groups explain` also watches the group for a while, and fills in the [`Observation`].
+//!
+//! - A partition "stands still" if records are waiting in it and its committed offset does not advance.
+//! - A `row` is one partition's line in the lag report. Its `lag_ms` is the age of the oldest unread record.
+//! - A "standalone consumer" assigns its own partitions, so it commits without being a member of the group.
+//! - `group.findings` has what the lag tracker has noted, such as the subscribed topics and the recent rebalances
+//!   (`generations`).
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -30,13 +37,13 @@ pub struct Evidence<'a> {
 #[derive(Clone, Debug, Default)]
 pub struct Observation {
     pub duration_ms: i64,
-    /// Whether the user has chosen the duration, and so expects a commit within it.
-    pub exceeds_commit_interval: bool,
+    /// Whether the user has chosen the duration with `--for`, and so expects a commit within it.
+    pub has_explicit_duration: bool,
     pub membership: Membership,
     /// The traffic in each partition of the group's topics.
     pub traffic: BTreeMap<TopicPartition, Traffic>,
-    /// What could not be checked.
-    pub gaps: Vec<String>,
+    /// A sentence for each thing that could not be checked.
+    pub failed_checks: Vec<String>,
     /// Why the group's partition of `__consumer_offsets` cannot take commits, if it cannot.
     pub coordinator_fault: Option<Cause>,
     /// The `consumer_byte_rate` quotas that may apply to the members. Kafka does not report which user a member is.
@@ -52,13 +59,13 @@ pub struct Observation {
     /// The oldest open transaction in the partition of `__consumer_offsets` that stores the group.
     pub pending_transaction: Option<String>,
     /// Whether a fault of the cluster may have kept producers from ending their transactions.
-    pub may_hold_transactions: bool,
+    pub cluster_may_block_transactions: bool,
     /// The average size of a record. Known only if there are quotas.
     pub record_bytes: BTreeMap<TopicPartition, f64>,
     pub leaders: BTreeMap<TopicPartition, i32>,
 }
 
-/// The offsets that a partition has received during the observation, and those that it holds.
+/// How many offsets a partition has `received` during the observation, and how many its log has `retained`.
 #[derive(Clone, Copy, Debug)]
 pub struct Traffic {
     pub received: i64,
@@ -74,7 +81,7 @@ pub struct Membership {
     pub has_had_members: bool,
     pub has_been_empty: bool,
     /// Whether every poll found it in a rebalance.
-    pub never_settled: bool,
+    pub was_always_rebalancing: bool,
 }
 
 /// A limit on the bytes per second that a client exchanges with each broker.
@@ -112,8 +119,8 @@ impl<'a> Evidence<'a> {
             last_commit_of_group_ms,
             started_ms,
             is_ignored: ignored.has_topic(&row.partition.topic),
-            is_leftover: is_leftover(group, row, &advances_ms),
-            sample: None,
+            is_no_longer_read: is_no_longer_read(group, row, &advances_ms),
+            observed: None,
             next: Some(next_by_offsets(snapshot, row)),
         });
         let partitions: Vec<_> = partitions.collect();
@@ -121,7 +128,7 @@ impl<'a> Evidence<'a> {
         Self {
             group,
             now_ms: snapshot.now_ms,
-            schedule: Schedule::kept_by(group, &partitions, snapshot.now_ms),
+            schedule: Schedule::detect(group, &partitions, snapshot.now_ms),
             partitions,
             observation: Observation::default(),
             backlog_ages_ms: OnceLock::new(),
@@ -129,7 +136,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// The partitions of the topics that the user does not ignore.
-    pub fn checked(&self) -> impl Iterator<Item = &Progress<'a>> {
+    pub fn unignored_partitions(&self) -> impl Iterator<Item = &Progress<'a>> {
         self.partitions.iter().filter(|progress| !progress.is_ignored)
     }
 
@@ -142,12 +149,12 @@ impl<'a> Evidence<'a> {
     }
 
     /// The checked partitions in which the group stands still.
-    pub fn standing_still(&self) -> impl Iterator<Item = &Progress<'a>> {
-        self.checked().filter(|progress| progress.stands_still())
+    pub fn partitions_standing_still(&self) -> impl Iterator<Item = &Progress<'a>> {
+        self.unignored_partitions().filter(|progress| progress.stands_still())
     }
 
     /// Whether any offset has advanced during the observation.
-    pub(super) fn has_moved(&self) -> bool {
+    pub(super) fn has_advanced(&self) -> bool {
         self.partitions.iter().any(|progress| progress.consumed() > 0)
     }
 
@@ -158,10 +165,12 @@ impl<'a> Evidence<'a> {
     /// Consumers that assign their own partitions, as Flink's do, commit without being members.
     pub(super) fn has_standalone_consumers(&self) -> bool {
         // A group has no protocol type if it only stores offsets, and no member has joined it.
-        let is_simple = self.group.protocol_type.is_empty();
+        let only_stores_offsets = self.group.protocol_type.is_empty();
 
-        !self.has_had_members()
-            && (self.has_moved() || is_simple && self.partitions.iter().any(Progress::commits_regularly))
+        if self.has_had_members() {
+            return false;
+        }
+        self.has_advanced() || (only_stores_offsets && self.partitions.iter().any(Progress::commits_regularly))
     }
 
     /// Whether a client that was not a member has committed recently, but too rarely to tell a consumer from an offset
@@ -171,25 +180,29 @@ impl<'a> Evidence<'a> {
     }
 
     /// Whether a running consumer should advance in this partition.
-    pub fn is_consumed(&self, progress: &Progress<'_>) -> bool {
+    pub fn expects_progress_in(&self, progress: &Progress<'_>) -> bool {
         if self.has_had_members() {
-            return !self.observation.membership.never_settled && !progress.is_leftover;
+            return !self.observation.membership.was_always_rebalancing && !progress.is_no_longer_read;
         }
 
-        // Standalone consumers have no subscription that shows which partitions they read. If the group was not
-        // observed (no `sample`), a partition counts only while its offset is committed again and again. In a check of
-        // a whole cluster, a partition without recent commits is more often a leftover than a fault.
-        match progress.sample {
-            Some(_) => self.has_standalone_consumers(),
-            None => progress.repeats_its_commit(),
+        // Standalone consumers have no subscription that shows which partitions they read.
+        if progress.was_observed() {
+            return self.has_standalone_consumers();
         }
+
+        // In a check of a whole cluster, a partition without recent commits is more often no longer read than stuck. So
+        // it counts only while its offset is committed again and again.
+        progress.repeats_its_commit()
     }
 
     /// Whether a partition stands still only because its consumer is busy with an older backlog in another partition.
     ///
     /// A consumer works through a backlog one partition at a time, but each fetch covers all its partitions. So if it
     /// has reached records that arrived after this partition began to wait, it has passed this partition over.
-    pub fn waits_its_turn(&self, progress: &Progress<'_>) -> bool {
+    ///
+    /// For example, this partition has waited for 100 s. If the consumer is reading records of 200 s ago in another
+    /// partition, this one is only queued. If it is reading records of 20 s ago, this one is stuck.
+    pub fn is_queued_behind_backlog(&self, progress: &Progress<'_>) -> bool {
         /// Fetches from different brokers are not in step, nor are the clocks of producers.
         const MARGIN_MS: i64 = 15_000;
         /// The time from a rebalance to the first commit of a partition's new member.
@@ -197,36 +210,43 @@ impl<'a> Evidence<'a> {
 
         let ages_ms = self.backlog_ages_ms.get_or_init(|| self.oldest_backlogs_ms());
 
-        // Just after a rebalance, the partition has spent its wait with another member.
-        let age_ms = match self.group.findings.generations.last() {
-            Some(last) if self.now_ms - last.time_ms < HANDOVER_MS => ages_ms.values().max(),
-            _ => ages_ms.get(&progress.row.member),
+        let last_rebalance = self.group.findings.generations.last();
+        let has_just_rebalanced = last_rebalance.is_some_and(|last| self.now_ms - last.time_ms < HANDOVER_MS);
+
+        // Just after a rebalance, the partition may have spent its wait with another member, so any backlog counts.
+        let backlog_age_ms = if has_just_rebalanced {
+            ages_ms.values().max()
+        } else {
+            ages_ms.get(&progress.row.member)
         };
-        age_ms.is_some_and(|age_ms| *age_ms >= progress.waiting_ms() - MARGIN_MS)
+        backlog_age_ms.is_some_and(|age_ms| *age_ms >= progress.waiting_ms() - MARGIN_MS)
     }
 
     /// For each member that is catching up in some partition, the age of the oldest unread record in those partitions.
     fn oldest_backlogs_ms(&self) -> BTreeMap<Option<usize>, i64> {
+        const INFINITELY_OLD: i64 = i64::MAX;
+
         let mut ages_ms = BTreeMap::new();
+        let mut members_with_skipped_age = Vec::new();
 
         for busy in self.partitions.iter().filter(|other| other.is_catching_up()) {
-            // A backlog of unknown age counts as infinitely old. The exception is one whose next record was not fetched
-            // because the lag tracker had used up its download budget. It stays `None`, which is less than any `Some`,
-            // so the member's other backlogs decide.
-            let is_skipped = self.group.findings.skipped_ages.contains(&busy.row.partition);
-            let age_ms = match busy.row.lag_ms {
-                None if !is_skipped => Some(i64::MAX),
-                age_ms => age_ms,
-            };
+            // The lag tracker skips the lookup of a record's age once it has used up its download budget.
+            let is_age_skipped = self.group.findings.skipped_ages.contains(&busy.row.partition);
+            if busy.row.lag_ms.is_none() && is_age_skipped {
+                members_with_skipped_age.push(busy.row.member);
+                continue;
+            }
 
-            let oldest_ms = ages_ms.entry(busy.row.member).or_insert(None);
+            let age_ms = busy.row.lag_ms.unwrap_or(INFINITELY_OLD);
+            let oldest_ms = ages_ms.entry(busy.row.member).or_insert(age_ms);
             *oldest_ms = age_ms.max(*oldest_ms);
         }
 
+        // A backlog whose age was skipped counts only if its member has no other backlog.
+        for member in members_with_skipped_age {
+            ages_ms.entry(member).or_insert(INFINITELY_OLD);
+        }
         ages_ms
-            .into_iter()
-            .map(|(member, age_ms)| (member, age_ms.unwrap_or(i64::MAX)))
-            .collect()
     }
 }
 
@@ -234,6 +254,7 @@ impl<'a> Evidence<'a> {
 fn next_by_offsets(snapshot: Snapshot<'_>, row: &PartitionLag) -> Next {
     let facts = &snapshot.status.evidence;
 
+    // A group that has reached the last stable offset waits for the transaction that begins there.
     match facts.awaited_stable_end(row) {
         Some(offset) => Next::OpenTransaction {
             offset,
@@ -248,16 +269,18 @@ fn last_advances_ms(group: &Group) -> BTreeMap<&str, i64> {
     let mut times_ms = BTreeMap::new();
 
     for row in &group.partitions {
-        if let Some(step) = row.commits.windows(2).rfind(|pair| pair[1].offset > pair[0].offset) {
-            let last_ms = times_ms.entry(&*row.partition.topic).or_insert(i64::MIN);
-            *last_ms = step[0].time_ms.max(*last_ms);
-        }
+        let Some([before_advance, _]) = row.commits.windows(2).rfind(|pair| pair[1].offset > pair[0].offset) else {
+            continue;
+        };
+
+        let last_ms = times_ms.entry(&*row.partition.topic).or_insert(i64::MIN);
+        *last_ms = before_advance.time_ms.max(*last_ms);
     }
     times_ms
 }
 
 /// Whether a row is an old offset in a topic that the group no longer reads.
-fn is_leftover(group: &Group, row: &PartitionLag, advances_ms: &BTreeMap<&str, i64>) -> bool {
+fn is_no_longer_read(group: &Group, row: &PartitionLag, advances_ms: &BTreeMap<&str, i64>) -> bool {
     let topic = &*row.partition.topic;
     let subscribed = &group.findings.subscribed;
     if !subscribed.is_empty() {
@@ -265,9 +288,10 @@ fn is_leftover(group: &Group, row: &PartitionLag, advances_ms: &BTreeMap<&str, i
     }
 
     // A group shows no subscription while it is empty or rebalances. It has then left a topic if it has advanced in
-    // another topic since its last commit in this one. If no such commit is known (`None`), any advance counts.
-    let last_commit_ms = row.commits.last().map(|commit| commit.time_ms);
-    advances_ms
-        .iter()
-        .any(|(other, time_ms)| *other != topic && Some(*time_ms) > last_commit_ms)
+    // another topic since its last commit in this one. If no such commit is known, any advance counts.
+    let last_commit = row.commits.last();
+    advances_ms.iter().any(|(other_topic, advance_ms)| {
+        let is_later = last_commit.is_none_or(|commit| *advance_ms > commit.time_ms);
+        *other_topic != topic && is_later
+    })
 }

@@ -1,9 +1,13 @@
 //! The rules about a group's members: whether the group has any, and whether they keep rebalancing.
+//!
+//! [`Evidence`] is what is known about the group, and [`Progress`] about one of its partitions. The "observation" is
+//! the time for which `kt groups explain` watches a group. `kt status` has none, and works only from the history of
+//! commits and rebalances.
 
 use kt_formats::TopicPartition;
 
-use super::progress::LONGEST_INTERVAL_MS;
-use super::rebalances::{MIN_REBALANCES, RESTART_MS, do_members_leave_early, rebalance_loop};
+use super::progress::LONGEST_COMMIT_INTERVAL_MS;
+use super::rebalances::{MIN_REBALANCES, RESTART_ALLOWANCE_MS, do_members_leave_early, rebalance_loop};
 use super::{Cause, Evidence, Next, Progress, eviction};
 use crate::findings::Ignored;
 use crate::lag;
@@ -11,6 +15,7 @@ use crate::lag;
 /// Members that have committed this often were an application, and not someone taking a quick look at a topic.
 const STEADY_COMMITS: usize = 10;
 
+/// Finds the problems with the members: repeated or endless rebalances, and a group without any.
 pub(super) fn causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
     let mut causes = Vec::new();
 
@@ -19,7 +24,7 @@ pub(super) fn causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
         return causes;
     }
 
-    causes.extend(rebalances(evidence).map(|cause| with_blocking_record(evidence, cause)));
+    causes.extend(rebalance_problem(evidence).map(|cause| with_blocking_record(evidence, cause)));
 
     // A rebalance loop explains why the group is empty at times. So an empty group is reported only if no loop was
     // found, or if the user ignores it.
@@ -29,21 +34,21 @@ pub(super) fn causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
     causes
 }
 
-fn rebalances(evidence: &Evidence<'_>) -> Option<Cause> {
+fn rebalance_problem(evidence: &Evidence<'_>) -> Option<Cause> {
     let membership = &evidence.observation.membership;
     let observed_ms = evidence.observation.duration_ms;
-    let has_moved = evidence.has_moved();
+    let has_advanced = evidence.has_advanced();
 
-    if !has_moved && let Some(cause) = rebalance_loop(evidence) {
+    if !has_advanced && let Some(cause) = rebalance_loop(evidence) {
         return Some(cause);
     }
-    if !has_moved && membership.never_settled {
+    if !has_advanced && membership.was_always_rebalancing {
         return Some(Cause::UnfinishedRebalance { observed_ms });
     }
 
     // Each member that a healthy, advancing group has added accounts for one rebalance.
     let times = membership.rebalances;
-    let scale_outs = if has_moved { membership.growth } else { 0 };
+    let scale_outs = if has_advanced { membership.growth } else { 0 };
     (times >= MIN_REBALANCES + scale_outs).then_some(Cause::RepeatedRebalances { times, observed_ms })
 }
 
@@ -53,8 +58,11 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
         return None;
     }
 
-    let has_not_started = group.findings.of_group == Some(lag::Cause::NeverCommitted);
-    if !has_not_started && !evidence.checked().any(|progress| needs_a_consumer(group, progress)) {
+    let has_never_committed = group.findings.of_group == Some(lag::Cause::NeverCommitted);
+    let has_waiting_records = evidence
+        .unignored_partitions()
+        .any(|progress| needs_a_consumer(group, progress));
+    if !has_never_committed && !has_waiting_records {
         return None;
     }
 
@@ -68,27 +76,32 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
     Some(Cause::NoMembers { oldest_unread })
 }
 
-/// Whether a partition's unread records justify reporting that the group has no members. Without an observation (no
-/// `sample`), the records must have been waiting for a while.
+/// Whether a partition's unread records justify reporting that the group has no members. Without an observation, the
+/// records must have been waiting for a while.
 fn needs_a_consumer(group: &lag::Group, progress: &Progress<'_>) -> bool {
-    let has_lag = progress.row.lag.is_some_and(|lag| lag > 0);
-
-    match progress.sample {
-        // Without `next`, the lookup of the next record has failed, and the lag may be only a transaction marker.
-        Some(_) if progress.stands_still() => progress.next.is_some(),
-        Some(_) => has_lag,
-        // A group has a protocol type if members have joined it. Such an application gets only the time to restart.
-        None if !group.protocol_type.is_empty() && progress.row.commits.len() >= STEADY_COMMITS => {
-            has_lag && progress.waiting_ms() > RESTART_MS
+    if progress.was_observed() {
+        if progress.stands_still() {
+            // If the lookup of the next record has failed, the lag may be only a transaction marker.
+            return progress.next.is_some();
         }
-        None => {
-            // If `__consumer_offsets` cannot be read, each poll of the offsets stands in for a commit. So a single
-            // commit does not prove that anybody commits.
-            let is_committing = progress.row.commits.len() > 1 && progress.may_commit_again();
-
-            progress.row.lag_ms > Some(LONGEST_INTERVAL_MS) && !is_committing
-        }
+        return progress.has_lag();
     }
+
+    // An application that has been committing steadily gets only the time to restart. A group has a protocol type if
+    // members have joined it.
+    let was_steady_application = !group.protocol_type.is_empty() && progress.row.commits.len() >= STEADY_COMMITS;
+    if was_steady_application {
+        return progress.has_lag() && progress.waiting_ms() > RESTART_ALLOWANCE_MS;
+    }
+
+    // If `__consumer_offsets` cannot be read, each poll of the offsets stands in for a commit. So a single commit does
+    // not prove that anybody commits.
+    let is_committing = progress.row.commits.len() > 1 && progress.may_commit_again();
+    let has_old_record = progress
+        .row
+        .lag_ms
+        .is_some_and(|age_ms| age_ms > LONGEST_COMMIT_INTERVAL_MS);
+    has_old_record && !is_committing
 }
 
 /// Turns repeated rebalances into a crash loop if there is an unread record to blame. Consumers that come and go
@@ -111,7 +124,7 @@ fn with_blocking_record(evidence: &Evidence<'_>, cause: Cause) -> Cause {
 /// The partition and offset of the oldest unread record. Partitions that have lost unread records are left out.
 fn oldest_unread(evidence: &Evidence<'_>) -> Option<(TopicPartition, i64)> {
     let oldest = evidence
-        .checked()
+        .unignored_partitions()
         .filter(|progress| evidence.group.lost_in(progress.row).unwrap_or(0) == 0)
         .max_by_key(|progress| progress.row.lag_ms)?;
 

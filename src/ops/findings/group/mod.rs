@@ -1,10 +1,11 @@
 //! The rules that diagnose one consumer group. [`diagnose`] is the entry point.
 //!
 //! `kt status`, the monitor and the console apply them to the history of every group's commits. `kt groups explain`
-//! adds an [`Observation`] of one group, with which the same rules find more, and sooner.
+//! also watches one group for a while. With that [`Observation`], the same rules find more, and sooner.
 //!
-//! Some causes stop a whole group (`holds_back_everything`). Beside such a cause, others are only its symptoms, and are
-//! not reported.
+//! Some causes stop a whole group, such as a quota or a rebalance loop (`stops_whole_group`). Others only say that the
+//! group is slow or stuck, and not why (`is_symptom`). Beside a cause of the first kind, those symptoms are not
+//! reported.
 //!
 //! Read the files in this order:
 //!
@@ -40,11 +41,11 @@ use std::collections::BTreeSet;
 
 pub(crate) use acls::{Authorizer, possible_acl_faults};
 pub use cause::Cause;
-pub(crate) use doubts::{doubts, time_to_be_sure};
+pub(crate) use doubts::{doubts, extra_observation_time};
 pub use evidence::Quota;
 pub(crate) use evidence::{Evidence, Membership, Observation, Traffic};
 pub(crate) use other_causes::OtherCause;
-pub(crate) use progress::{Next, Progress, Sample};
+pub(crate) use progress::{Next, ObservedPartition, Progress};
 pub(crate) use quotas::{CONSUMER_RATE, PRODUCER_RATE, is_low, possible_quotas};
 pub use remedy::Remedy;
 pub(super) use remedy::create_offsets_topic;
@@ -83,9 +84,9 @@ pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis 
     found.sort();
 
     // Skipping a record loses it, so that is not offered beside another explanation, even an ignored one.
-    let explanations = found.iter().filter(|cause| cause.holds_back_everything()).count();
+    let explanations = found.iter().filter(|cause| cause.stops_whole_group()).count();
     for cause in &mut found {
-        let other_explanations = explanations - usize::from(cause.holds_back_everything());
+        let other_explanations = explanations - usize::from(cause.stops_whole_group());
         if other_explanations > 0 {
             cause.forbid_skip();
         }
@@ -93,7 +94,7 @@ pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis 
 
     // The symptoms of an ignored cause stay, because the group is stuck all the same.
     let (ignored, mut causes): (Vec<_>, Vec<_>) = found.into_iter().partition(|cause| ignored.has_cause(cause));
-    if causes.iter().any(Cause::holds_back_everything) {
+    if causes.iter().any(Cause::stops_whole_group) {
         causes.retain(|cause| !cause.is_symptom());
     }
 
@@ -109,26 +110,26 @@ pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis 
 fn all_causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
     let group = evidence.group;
     let mut causes: Vec<_> = evidence
-        .checked()
+        .unignored_partitions()
         .filter_map(|progress| partition::cause(evidence, progress))
         .collect();
 
     causes.extend(members::causes(evidence, ignored));
 
     // Any other problem slows the group down too, so its pace is judged only if there is none to report.
-    if causes
+    let has_problem = causes
         .iter()
-        .all(|cause| !cause.is_problem() || ignored.has_cause(cause))
-    {
+        .any(|cause| cause.is_problem() && !ignored.has_cause(cause));
+    if !has_problem {
         causes.extend(pace::too_slow(evidence));
     }
 
     // A quota or a pending offset commit may be behind a symptom. It may also be behind a crash loop, because a
     // liveness probe restarts a consumer that is held up.
-    if causes
+    let may_be_held_up = causes
         .iter()
-        .any(|cause| cause.is_symptom() || matches!(cause, Cause::CrashLoop { .. }))
-    {
+        .any(|cause| cause.is_symptom() || matches!(cause, Cause::CrashLoop { .. }));
+    if may_be_held_up {
         causes.extend(quotas::throttled(evidence));
         causes.extend(pending_offsets(evidence));
     }

@@ -3,6 +3,10 @@
 //!
 //! An application that cannot write its results stops consuming, too. Kafka does not report where a consumer writes, so
 //! a fault in any topic counts.
+//!
+//! `kt groups explain` calls these functions after it has watched the group, which is called the observation. A
+//! [`Status`] is one check of the whole cluster, and [`Ignored`] has the findings and topics that the user has chosen
+//! to ignore.
 
 use std::collections::BTreeSet;
 
@@ -123,8 +127,8 @@ pub fn add_cluster_faults(evidence: &mut Evidence<'_>, at_start: &Status, at_end
     }
     evidence.observation.other_causes.extend(found);
 
-    evidence.observation.may_hold_transactions =
-        may_hold_transactions(at_start, ignored) || may_hold_transactions(at_end, ignored);
+    evidence.observation.cluster_may_block_transactions =
+        cluster_may_block_transactions(at_start, ignored) || cluster_may_block_transactions(at_end, ignored);
 }
 
 /// The faults of nodes that can stop any client.
@@ -143,7 +147,7 @@ fn faults(cluster: &Status, ignored: &Ignored) -> Vec<OtherCause> {
     let mut causes = node_faults(cluster, ignored);
 
     for finding in write_failures(cluster, ignored) {
-        if finding.subjects.topics().into_iter().any(may_hold_results) {
+        if finding.subjects.topics().into_iter().any(may_be_output_topic) {
             causes.push(OtherCause::WritesRefused(finding.evidence()));
         }
     }
@@ -152,11 +156,11 @@ fn faults(cluster: &Status, ignored: &Ignored) -> Vec<OtherCause> {
 
 /// Whether an application may write to a topic. `__consumer_offsets` is left out, because `coordinator_fault` checks
 /// the group's partition of it.
-fn may_hold_results(topic: &str) -> bool {
+fn may_be_output_topic(topic: &str) -> bool {
     topic == TRANSACTION_STATE || !topic_name::is_internal(topic)
 }
 
-fn may_hold_transactions(cluster: &Status, ignored: &Ignored) -> bool {
+fn cluster_may_block_transactions(cluster: &Status, ignored: &Ignored) -> bool {
     transaction_log_fault(cluster, ignored).is_some() || !node_faults(cluster, ignored).is_empty()
 }
 
@@ -165,17 +169,23 @@ pub fn unchecked_writes(cluster: &Status, visibility: Visibility, ignored: &Igno
     let facts = &cluster.evidence;
     let mut causes = Vec::new();
 
-    // Since Kafka 3.7, a partition with all replicas in sync takes writes whatever the setting is.
-    let with_leader = facts.degraded.iter().filter(|partition| partition.has_leader);
-    let degraded: BTreeSet<&str> = with_leader.map(|partition| &*partition.partition.topic).collect();
+    let topics_with_lagging_replicas: BTreeSet<&str> = facts
+        .degraded
+        .iter()
+        .filter(|degraded| degraded.has_leader)
+        .map(|degraded| &*degraded.partition.topic)
+        .collect();
 
+    // These are the topics whose `min.insync.replicas` could not be read. Since Kafka 3.7, a partition with all
+    // replicas in sync takes writes whatever that setting is. Older brokers enforce any value.
     let mut unread = facts.unread_min_isrs.clone();
-    unread.retain(|name| facts.enforces_any_min_isr || degraded.contains(name.as_str()));
+    unread.retain(|name| facts.enforces_any_min_isr || topics_with_lagging_replicas.contains(name.as_str()));
     unread.retain(|name| !ignored.has_topic(name));
     if !unread.is_empty() {
         causes.push(OtherCause::UnknownMinIsr(unread));
     }
 
+    // ACLs can hide topics from this user. `lacks_topics` means that not even their names are known.
     let mut hidden = facts.hidden_topics.clone();
     hidden.retain(|name| !ignored.has_topic(name));
     if visibility.lacks_topics {
@@ -208,7 +218,7 @@ pub fn missing_topics(group: &Group, report: &Report, ignored: &Ignored) -> Opti
 /// Reports a rebalancing group whose metadata may be too large to store. At the end of each rebalance, the coordinator
 /// writes all members of a classic group in one record.
 pub fn large_metadata(group: &Group) -> Option<OtherCause> {
-    /// The UUID in its id, its timeouts, and the lengths of its fields.
+    /// The fixed size of a member: the UUID in its id, its timeouts, and the lengths of its fields.
     const BYTES_PER_MEMBER: usize = 80;
 
     if !matches!(group.state, Some("PreparingRebalance" | "CompletingRebalance")) {
@@ -218,7 +228,7 @@ pub fn large_metadata(group: &Group) -> Option<OtherCause> {
     let topics = group.findings.subscribed.iter().chain(&group.findings.last_subscribed);
     let subscription_bytes: usize = topics.map(String::len).sum();
 
-    // A member's id begins with its client id.
+    // The client id counts twice, because the member's id begins with it.
     let sizes = group
         .members
         .iter()

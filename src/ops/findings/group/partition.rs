@@ -2,8 +2,13 @@
 //!
 //! [`cause`] first checks for faults of the partition itself. If the group stands still there, the cause depends on
 //! what it would read next, and on whether a consumer is assigned.
+//!
+//! [`Evidence`] is what is known about the group, and [`Progress`] about one of its partitions. A partition "stands
+//! still" if records are waiting in it and its committed offset does not advance. The "observation" is the time for
+//! which `kt groups explain` watches a group. `kt status` has none, and works only from the history of commits and
+//! rebalances.
 
-use super::progress::LONGEST_INTERVAL_MS;
+use super::progress::LONGEST_COMMIT_INTERVAL_MS;
 use super::{Cause, Evidence, Next, Progress, is_undecided, pace, skip};
 use crate::lag;
 
@@ -16,7 +21,7 @@ const INITIAL_REBALANCE_DELAY_MS: i64 = 3000;
 pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<Cause> {
     let group = evidence.group;
     let partition = progress.row.partition.clone();
-    if progress.sample.is_some_and(|sample| sample.is_offline) {
+    if progress.observed.is_some_and(|observed| observed.is_offline) {
         return Some(Cause::OfflinePartition { partition });
     }
 
@@ -28,40 +33,59 @@ pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
         _ => {}
     }
 
-    if !progress.stands_still() && !has_long_been_unassigned(evidence, progress) && !is_locked_out(evidence, progress) {
+    let is_blocked =
+        progress.stands_still() || has_long_been_unassigned(evidence, progress) || is_locked_out(evidence, progress);
+    if !is_blocked {
         return pace::hot_partition(evidence, progress);
     }
-    if progress.is_usual_pause() || evidence.schedule.is_some() {
+
+    // It is normal that the offset rests between two commits, and between two runs of a scheduled job.
+    if progress.is_between_commits() || evidence.schedule.is_some() {
         return None;
     }
 
-    // The first arm that matches wins. The last one blames the record, after every other explanation has failed.
     match progress.next.clone()? {
         Next::CorruptBatch(error) => Some(Cause::CorruptBatch { partition, error }),
         Next::OpenTransaction { offset, blocker } => {
             Some(open_transaction(evidence, progress, offset, blocker.transactional_id))
         }
-        Next::Record(_) if is_unassigned(evidence, progress) => Some(unassigned(evidence, progress)),
-        Next::Record(_) if !evidence.is_consumed(progress) => None,
-        // The group was not observed (no `sample`), and its commit history is not enough to be sure.
-        Next::Record(_) if progress.sample.is_none() && is_undecided(group, progress.row, evidence.now_ms) => None,
-        // The consumer is busy with another partition's backlog, which is a problem only if it lasts.
-        Next::Record(_) if evidence.waits_its_turn(progress) => {
-            let waiting_ms = progress.attended_ms();
-
-            (waiting_ms > LONGEST_INTERVAL_MS).then_some(Cause::Starved { partition, waiting_ms })
-        }
-        Next::Record(offset) if progress.uncommitted_from().is_some() => {
-            Some(Cause::NeverCommitted { partition, offset })
-        }
-        Next::Record(offset) => Some(stuck_record(evidence, progress, offset)),
+        Next::Record(offset) => cause_at_record(evidence, progress, offset),
     }
 }
 
-fn is_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
-    let is_settled = evidence.group.state == Some("Stable") && evidence.observation.membership.rebalances == 0;
+/// Finds out why the group does not get past an ordinary record. The record itself is blamed last, after every other
+/// explanation has failed.
+fn cause_at_record(evidence: &Evidence<'_>, progress: &Progress<'_>, offset: i64) -> Option<Cause> {
+    if is_unassigned(evidence, progress) {
+        return Some(unassigned_cause(evidence, progress));
+    }
+    if !evidence.expects_progress_in(progress) {
+        return None;
+    }
 
-    progress.row.member.is_none() && is_settled
+    // The commit history alone may not tell a stuck consumer from one that has just started, or that often pauses.
+    if !progress.was_observed() && is_undecided(evidence.group, progress.row, evidence.now_ms) {
+        return None;
+    }
+
+    let partition = progress.row.partition.clone();
+
+    // The consumer is busy with another partition's backlog, which is a problem only if it lasts.
+    if evidence.is_queued_behind_backlog(progress) {
+        let waiting_ms = progress.standstill_while_running_ms();
+        return (waiting_ms > LONGEST_COMMIT_INTERVAL_MS).then_some(Cause::Starved { partition, waiting_ms });
+    }
+
+    if progress.start_if_never_committed().is_some() {
+        return Some(Cause::NeverCommitted { partition, offset });
+    }
+    Some(stuck_record(evidence, progress, offset))
+}
+
+fn is_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
+    let is_stable = evidence.group.state == Some("Stable") && evidence.observation.membership.rebalances == 0;
+
+    progress.row.member.is_none() && is_stable
 }
 
 /// Whether a partition has had unread records but no member for longer than consumers need to discover it. Such a
@@ -74,22 +98,23 @@ fn has_long_been_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) ->
     };
 
     // Some clients have assignments in a format of their own, in which kt sees no partition at all.
-    age_ms > DISCOVERY_MS
-        && is_unassigned(evidence, progress)
-        && !progress.is_leftover
-        && group.members.iter().any(|member| !member.assignment.is_empty())
+    let are_assignments_visible = group.members.iter().any(|member| !member.assignment.is_empty());
+
+    age_ms > DISCOVERY_MS && is_unassigned(evidence, progress) && !progress.is_no_longer_read && are_assignments_visible
 }
 
 /// Whether a consumer with manual assignment has been locked out, because members have joined under its group id. The
-/// members do not subscribe to its topic, so its offset looks like a leftover, and `stands_still` may not detect it.
+/// members do not subscribe to its topic, so the topic looks as if it were no longer read, and `stands_still` may not
+/// detect it.
 fn is_locked_out(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
-    progress.row.lag > Some(0)
-        && progress.is_leftover
+    progress.has_lag()
+        && progress.is_no_longer_read
         && is_unassigned(evidence, progress)
         && was_stopped_by_join(evidence.group, progress)
 }
 
-fn unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Cause {
+/// Tells apart the three reasons why a partition has no member.
+fn unassigned_cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Cause {
     let partition = progress.row.partition.clone();
     let mut assigned = evidence.group.members.iter().flat_map(|member| &member.assignment);
 
@@ -103,30 +128,37 @@ fn unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Cause {
 }
 
 /// Whether the regular commits of a client that was not a member ended when the first member joined.
+///
+/// For example, a client commits at 10 s, 15 s and 20 s while the group is empty, a member joins at 24 s, and no commit
+/// follows. Kafka refuses the client's commits from then on.
 fn was_stopped_by_join(group: &lag::Group, progress: &Progress<'_>) -> bool {
-    let Some(commit) = progress.row.commits.last() else {
+    let Some(last_commit) = progress.row.commits.last() else {
         return false;
     };
 
-    // Each rebalance ends in a generation. They are split into those before and after the partition's last commit.
+    // A generation is the outcome of one rebalance, with its time and its number of members.
     let generations = &group.findings.generations;
-    let (earlier, later) =
-        generations.split_at(generations.partition_point(|generation| generation.time_ms <= commit.time_ms));
-    let Some(next) = later.first() else {
+    let index = generations.partition_point(|generation| generation.time_ms <= last_commit.time_ms);
+    let (before_commit, after_commit) = generations.split_at(index);
+    let Some(join) = after_commit.first() else {
         return false;
     };
 
     // Without an earlier generation, members may still have joined before the part of `__consumer_offsets` that was
-    // read. That is likely in a check of all groups (no `sample`), which reads only a short tail. Such a check
+    // read. That is likely without an observation, because a check of all groups reads only a short tail. Such a check
     // therefore needs `is_first`, which says that the group is known to have had no members before.
-    let was_empty = match earlier.last() {
+    let was_empty = match before_commit.last() {
         Some(generation) => generation.members == 0,
-        None => next.is_first || progress.sample.is_some(),
+        None => join.is_first || progress.was_observed(),
     };
 
     // If the client had already been silent for longer than usual at the join, something else has stopped it.
-    let pause_ms = next.time_ms - commit.time_ms - INITIAL_REBALANCE_DELAY_MS;
-    was_empty && next.members > 0 && progress.allowed_pause_ms().is_some_and(|allowed| pause_ms <= allowed)
+    let pause_ms = join.time_ms - last_commit.time_ms - INITIAL_REBALANCE_DELAY_MS;
+    let was_still_committing = progress
+        .longest_normal_pause_ms()
+        .is_some_and(|longest_ms| pause_ms <= longest_ms);
+
+    was_empty && join.members > 0 && was_still_committing
 }
 
 fn stuck_record(evidence: &Evidence<'_>, progress: &Progress<'_>, offset: i64) -> Cause {
@@ -135,9 +167,9 @@ fn stuck_record(evidence: &Evidence<'_>, progress: &Progress<'_>, offset: i64) -
     Cause::StuckRecord {
         partition: progress.row.partition.clone(),
         offset,
-        standing_ms: progress.standing_ms(),
+        standing_ms: progress.standstill_ms(),
         consumer: member.map(|member| format!("{} on {}", member.client_id, member.host.trim_start_matches('/'))),
-        knows_commit_interval: progress.allowed_pause_ms().is_some(),
+        knows_commit_interval: progress.longest_normal_pause_ms().is_some(),
         can_skip: skip::is_offered(evidence, progress),
     }
 }
@@ -150,18 +182,18 @@ fn open_transaction(
 ) -> Cause {
     let partition = progress.row.partition.clone();
 
-    // `exceeds_commit_interval` means that the user has chosen how long to watch, and expects a commit in that time. A
-    // transaction is then not excused for being young.
+    // A user who has chosen how long to watch expects a commit in that time. A transaction is then not excused for
+    // being young.
+    let may_be_excused = !evidence.observation.has_explicit_duration;
+
     match progress.transaction_age_ms() {
-        Some(age_ms) if age_ms <= LONGEST_INTERVAL_MS && !evidence.observation.exceeds_commit_interval => {
-            Cause::YoungTransaction {
-                partition,
-                offset,
-                transactional_id,
-                age_ms,
-            }
-        }
-        _ if evidence.observation.may_hold_transactions => Cause::HeldTransaction { partition, offset },
+        Some(age_ms) if may_be_excused && age_ms <= LONGEST_COMMIT_INTERVAL_MS => Cause::YoungTransaction {
+            partition,
+            offset,
+            transactional_id,
+            age_ms,
+        },
+        _ if evidence.observation.cluster_may_block_transactions => Cause::HeldTransaction { partition, offset },
         _ => Cause::OpenTransaction {
             partition,
             offset,

@@ -1,4 +1,8 @@
-//! Finds out whether a client quota holds a group back. These rules need an observation.
+//! Finds out whether a client quota holds a group back.
+//!
+//! The rules compare each quota with the bytes that the group has consumed during the observation, which is the time
+//! for which `kt groups explain` watches it. Kafka does not report which user a member is. So [`throttled`] blames a
+//! quota only if it fits the measured rate, and [`possible_quotas`] lists the other low quotas as suspects.
 
 use std::collections::BTreeMap;
 
@@ -40,16 +44,19 @@ fn explains_pace(evidence: &Evidence<'_>, quota: &Quota, consumed_bytes: f64) ->
     // A group that consumes far less than the quota allows is slow for another reason, unless the quota stops its
     // fetches altogether. The margin is wide, because commits come in steps, so the measured rate is rough.
     let allowed_bytes = bytes_in(quota, evidence.observation.duration_ms);
-    if consumed_bytes < allowed_bytes / 2.0 && !can_stall(evidence, quota) {
+    if consumed_bytes < allowed_bytes / 2.0 && !can_block_next_fetch(evidence, quota) {
         return false;
     }
 
-    match is_of_groups_user(evidence, quota) {
-        Some(applies) => applies,
-        None if names_a_client || quota.user.is_none() => true,
-        // The quota may belong to another user, so the rate must match it more closely.
-        None => (allowed_bytes / 2.0..=allowed_bytes * 3.0).contains(&consumed_bytes),
+    if let Some(applies) = is_of_groups_user(evidence, quota) {
+        return applies;
     }
+    if names_a_client || quota.user.is_none() {
+        return true;
+    }
+
+    // The quota may belong to another user, so the rate must match it more closely.
+    (allowed_bytes / 2.0..=allowed_bytes * 3.0).contains(&consumed_bytes)
 }
 
 /// The quotas that are low enough to stop the application, but may belong to somebody else.
@@ -68,7 +75,7 @@ pub fn possible_quotas(evidence: &Evidence<'_>) -> Vec<OtherCause> {
     ] {
         let low = quotas
             .iter()
-            .filter(|quota| can_stall(evidence, quota) && is_of_groups_user(evidence, quota) != Some(false));
+            .filter(|quota| can_block_next_fetch(evidence, quota) && is_of_groups_user(evidence, quota) != Some(false));
         let owners: Vec<String> = low.map(owner).collect();
 
         if !owners.is_empty() {
@@ -80,7 +87,11 @@ pub fn possible_quotas(evidence: &Evidence<'_>) -> Vec<OtherCause> {
 
 /// Whether the quota names the group's user. `None` if it names no user, or the ACLs leave that open.
 fn is_of_groups_user(evidence: &Evidence<'_>, quota: &Quota) -> Option<bool> {
-    is_user_of_group(evidence, quota.user.as_ref()?.as_ref()?)
+    let Some(Some(user)) = &quota.user else {
+        return None;
+    };
+
+    is_user_of_group(evidence, user)
 }
 
 /// Names the quota's entity in words, as in `user alice with the default client`.
@@ -99,7 +110,7 @@ pub fn is_low(quota: &Quota, observed_ms: i64) -> bool {
 }
 
 /// Whether the next fetch can exceed the quota.
-fn can_stall(evidence: &Evidence<'_>, quota: &Quota) -> bool {
+fn can_block_next_fetch(evidence: &Evidence<'_>, quota: &Quota) -> bool {
     bytes_in_window(quota, evidence.observation.duration_ms) < FETCH_BYTES.min(unread_bytes(evidence))
 }
 

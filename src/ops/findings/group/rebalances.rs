@@ -3,6 +3,9 @@
 //!
 //! With the default `max.poll.interval.ms`, the rebalances of such a loop are five minutes apart, so watching the group
 //! for a few seconds sees none.
+//!
+//! A loop is reported if three things hold: a partition has had unread records without advancing, the group has
+//! rebalanced at least three times since then, and the rebalances are still going on.
 
 use super::progress::median;
 use super::{Cause, Evidence, Next, Progress};
@@ -15,63 +18,103 @@ pub(super) const MIN_REBALANCES: usize = 3;
 const RECENT_MS: i64 = 10 * 60 * 1000;
 
 /// An application may be away for this long while it restarts.
-pub(super) const RESTART_MS: i64 = 2 * 60 * 1000;
+pub(super) const RESTART_ALLOWANCE_MS: i64 = 2 * 60 * 1000;
 
 /// For this long, a usual pause, or the backlog of another partition, explains a lack of progress.
-const EXCUSED_MS: i64 = 3 * 60 * 1000;
+const HARMLESS_WAIT_MS: i64 = 3 * 60 * 1000;
+
+/// A generation that another one has followed, so that its duration is known.
+struct EndedGeneration {
+    members: usize,
+    max_poll_interval_ms: Option<i64>,
+    duration_ms: i64,
+    members_afterwards: usize,
+}
+
+/// All generations but the present one, the oldest first.
+fn ended_generations(generations: &[Generation]) -> impl DoubleEndedIterator<Item = EndedGeneration> {
+    generations.windows(2).map(|pair| {
+        let generation = &pair[0];
+        let next = &pair[1];
+
+        EndedGeneration {
+            members: generation.members,
+            max_poll_interval_ms: generation.max_poll_interval_ms,
+            duration_ms: next.time_ms - generation.time_ms,
+            members_afterwards: next.members,
+        }
+    })
+}
 
 /// Returns a cause if the group has rebalanced again and again, while a partition with records did not advance.
 pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
-    let Evidence { group, now_ms, .. } = *evidence;
-
-    // Only the generations since the longest-waiting partition began to wait count.
-    let waiting = evidence
-        .checked()
-        .filter_map(|progress| waiting_since_ms(evidence, progress));
-    let since_ms = waiting.min()?;
-
-    let known = &group.findings.generations;
-    let generations = &known[known.partition_point(|generation| generation.time_ms <= since_ms)..];
-    let last = generations.last()?;
-    let max_poll_interval_ms = latest_poll_interval_ms(generations);
-    if now_ms - last.time_ms > RECENT_MS.max(2 * max_poll_interval_ms.unwrap_or(0)) {
+    let generations = generations_without_progress(evidence)?;
+    let first = generations.first()?;
+    let times = count_rebalances(generations);
+    if times < MIN_REBALANCES || has_loop_ended(generations, evidence.now_ms) {
         return None;
     }
 
-    // Supervisors double the pause between restarts. If the group has been empty for much longer than before, somebody
-    // has stopped the application.
-    let absences = generations.windows(2).filter(|pair| pair[0].members == 0);
-    let longest_absence_ms = absences
-        .map(|pair| pair[1].time_ms - pair[0].time_ms)
+    if let Some(limit_ms) = exceeded_poll_interval_ms(generations) {
+        return Some(Cause::PollIntervalExceeded { times, limit_ms });
+    }
+
+    // A group without commits may just have nothing to read.
+    if !evidence.unignored_partitions().any(Progress::has_lag) {
+        return None;
+    }
+
+    let observed_ms = evidence.now_ms - first.time_ms;
+    Some(Cause::RepeatedRebalances { times, observed_ms })
+}
+
+/// The generations since the longest-waiting partition began to wait. `None` if no partition waits.
+fn generations_without_progress<'a>(evidence: &Evidence<'a>) -> Option<&'a [Generation]> {
+    let since_ms = evidence
+        .unignored_partitions()
+        .filter_map(|progress| waiting_since_ms(evidence, progress))
+        .min()?;
+
+    let group: &'a Group = evidence.group;
+    let generations = &group.findings.generations;
+    let first_index = generations.partition_point(|generation| generation.time_ms <= since_ms);
+    Some(&generations[first_index..])
+}
+
+/// Whether the last rebalance is too long ago for the loop to be going on.
+fn has_loop_ended(generations: &[Generation], now_ms: i64) -> bool {
+    let Some(last) = generations.last() else {
+        return true;
+    };
+
+    let since_last_ms = now_ms - last.time_ms;
+    let poll_interval_ms = latest_poll_interval_ms(generations).unwrap_or(0);
+    if since_last_ms > RECENT_MS.max(2 * poll_interval_ms) {
+        return true;
+    }
+
+    // Process supervisors double the pause between restarts. If the group has been empty for much longer than before,
+    // somebody has stopped the application.
+    let longest_empty_ms = ended_generations(generations)
+        .filter(|generation| generation.members == 0)
+        .map(|generation| generation.duration_ms)
         .max()
         .unwrap_or(0);
-    if last.members == 0 && now_ms - last.time_ms > (3 * longest_absence_ms).max(RESTART_MS) {
-        return None;
-    }
+    last.members == 0 && since_last_ms > (3 * longest_empty_ms).max(RESTART_ALLOWANCE_MS)
+}
 
-    let rebalances = count_rebalances(generations);
-    if rebalances < MIN_REBALANCES {
-        return None;
-    }
+/// Returns the members' `max.poll.interval.ms` if it explains the loop.
+///
+/// A consumer that does not poll in time leaves when its poll interval is over. So the interval is blamed if the
+/// typical generation has lasted from just under one interval up to three.
+fn exceeded_poll_interval_ms(generations: &[Generation]) -> Option<i64> {
+    let poll_interval_ms = latest_poll_interval_ms(generations)?;
+    let typical_lifetime_ms = median(lifetimes_ms(generations))?;
 
-    // A consumer that does not poll in time leaves when its poll interval is over. So the interval is blamed if the
-    // typical generation has lasted from just under one interval up to three.
-    let lifetime_ms = median(lifetimes_ms(generations));
-    let exceeded_ms = max_poll_interval_ms
-        .filter(|limit_ms| lifetime_ms >= Some(limit_ms * 9 / 10) && lifetime_ms < Some(limit_ms * 3));
-
-    match exceeded_ms {
-        Some(limit_ms) => Some(Cause::PollIntervalExceeded {
-            times: rebalances,
-            limit_ms,
-        }),
-        // A group without commits may just have nothing to read.
-        None if evidence.checked().any(|progress| progress.row.lag > Some(0)) => Some(Cause::RepeatedRebalances {
-            times: rebalances,
-            observed_ms: now_ms - generations[0].time_ms,
-        }),
-        None => None,
-    }
+    let suspicious_lifetimes_ms = (poll_interval_ms * 9 / 10)..(poll_interval_ms * 3);
+    suspicious_lifetimes_ms
+        .contains(&typical_lifetime_ms)
+        .then_some(poll_interval_ms)
 }
 
 /// The `max.poll.interval.ms` of the latest members.
@@ -86,14 +129,18 @@ pub(super) fn latest_poll_interval_ms(generations: &[Generation]) -> Option<i64>
 /// Only generations that end with an empty group count. While other members stay, the generations do not show how long
 /// the member that left had been there.
 pub(super) fn do_members_leave_early(group: &Group) -> bool {
-    let pairs = group.findings.generations.windows(2);
-    let recent = pairs.rev().filter(|pair| pair[0].members > 0).take(MIN_REBALANCES);
+    let recent = ended_generations(&group.findings.generations)
+        .rev()
+        .filter(|generation| generation.members > 0)
+        .take(MIN_REBALANCES);
 
-    let early = recent.filter(|pair| {
-        let lifetime_ms = pair[1].time_ms - pair[0].time_ms;
-        pair[1].members == 0 && Some(2 * lifetime_ms) < pair[0].max_poll_interval_ms
+    let emptied_early = recent.filter(|generation| {
+        let is_short = generation
+            .max_poll_interval_ms
+            .is_some_and(|interval_ms| 2 * generation.duration_ms < interval_ms);
+        is_short && generation.members_afterwards == 0
     });
-    early.count() == MIN_REBALANCES
+    emptied_early.count() == MIN_REBALANCES
 }
 
 /// Since when a partition has had unread records without advancing, as far as that is known.
@@ -107,31 +154,34 @@ fn waiting_since_ms(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
     }
 
     // An offset in a topic that the group no longer reads never advances.
-    if row.lag? == 0 || progress.is_leftover {
+    if row.lag? == 0 || progress.is_no_longer_read {
         return None;
     }
 
-    // A deployment also takes several rebalances, and can coincide with a wait that has another reason: a usual pause
-    // between commits, a standstill like one that the group has recovered from, or another partition's backlog.
+    if matches!(progress.next, Some(Next::OpenTransaction { .. })) {
+        return None;
+    }
+
+    // A deployment also takes several rebalances, and can coincide with a short wait that has a harmless reason.
     let waiting_ms = progress.waiting_ms();
-    let is_ordinary = Some(waiting_ms) < progress.allowed_pause_ms()
-        || evidence
-            .group
-            .findings
-            .earlier_standstills_ms
-            .contains_key(&row.partition)
-        || evidence.waits_its_turn(progress);
-    if matches!(progress.next, Some(Next::OpenTransaction { .. })) || is_ordinary && waiting_ms < EXCUSED_MS {
+    let has_recovered_before = evidence
+        .group
+        .findings
+        .earlier_standstills_ms
+        .contains_key(&row.partition);
+    let has_harmless_reason =
+        progress.is_normal_pause(waiting_ms) || has_recovered_before || evidence.is_queued_behind_backlog(progress);
+    if has_harmless_reason && waiting_ms < HARMLESS_WAIT_MS {
         return None;
     }
 
     // The wait began when the group reached its offset, or when the next record was written, whichever is later.
     let written_ms = row.lag_ms.map_or(i64::MIN, |age_ms| progress.now_ms - age_ms);
-    Some(progress.arrival_ms()?.max(written_ms))
+    Some(progress.offset_reached_ms()?.max(written_ms))
 }
 
 /// Counts the generations with members. A generation in which the group is larger or smaller than ever before is not
-/// counted, because that is scaling.
+/// counted, because that is scaling. So the member counts 1, 2, 3, 4 count as no rebalance, and 1, 0, 1, 0, 1 as two.
 fn count_rebalances(generations: &[Generation]) -> usize {
     let mut fewest_members = usize::MAX;
     let mut most_members = 0;
@@ -149,7 +199,8 @@ fn count_rebalances(generations: &[Generation]) -> usize {
 
 /// How long each generation with members lasted.
 fn lifetimes_ms(generations: &[Generation]) -> Vec<i64> {
-    let with_members = generations.windows(2).filter(|pair| pair[0].members > 0);
-
-    with_members.map(|pair| pair[1].time_ms - pair[0].time_ms).collect()
+    ended_generations(generations)
+        .filter(|generation| generation.members > 0)
+        .map(|generation| generation.duration_ms)
+        .collect()
 }

@@ -1,7 +1,10 @@
 //! Decides whether to suggest skipping the record at which a consumer is stuck. Skipping loses the record, so it is the
 //! last resort.
+//!
+//! [`Evidence`] is what is known about the group, and [`Progress`] about one of its partitions. The "observation" is
+//! the time for which `kt groups explain` watches the group. The user can choose its length with `--for`.
 
-use super::progress::LONGEST_INTERVAL_MS;
+use super::progress::LONGEST_COMMIT_INTERVAL_MS;
 use super::undecided::max_poll_interval_ms;
 use super::{Evidence, Progress};
 use crate::time::rough_duration;
@@ -31,36 +34,37 @@ pub(super) fn is_offered(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bo
     let is_intermittent = observation.membership.has_had_members && observation.membership.has_been_empty;
     let can_be_reset = evidence.group.kind() != Some("share");
 
-    can_be_reset && !is_intermittent && observation.other_causes.is_empty() && too_early(evidence, progress).is_none()
+    // A fault outside the group, such as an ACL or a quota, would stop the consumer at the next record too.
+    let may_have_other_cause = !observation.other_causes.is_empty();
+
+    can_be_reset && !is_intermittent && !may_have_other_cause && too_early(evidence, progress).is_none()
 }
 
 /// Why the consumer of this partition may still be healthy. `None` if it has stood still for long enough.
 pub(super) fn too_early(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<TooEarly> {
     // The user has chosen the duration of the observation with `--for`, and so expects a commit within it.
-    if evidence.observation.exceeds_commit_interval {
+    if evidence.observation.has_explicit_duration {
         return None;
     }
 
-    if progress.retried_offset().is_some() {
+    if progress.retry_loop_start().is_some() {
         return Some(TooEarly::Retrying);
     }
-    if let Some(&length_ms) = evidence
-        .group
-        .findings
-        .earlier_standstills_ms
-        .get(&progress.row.partition)
-    {
+
+    let earlier_standstills_ms = &evidence.group.findings.earlier_standstills_ms;
+    if let Some(&length_ms) = earlier_standstills_ms.get(&progress.row.partition) {
         return Some(TooEarly::RecoveredBefore { length_ms });
     }
 
-    // `attended_ms` is how long the offset has stood still while a consumer was running. If too few commits are known
-    // to tell how long a normal pause is, it must exceed two of the longest commit intervals that count as normal.
-    let attended_ms = progress.attended_ms();
-    if progress.allowed_pause_ms().is_none() && attended_ms <= 2 * LONGEST_INTERVAL_MS {
+    // If too few commits are known to tell how long a normal pause is, the standstill must exceed two of the longest
+    // commit intervals that count as normal.
+    let standstill_ms = progress.standstill_while_running_ms();
+    let knows_commit_interval = progress.longest_normal_pause_ms().is_some();
+    if !knows_commit_interval && standstill_ms <= 2 * LONGEST_COMMIT_INTERVAL_MS {
         return Some(TooEarly::UnknownInterval);
     }
 
     // Even a consumer that keeps committing the same offset may be at work, with its partitions paused.
     let limit_ms = max_poll_interval_ms(evidence.group);
-    (attended_ms <= limit_ms).then_some(TooEarly::SlowBatch { limit_ms })
+    (standstill_ms <= limit_ms).then_some(TooEarly::SlowBatch { limit_ms })
 }

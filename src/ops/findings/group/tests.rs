@@ -1,3 +1,9 @@
+//! Tests the rules that diagnose a consumer group.
+//!
+//! Each test builds a `Case`, which is a group that was watched from second 90 to second 100, and checks the names of
+//! the causes. Its committed offsets start at 10. All times are in seconds on that clock, so a negative one is long
+//! ago.
+
 use std::sync::Arc;
 
 use kt_formats::TopicPartition;
@@ -11,13 +17,13 @@ use crate::status::Status;
 /// A group with one member, observed from second 90 to second 100.
 struct Case {
     group: Group,
-    samples: Vec<Sample>,
+    samples: Vec<ObservedPartition>,
     next: Next,
     observation: Observation,
     ignored: Ignored,
 }
 
-/// Each partition is `[lag before, received, consumed]`.
+/// A stable group that reads the topic `t`. Each partition is `[lag at the start, records received, records consumed]`.
 fn observed(partitions: &[[i64; 3]]) -> Case {
     let mut case = Case {
         group: Group::default(),
@@ -27,7 +33,7 @@ fn observed(partitions: &[[i64; 3]]) -> Case {
         ignored: Ignored::default(),
     };
     case.observation.duration_ms = 10_000;
-    case.observation.exceeds_commit_interval = true;
+    case.observation.has_explicit_duration = true;
     case.observation.membership.has_had_members = true;
     case.group.state = Some("Stable");
     case.group.members.push(Member {
@@ -44,11 +50,11 @@ fn observed(partitions: &[[i64; 3]]) -> Case {
             member: Some(0),
             ..PartitionLag::unknown(partition.clone(), 10 + consumed)
         });
-        case.samples.push(Sample {
+        case.samples.push(ObservedPartition {
             duration_ms: 10_000,
             first_offset: Some(10),
             first_lag: Some(lag),
-            ..Sample::default()
+            ..ObservedPartition::default()
         });
 
         let retained = 10 + lag + received;
@@ -60,7 +66,7 @@ fn observed(partitions: &[[i64; 3]]) -> Case {
 }
 
 impl Case {
-    /// Offsets of the first partition, with their times in seconds.
+    /// Sets the commits of the first partition, each as `(offset, second)`.
     fn with_commits(mut self, commits: &[(i64, i64)]) -> Self {
         let commits = commits.iter().map(|&(offset, seconds)| Commit {
             offset,
@@ -100,7 +106,7 @@ impl Case {
         let mut evidence = Evidence::new(Snapshot::of(&status), &self.group, &self.ignored);
         evidence.observation = self.observation.clone();
         for (progress, sample) in evidence.partitions.iter_mut().zip(&self.samples) {
-            progress.sample = Some(*sample);
+            progress.observed = Some(*sample);
             progress.next = Some(self.next.clone());
         }
         evidence
@@ -110,7 +116,8 @@ impl Case {
         diagnose(&self.evidence(), &self.ignored)
     }
 
-    fn skips(&self) -> bool {
+    /// Whether the first remedy is to skip the record at offset 10.
+    fn suggests_skip(&self) -> bool {
         self.diagnosis().causes[0]
             .remedy("g")
             .command
@@ -118,6 +125,7 @@ impl Case {
     }
 }
 
+/// The names of the causes, followed by one `unknown` for each doubt. A healthy group has an empty string.
 fn causes(case: &Case) -> String {
     let diagnosis = case.diagnosis();
     let mut names: Vec<_> = diagnosis.causes.iter().map(Cause::name).collect();
@@ -180,11 +188,11 @@ fn a_standalone_consumer_needs_no_members() {
 #[test]
 fn no_record_is_skipped_while_another_cause_is_possible() {
     let mut case = observed(&[[5, 0, 0]]);
-    assert!(case.skips());
+    assert!(case.suggests_skip());
 
     case.observation.other_causes.push(OtherCause::NoHistory);
     assert_eq!(causes(&case), "stuck-record unknown");
-    assert!(!case.skips());
+    assert!(!case.suggests_skip());
 }
 
 #[test]
@@ -206,7 +214,7 @@ fn a_fault_at_either_end_of_the_observation_prevents_a_skip() {
         other_causes::add_cluster_faults(&mut evidence, at_start, at_end, &case.ignored);
         case.observation = evidence.observation;
 
-        assert_eq!(case.skips(), is_skipped);
+        assert_eq!(case.suggests_skip(), is_skipped);
     }
 }
 
@@ -230,7 +238,7 @@ fn an_ignored_cause_leaves_its_symptom_without_a_skip() {
 
     case.ignored.ids.push(Id::OpenTransaction);
     assert_eq!(causes(&case), "stuck-record");
-    assert!(!case.skips());
+    assert!(!case.suggests_skip());
 
     case.ignored.ids.push(Id::StuckGroup);
     assert_eq!(causes(&case), "");
@@ -259,9 +267,9 @@ fn no_record_is_skipped_until_a_commit_is_known_to_be_overdue() {
         (&[(10, 80), (10, 85), (10, 90), (10, 95)], false),
     ] {
         let mut case = observed(&[[5, 0, 0]]).with_commits(commits);
-        case.observation.exceeds_commit_interval = false;
+        case.observation.has_explicit_duration = false;
 
-        assert_eq!(case.skips(), is_skipped, "{commits:?}");
+        assert_eq!(case.suggests_skip(), is_skipped, "{commits:?}");
     }
 }
 
@@ -296,7 +304,7 @@ fn a_crash_loop_names_its_record_and_skips_it_only_if_no_batch_was_slow() {
             case.diagnosis().causes[0].record(),
             Some((&TopicPartition::new("t", 0), 10))
         );
-        assert_eq!(case.skips(), is_skipped);
+        assert_eq!(case.suggests_skip(), is_skipped);
     }
 }
 
@@ -311,7 +319,7 @@ fn the_next_usual_commit_is_awaited() {
         .with_runs(&[-900, -500, 80], 300_000);
 
     for case in [member, standalone, restarted] {
-        let time = time_to_be_sure(&case.evidence(), &case.diagnosis());
+        let time = extra_observation_time(&case.evidence(), &case.diagnosis());
         assert_eq!(time.map(|time| time.as_secs()), Some(13));
     }
 }
@@ -363,7 +371,7 @@ fn a_backlog_beyond_the_download_budget_does_not_excuse_a_stuck_partition() {
 fn nothing_is_skipped_for_a_job_a_new_consumer_or_a_corrupt_batch() {
     let [mut job, mut new, mut corrupt] = std::array::from_fn(|_| observed(&[[5, 0, 0]]));
     job.observation.membership.has_been_empty = true;
-    new.samples[0].uncommitted_from = Some(0);
+    new.samples[0].start_if_never_committed = Some(0);
     corrupt.next = Next::CorruptBatch("bad checksum".to_owned());
 
     for (case, expected) in [
@@ -372,7 +380,7 @@ fn nothing_is_skipped_for_a_job_a_new_consumer_or_a_corrupt_batch() {
         (corrupt, "corrupt-batch"),
     ] {
         assert_eq!(causes(&case), expected);
-        assert!(!case.skips());
+        assert!(!case.suggests_skip());
     }
 }
 
@@ -402,7 +410,7 @@ fn a_consumer_that_left_after_its_poll_interval_hangs() {
 fn a_crash_loop_without_commits_is_no_schedule() {
     let case = observed(&[]).with_runs(&[60, 61, 72, 73, 84, 85], 300_000);
 
-    assert_eq!(Schedule::kept_by(&case.group, &[], 90_000), None);
+    assert_eq!(Schedule::detect(&case.group, &[], 90_000), None);
     assert!(may_crash_at_start(&case.group, 90_000));
 }
 

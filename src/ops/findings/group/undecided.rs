@@ -6,7 +6,7 @@
 //! generations: the time and the number of members of each recent rebalance, oldest first.
 
 use super::progress::{MAX_POLL_INTERVAL_MS, MISSED_COMMITS};
-use super::rebalances::{RESTART_MS, do_members_leave_early, latest_poll_interval_ms};
+use super::rebalances::{RESTART_ALLOWANCE_MS, do_members_leave_early, latest_poll_interval_ms};
 use crate::lag::{Group, PartitionLag, Verdict};
 
 /// Twice the time for which a share consumer may hold a record by default.
@@ -28,12 +28,13 @@ pub(super) fn max_poll_interval_ms(group: &Group) -> i64 {
     latest_poll_interval_ms(&group.findings.generations).unwrap_or(MAX_POLL_INTERVAL_MS)
 }
 
-/// Whether a partition seems stuck, but its history is not enough to be sure.
+/// Whether a partition seems stuck, but its history is not enough to be sure. `row` is its line in the lag report.
 pub fn is_undecided(group: &Group, row: &PartitionLag, now_ms: i64) -> bool {
     // A share group writes no commits, so `row.commits` has one sample for each poll, and it takes two to see progress.
-    // Until then, an old unread record is only a suspicion. An unknown age (`None`) is not even that.
+    // Until then, an old unread record is only a suspicion.
     if group.kind() == Some("share") {
-        return row.member.is_some() && row.commits.len() < 2 && row.lag_ms > Some(SHARE_DELAY_MS);
+        let has_old_record = row.lag_ms.is_some_and(|age_ms| age_ms > SHARE_DELAY_MS);
+        return row.member.is_some() && row.commits.len() < 2 && has_old_record;
     }
 
     // A standstill proves nothing if the group has recently recovered from one of a similar length. For example, the
@@ -43,8 +44,7 @@ pub fn is_undecided(group: &Group, row: &PartitionLag, now_ms: i64) -> bool {
     match row.verdict {
         Verdict::Stall => has_recovered_before,
         Verdict::Stop if row.member.is_some() => {
-            // This is false without a due time, because `None` is less than any `Some`.
-            let is_still_starting = next_commit_due_ms(group, row) > Some(now_ms);
+            let is_still_starting = next_commit_due_ms(group, row).is_some_and(|due_ms| due_ms > now_ms);
             has_recovered_before || is_still_starting
         }
         _ => false,
@@ -55,7 +55,7 @@ pub fn is_undecided(group: &Group, row: &PartitionLag, now_ms: i64) -> bool {
 /// also have nothing to read.
 pub fn may_crash_at_start(group: &Group, now_ms: i64) -> bool {
     let last = group.findings.generations.last();
-    let is_recent = last.is_some_and(|last| now_ms - last.time_ms < RESTART_MS);
+    let is_recent = last.is_some_and(|last| now_ms - last.time_ms < RESTART_ALLOWANCE_MS);
 
     group.partitions.is_empty() && is_recent && do_members_leave_early(group)
 }
@@ -63,25 +63,32 @@ pub fn may_crash_at_start(group: &Group, now_ms: i64) -> bool {
 /// When the next commit of a consumer that has just started or restarted is due. `None` for any other consumer.
 fn next_commit_due_ms(group: &Group, row: &PartitionLag) -> Option<i64> {
     let last_commit_ms = row.commits.last()?.time_ms;
-    let generations = group.findings.generations.iter();
-    let mut joins_ms = generations
-        .filter(|generation| generation.members > 0)
-        .map(|generation| generation.time_ms);
+    let generations = &group.findings.generations;
 
     // The present members have not committed yet. If the group has had members before, this is a restart. The backlog
     // then makes the first batch unusually slow, so its commit may take a whole poll interval.
     if let Some(started_ms) = started_ms(group)
         && last_commit_ms < started_ms
     {
-        let is_restart = joins_ms.any(|time_ms| time_ms < started_ms);
-        return is_restart.then(|| started_ms + max_poll_interval_ms(group).min(MAX_COMMIT_WAIT_MS));
+        let is_restart = generations
+            .iter()
+            .any(|generation| generation.members > 0 && generation.time_ms < started_ms);
+        let wait_ms = max_poll_interval_ms(group).min(MAX_COMMIT_WAIT_MS);
+        return is_restart.then_some(started_ms + wait_ms);
+    }
+
+    // A consumer with three commits or more no longer counts as new.
+    if row.commits.len() > 2 {
+        return None;
     }
 
     // One or two commits do not show the commit interval, so the time from the join to the first commit stands in for
-    // it. A consumer with more commits no longer counts as new.
-    let ([first] | [first, _]) = &row.commits[..] else {
-        return None;
-    };
-    let interval_ms = first.time_ms - joins_ms.rfind(|time_ms| *time_ms <= first.time_ms)?;
+    // it. A consumer that joins at 0 s and commits at 30 s has missed three commits at 120 s.
+    let first_commit_ms = row.commits.first()?.time_ms;
+    let join = generations
+        .iter()
+        .rfind(|generation| generation.members > 0 && generation.time_ms <= first_commit_ms)?;
+    let interval_ms = first_commit_ms - join.time_ms;
+
     Some(last_commit_ms + (MISSED_COMMITS * interval_ms).min(MAX_COMMIT_WAIT_MS))
 }

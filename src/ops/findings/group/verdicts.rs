@@ -1,16 +1,20 @@
 //! Revises the verdicts of a lag report with the rules of this folder, so that `kt lag` and `kt status` agree on
 //! whether a running consumer is stuck.
 //!
-//! A report comes with Burrow's verdicts, which see one partition at a time. The rules here also see the rest of the
-//! group, so they can excuse a stall, or find one that Burrow's rules miss.
+//! A report comes with a verdict for each partition, by the rules of the lag monitor Burrow, which see one partition at
+//! a time. The rules here also see the rest of the group, so they can excuse a stall, or find one that Burrow's rules
+//! miss.
 //!
 //! A partition "stands still" if its verdict is `Stall` (the same offset is committed again and again) or `Stop`
 //! (commits have ended). `Evidence` describes a whole group, and `Progress` one of its partitions.
+//!
+//! If `__consumer_offsets` cannot be read, the report is "sampled": it has only the offsets at each poll, and not the
+//! commits.
 
 use super::progress::MISSED_COMMITS;
 use super::{Cause, Evidence, Progress, partition};
 use crate::findings::{Ignored, Snapshot};
-use crate::lag::{self, Policy, Report, Verdict};
+use crate::lag::{self, PartitionLag, Policy, Report, Verdict};
 use crate::status::Status;
 
 /// The default `commit.interval.ms` of Kafka Streams.
@@ -26,6 +30,7 @@ pub enum Sampling {
     ExceedsCommitInterval,
 }
 
+/// The new verdict of a partition, and the reason that the report gives for it.
 struct Revision {
     verdict: Verdict,
     cause: Option<lag::Cause>,
@@ -38,7 +43,9 @@ impl Revision {
     };
 }
 
+/// Replaces the verdicts in `report` where the rules of this folder disagree. `policy` has the user's limits on lag.
 pub fn revise_verdicts(report: &mut Report, policy: &Policy, sampling: Sampling) {
+    // The rules get no evidence about the cluster here, only the report.
     let status = Status::default();
     let may_miss_commits = report.is_sampled && sampling == Sampling::MayMissCommits;
     let mut groups = std::mem::take(&mut report.groups);
@@ -78,7 +85,8 @@ fn revise(
 
     // A job that runs on a schedule has no members between its runs, so it only looks abandoned. That excuse does not
     // apply if the user has limited the age of its unread records.
-    let is_between_runs = evidence.schedule.is_some() && policy.max_lag_ms.of(&group.name).is_none();
+    let has_age_limit = policy.max_lag_ms.of(&group.name).is_some();
+    let is_between_runs = evidence.schedule.is_some() && !has_age_limit;
     match group.findings.causes.get(&row.partition) {
         Some(lag::Cause::Abandoned) if is_between_runs => return Some(Revision::OK),
         // Lost records and the user's thresholds count whatever the consumer does.
@@ -87,9 +95,9 @@ fn revise(
     }
 
     if matches!(row.verdict, Verdict::Stall | Verdict::Stop) {
-        let revision = excuse(evidence, progress, may_miss_commits)?;
+        let revision = milder_verdict(evidence, progress, may_miss_commits)?;
         // The standstill is excused, but the user's limit on the age cannot be checked without an age.
-        if row.lag_ms.is_none() && policy.max_lag_ms.of(&group.name).is_some() {
+        if row.lag_ms.is_none() && has_age_limit {
             return Some(Revision {
                 verdict: Verdict::Unknown,
                 cause: Some(lag::Cause::NoAge),
@@ -98,22 +106,34 @@ fn revise(
         return Some(revision);
     }
 
-    // Burrow's rules have seen no standstill. The verdict becomes `Stall` if the rules here find one, unless the user
-    // allows this much lag, in records or in time. `None` is less than any `Some`, so an unknown lag is allowed, and an
-    // unset `allowed_lag_ms` allows nothing.
-    let is_allowed = row.lag <= policy.allowed_lag.of(&group.name).or(Some(0))
-        || (row.lag_ms.is_some() && row.lag_ms <= policy.allowed_lag_ms.of(&group.name));
+    // Burrow's rules have seen no standstill, but the rules here may find one.
     let is_stuck = matches!(partition::cause(evidence, progress), Some(Cause::StuckRecord { .. }));
+    let looks_harmless = matches!(row.verdict, Verdict::Ok | Verdict::Warn);
+    if is_stuck && looks_harmless && !is_lag_allowed(policy, &group.name, row) {
+        return Some(Revision {
+            verdict: Verdict::Stall,
+            cause: None,
+        });
+    }
+    None
+}
 
-    (is_stuck && !is_allowed && row.verdict <= Verdict::Warn).then_some(Revision {
-        verdict: Verdict::Stall,
-        cause: None,
-    })
+/// Whether the user allows this much lag, in records or in time. A lag that is unknown counts as allowed.
+fn is_lag_allowed(policy: &Policy, group: &str, row: &PartitionLag) -> bool {
+    let allowed_records = policy.allowed_lag.of(group).unwrap_or(0);
+    if row.lag.is_none_or(|lag| lag <= allowed_records) {
+        return true;
+    }
+
+    match (row.lag_ms, policy.allowed_lag_ms.of(group)) {
+        (Some(age_ms), Some(allowed_ms)) => age_ms <= allowed_ms,
+        _ => false,
+    }
 }
 
 /// A milder verdict for a partition that stands still. `None` if nothing harmless explains the standstill.
-fn excuse(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_commits: bool) -> Option<Revision> {
-    let is_running = evidence.is_consumed(progress) || evidence.schedule.is_some();
+fn milder_verdict(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_commits: bool) -> Option<Revision> {
+    let is_running = evidence.expects_progress_in(progress) || evidence.schedule.is_some();
     let is_stuck = partition::cause(evidence, progress).is_some_and(|cause| cause.is_problem());
 
     // Two samples cannot show that the consumer is busy with a backlog in another partition, because a few new records
@@ -127,7 +147,8 @@ fn excuse(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_commits: bo
 
     if is_running && !is_stuck {
         // The consumer is busy with a backlog in another partition, pauses no longer than usual, or is a scheduled job.
-        let is_expected = evidence.waits_its_turn(progress) || progress.is_usual_pause() || evidence.schedule.is_some();
+        let is_expected =
+            evidence.is_queued_behind_backlog(progress) || progress.is_between_commits() || evidence.schedule.is_some();
 
         return Some(if is_expected {
             Revision::OK

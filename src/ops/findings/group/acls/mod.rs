@@ -1,10 +1,15 @@
-//! Looks for an ACL that stops a consumer, which from outside looks just like a poison pill.
+//! Looks for an ACL that stops a consumer, which from outside looks just like a poison pill: the committed offset
+//! stands still while records are waiting.
 //!
 //! Kafka does not report which user a member is, or where the application writes its results. So a fault is a certain
 //! cause ([`not_authorized`]) only if it keeps every user that the group's ACLs name from reading. Any other fault is
 //! only a possible cause ([`possible_acl_faults`]).
 //!
 //! `users` evaluates the ACLs for each user, and `fault` has the wording of the results.
+//!
+//! Each stalled consumer is an `Access`: one host that reads one topic for the group. A "named reader" of a resource
+//! has a Read grant for its name or a prefix of it, and not just for the wildcard `*`. A resource is "protected" if
+//! using it needs a grant.
 
 mod fault;
 #[cfg(test)]
@@ -24,18 +29,19 @@ use crate::findings::{Id, Ignored};
 
 /// The ACL faults that certainly stop the group's consumers.
 pub(super) fn not_authorized(evidence: &Evidence<'_>) -> BTreeSet<Cause> {
-    let mut accesses = standing_accesses(evidence);
+    let mut accesses = stalled_accesses(evidence);
 
     // Progress in another partition shows that some member may read the topic.
-    accesses.retain(|access| {
-        let mut advancing = evidence
-            .checked()
-            .filter(|progress| progress.consumed() > 0 && !progress.stands_still());
-
-        !advancing.any(|progress| *progress.row.partition.topic == *access.topic.name)
-    });
+    accesses.retain(|access| !advances_in_topic(evidence, access.topic.name));
 
     accesses.iter().filter_map(Access::cause).collect()
+}
+
+fn advances_in_topic(evidence: &Evidence<'_>, topic: &str) -> bool {
+    evidence
+        .unignored_partitions()
+        .filter(|progress| &*progress.row.partition.topic == topic)
+        .any(|progress| progress.consumed() > 0 && !progress.stands_still())
 }
 
 /// The ACL faults that may stop the application. Empty if a certain one was already found.
@@ -44,7 +50,7 @@ pub fn possible_acl_faults(evidence: &Evidence<'_>, diagnosis: &Diagnosis, ignor
         return Vec::new();
     }
 
-    let mut faults: BTreeSet<AclFault> = standing_accesses(evidence).iter().flat_map(Access::faults).collect();
+    let mut faults: BTreeSet<AclFault> = stalled_accesses(evidence).iter().flat_map(Access::faults).collect();
     faults.retain(|fault| !fault.output_topic().is_some_and(|name| ignored.has_topic(name)));
 
     // Consumers that keep coming back, or committing, are allowed to use the group.
@@ -65,16 +71,18 @@ pub(super) fn is_user_of_group(evidence: &Evidence<'_>, name: &str) -> Option<bo
     // A user without any ACL may be a super user.
     let user = users.all().find(|user| user.principal == principal)?;
 
-    // A named reader has Read on the group by its name or a prefix, and not just through the wildcard `*`.
-    match users.named_readers(group)[..] {
-        [only] if only.principal == principal => Some(true),
-        _ if user.is_granted(AclOperation::Read, group) || !authorizer.protects(group) => None,
-        _ => Some(false),
+    if let [only_reader] = users.named_readers(group)[..]
+        && only_reader.principal == principal
+    {
+        return Some(true);
     }
+
+    let may_use_group = user.is_granted(AclOperation::Read, group) || !authorizer.protects(group);
+    if may_use_group { None } else { Some(false) }
 }
 
 /// The pairs of topic and consumer host for the partitions in which the group stands still.
-fn standing_accesses<'a>(evidence: &'a Evidence<'_>) -> Vec<Access<'a>> {
+fn stalled_accesses<'a>(evidence: &'a Evidence<'_>) -> Vec<Access<'a>> {
     let group = evidence.group;
     let authorizer = &evidence.observation.authorizer;
     if !authorizer.has_acls() {
@@ -82,11 +90,11 @@ fn standing_accesses<'a>(evidence: &'a Evidence<'_>) -> Vec<Access<'a>> {
     }
 
     let mut topics_and_hosts = BTreeSet::new();
-    for progress in evidence.standing_still() {
+    for progress in evidence.partitions_standing_still() {
         let topic = &*progress.row.partition.topic;
         let members = match progress.row.member {
             Some(index) => std::slice::from_ref(&group.members[index]),
-            None if progress.is_leftover => continue,
+            None if progress.is_no_longer_read => continue,
             None => &group.members,
         };
 
@@ -127,11 +135,15 @@ impl<'a> Access<'a> {
         let users = self.authorizer.users(self.host);
         let named = users.named_readers(self.group);
 
-        // The result is `None` as soon as one user has no certain cause. Otherwise the first user's cause is reported.
-        let causes: Option<Vec<Cause>> = named.into_iter().map(|user| self.certain_cause(user)).collect();
-        causes?.into_iter().next()
+        let mut first_cause = None;
+        for user in named {
+            let cause = self.certain_cause(user)?;
+            first_cause = first_cause.or(Some(cause));
+        }
+        first_cause
     }
 
+    /// Why this user is certainly kept from reading. `None` if the user may be able to read.
     fn certain_cause(&self, user: User<'_>) -> Option<Cause> {
         match self.read_fault(user)? {
             // Without members, a rule for one host may be meant for another application.

@@ -1,5 +1,8 @@
 //! Evaluates what the ACLs allow each user, by the rules of Kafka's `StandardAuthorizer`. Brokers do not reveal their
 //! super users, so a user may be allowed more than this module concludes.
+//!
+//! A "grant" is an Allow rule, and a "denial" is a Deny rule. [`Authorizer`] has all ACLs, [`Users`] views them from
+//! one client host, and a [`User`] is one principal on that host.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -160,23 +163,31 @@ impl<'a> User<'a> {
         self.denials(AclOperation::Write).filter(|acl| is_about_output(acl))
     }
 
-    /// The grants that remain of a producer's ACLs when Write has been removed, or is limited to other hosts.
+    /// The grants that remain of a producer's ACLs when Write has been removed, or is limited to other hosts. For
+    /// example, Create on the topic `results` without Write on it suggests that the Write grant is missing.
     pub fn grants_without_write(self) -> impl Iterator<Item = &'a AclBinding> {
-        use AclOperation::{Create, Describe, Read, Write};
+        use AclOperation::{Create, Describe, Write};
 
-        let of_producers = [Write, Create, Describe].map(|operation| self.on_any_host().grants(operation));
+        // A producer typically has these grants on its output.
+        let producer_grants = [Write, Create, Describe].map(|operation| self.on_any_host().grants(operation));
 
-        of_producers
+        producer_grants
             .into_iter()
             .flatten()
             .filter(|acl| is_about_output(acl) && !is_wildcard(acl) && acl.entry.principal != EVERYONE)
-            .filter(move |acl| {
-                // Consumers have Describe too. Kafka Streams both reads and writes the topics that it creates.
-                let is_for_reading =
-                    acl.entry.operation == Describe && self.on_any_host().grants(Read).any(|other| overlap(acl, other));
+            .filter(move |acl| !self.is_for_reading(acl) && !self.has_overlapping_grant(Write, acl))
+    }
 
-                !is_for_reading && !self.grants(Write).any(|other| overlap(acl, other))
-            })
+    /// Whether a grant is only the Describe that goes with a Read grant. A Create grant never is, because Kafka Streams
+    /// both reads and writes the topics that it creates.
+    fn is_for_reading(self, acl: &AclBinding) -> bool {
+        acl.entry.operation == AclOperation::Describe
+            && self.on_any_host().has_overlapping_grant(AclOperation::Read, acl)
+    }
+
+    /// Whether the user is granted the operation on any resource that `acl` is about.
+    fn has_overlapping_grant(self, operation: AclOperation, acl: &AclBinding) -> bool {
+        self.grants(operation).any(|grant| overlap(acl, grant))
     }
 
     fn grants(self, operation: AclOperation) -> impl Iterator<Item = &'a AclBinding> {
