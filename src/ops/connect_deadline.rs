@@ -5,6 +5,13 @@
 //! 1. Until the first connection: after a second, it probes the bootstrap servers itself, and after two seconds it
 //!    reports the result. It gives up at the deadline, or at once if waiting cannot help, as with wrong credentials.
 //! 2. Afterwards: it reports outages, and the brokers, partitions and coordinators that slow requests are waiting for.
+//!
+//! The clients send a [`Report`] to their shared [`Observer`] when they start, when a node responds, and when a
+//! connection fails. A "probe" is a connection attempt of the watch itself (`Servers::survey_by`). Its result is a
+//! [`Finding`]: the cluster is up, it is down, or only its advertised brokers are unreachable.
+//!
+//! For example, with a limit of 10 s and a broker that is down, the user sees the cause and "trying for another 8s"
+//! after 2 s, and advice after 10 s.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -54,6 +61,7 @@ pub struct GaveUp(pub Vec<String>);
 pub struct Watch {
     observer: Observer,
     reports: UnboundedReceiver<Report>,
+    /// How long to wait for the first connection.
     limit: Duration,
 }
 
@@ -61,7 +69,7 @@ pub struct Watch {
 #[derive(Default)]
 struct Outage {
     /// Signals that slow requests have revealed an outage, although no connection has failed.
-    suspicion: Notify,
+    suspected: Notify,
     /// When a probe last found the cluster unreachable.
     last_seen: Mutex<Option<Instant>>,
 }
@@ -129,24 +137,26 @@ impl Watch {
         let route = self.observer.route();
 
         // The clients get a head start. If one of them reports a failure, probing begins at once.
-        if let Some(Report::Reached) = self.next_before(started + QUIET_PERIOD.min(self.limit) / 2).await {
+        let head_start = QUIET_PERIOD.min(self.limit) / 2;
+        if let Some(Report::Reached) = self.next_report_before(started + head_start).await {
             return Ok(());
         }
 
+        // These are the lines that the user has seen. They are not repeated when the watch gives up.
         let mut reported = Vec::new();
         loop {
             if let Some(rejection) = self.observer.rejected_credentials() {
                 return Err(give_up(&Finding::Down(vec![rejection]), &route, &reported, None));
             }
 
-            let until = if reported.is_empty() {
+            let probe_until = if reported.is_empty() {
                 report_at
             } else {
                 Instant::now() + PROBE_TIMEOUT
             };
             let finding = tokio::select! {
                 () = self.wait_until_reached() => return Ok(()),
-                finding = servers.survey_by(&route, until.min(deadline)) => finding,
+                finding = servers.survey_by(&route, probe_until.min(deadline)) => finding,
             };
             if let Finding::Up(_) = finding {
                 self.observer.reached();
@@ -158,8 +168,9 @@ impl Watch {
 
             // The finding is reported once, when the quiet period ends, unless the deadline comes first.
             let retry_at = Instant::now() + RETRY_DELAY;
-            if reported.is_empty() && retry_at >= report_at && report_at < deadline {
-                if timeout_at(report_at, self.wait_until_reached()).await.is_ok() {
+            let is_last_probe_before_report = reported.is_empty() && retry_at >= report_at;
+            if is_last_probe_before_report && report_at < deadline {
+                if self.reach_before(report_at).await {
                     return Ok(());
                 }
                 reported = finding.lines();
@@ -168,10 +179,7 @@ impl Watch {
                 notify(&[format!("trying for another {rest}")]);
             }
 
-            if timeout_at(retry_at.min(deadline), self.wait_until_reached())
-                .await
-                .is_ok()
-            {
+            if self.reach_before(retry_at.min(deadline)).await {
                 return Ok(());
             }
             if Instant::now() >= deadline {
@@ -190,8 +198,8 @@ impl Watch {
         notify: Tell<'_>,
     ) -> Result<(), GaveUp> {
         tokio::select! {
-            () = async { while !matches!(self.reports.recv().await, Some(Report::Failed)) {} } => {}
-            () = outage.suspicion.notified() => {}
+            () = self.wait_for_failed_connection() => {}
+            () = outage.suspected.notified() => {}
         }
 
         // A failure this soon after the start suggests that only the bootstrap servers have ever responded, and not
@@ -203,7 +211,7 @@ impl Watch {
         let mut reported = Vec::new();
         loop {
             let finding = probe(&self.observer, servers).await;
-            self.forget_reports();
+            self.discard_reports();
             let is_misconfigured = match &finding {
                 Finding::Up(_) => break,
                 Finding::BrokersUnreachable { .. } => never_worked,
@@ -231,23 +239,32 @@ impl Watch {
             notify(&["connected to the cluster again".to_owned()]);
         }
         sleep(FAILURE_COOLDOWN).await;
-        self.forget_reports();
+        self.discard_reports();
         Ok(())
     }
 
     /// Drains the queue of reports. Clients keep adding to it during an outage, which may last for days.
-    fn forget_reports(&mut self) {
+    fn discard_reports(&mut self) {
         while self.reports.try_recv().is_ok() {}
     }
 
     /// Returns the next success or failure before `at`.
-    async fn next_before(&mut self, at: Instant) -> Option<Report> {
+    async fn next_report_before(&mut self, at: Instant) -> Option<Report> {
         loop {
             match timeout_at(at, self.reports.recv()).await.ok().flatten() {
                 Some(Report::Started(_)) => {}
                 other => return other,
             }
         }
+    }
+
+    /// Waits until a client reaches the cluster, but no longer than until `at`. Returns whether one did.
+    async fn reach_before(&mut self, at: Instant) -> bool {
+        timeout_at(at, self.wait_until_reached()).await.is_ok()
+    }
+
+    async fn wait_for_failed_connection(&mut self) {
+        while !matches!(self.reports.recv().await, Some(Report::Failed)) {}
     }
 
     async fn wait_until_reached(&mut self) {
@@ -275,8 +292,13 @@ async fn probe(observer: &Observer, servers: &Servers) -> Finding {
     }
 }
 
+async fn is_cluster_up(observer: &Observer, servers: &Servers) -> bool {
+    matches!(probe(observer, servers).await, Finding::Up(_))
+}
+
 /// Reports once what each slow request is waiting for. If the whole cluster is down, signals `outage` instead.
 async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, notify: Tell<'_>) -> Infallible {
+    // For each broker, partition or coordinator that has been reported, this is when a request last waited for it.
     let mut last_seen: HashMap<String, Instant> = HashMap::new();
     loop {
         sleep(POLL_INTERVAL).await;
@@ -287,11 +309,12 @@ async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, n
         let slow_call = SLOW_CALL + observer.time_to_connect();
         last_seen.retain(|_, at| at.elapsed() < REPEAT_AFTER);
         let is_new = |awaited: &Awaited| !last_seen.contains_key(&awaited.subject);
-        if observer.waits_older_than(slow_call).iter().any(is_new)
-            && !matches!(probe(observer, servers).await, Finding::Up(_))
-        {
-            outage.suspicion.notify_one();
-            while !matches!(probe(observer, servers).await, Finding::Up(_)) {
+        let has_new_wait = observer.waits_older_than(slow_call).iter().any(is_new);
+
+        // If the whole cluster is down, `report_outage` says so once, and the single requests are not reported.
+        if has_new_wait && !is_cluster_up(observer, servers).await {
+            outage.suspected.notify_one();
+            while !is_cluster_up(observer, servers).await {
                 sleep(QUIET_PERIOD).await;
             }
             // The pending requests need a moment to notice that the cluster is back.
@@ -326,19 +349,18 @@ fn give_up(finding: &Finding, route: &Route, reported: &[String], waited: Option
 /// Returns what the user can do about a finding.
 fn advice(finding: &Finding, route: &Route) -> String {
     const FILE: &str = "with -X, or in a properties file for --command-config";
-    let responses = match finding {
+    let failures = match finding {
         Finding::Up(_) => return String::new(),
         Finding::BrokersUnreachable { server, view, .. } => return way_to_brokers(server, view),
-        Finding::Down(responses) => responses,
+        Finding::Down(failures) => failures,
     };
-    let Some(response) = responses
-        .iter()
-        .find(|response| response.refusal.is_final())
-        .or(responses.first())
-    else {
+
+    // A permanent failure, such as a wrong protocol, says more than a server that is merely down.
+    let permanent = failures.iter().find(|failure| failure.refusal.is_final());
+    let Some(failure) = permanent.or(failures.first()) else {
         return "set --bootstrap-server".to_owned();
     };
-    match &response.refusal {
+    match &failure.refusal {
         Refusal::Expects(SecurityProtocol::Ssl, _) => format!("set security.protocol=SSL (or SASL_SSL) {FILE}"),
         Refusal::Expects(protocol, mechanisms) if protocol.is_sasl() => {
             let mechanisms = match mechanisms.as_slice() {
@@ -358,10 +380,10 @@ fn advice(finding: &Finding, route: &Route) -> String {
         }
         Refusal::Tls(_) => "check the ssl.* settings in the client properties".to_owned(),
         Refusal::Login(_) => "check sasl.mechanism and sasl.jaas.config in the client properties".to_owned(),
-        _ if route.diverts(&response.address) => "check --via and --map, and that the cluster is up".to_owned(),
-        Refusal::Refused if is_local(&response.address) => format!(
+        _ if route.diverts(&failure.address) => "check --via and --map, and that the cluster is up".to_owned(),
+        Refusal::Refused if is_local(&failure.address) => format!(
             "start a broker with 'kt broker --port {}', or set --bootstrap-server",
-            response.address.port
+            failure.address.port
         ),
         Refusal::InvalidName | Refusal::Unresolved | Refusal::NotKafka => "check --bootstrap-server".to_owned(),
         _ => "check that the cluster is up, or set --bootstrap-server".to_owned(),

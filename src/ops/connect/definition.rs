@@ -120,11 +120,11 @@ impl Workers {
     /// # Errors
     /// There is no such connector, or the workers do not respond.
     pub fn existing(&self, name: &str) -> Result<Definition, Error> {
-        self.definition(name)?.ok_or_else(|| self.missing(name))
+        self.definition(name)?.ok_or_else(|| self.not_found_error(name))
     }
 
     /// Returns the error for an unknown connector, and suggests a similar name if there is one.
-    pub(super) fn missing(&self, name: &str) -> Error {
+    pub(super) fn not_found_error(&self, name: &str) -> Error {
         let names = self.names().unwrap_or_default();
         let similar = names
             .iter()

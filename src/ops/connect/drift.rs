@@ -1,4 +1,8 @@
 //! Plans the connector steps of `kt apply`, either from the files or from the edits of a saved plan.
+//!
+//! A [`Step`] is one change of one connector. A connector's [`Definition`] is its config and its [`Target`], which is
+//! the state that it was asked to be in: running, paused or stopped. An [`Edit`] records one part of a connector
+//! (`thing`), with its state before and after a change. A [`Fault`] is a mistake in the files, with its place.
 
 use indexmap::IndexMap;
 
@@ -95,6 +99,7 @@ fn replay(
 
     match (part, definition) {
         (ConnectorPart::Whole, definition) => {
+            // `value` is `None` if the edit deletes the connector.
             let config = secret_source.cloned().or_else(|| value(&edit.after));
             *definition = config.map(|config| Definition {
                 config,

@@ -87,7 +87,7 @@ impl Workers {
     pub(super) fn raw_offsets(&self, name: &str) -> Result<Vec<Offset>, Error> {
         self.existing(name)?;
         let found: Option<Offsets> = if_found(self.get(&path(name, "/offsets")))?;
-        let mut offsets = found.ok_or_else(|| self.missing(name))?.offsets;
+        let mut offsets = found.ok_or_else(|| self.not_found_error(name))?.offsets;
         offsets.sort_by_cached_key(|entry| {
             let partition = &entry.partition;
             (

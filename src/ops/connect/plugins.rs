@@ -139,7 +139,7 @@ impl Workers {
             Err(e) if e.text.contains("Failed to find any class") => return Ok(vec![unknown()]),
             response => response?,
         };
-        for entry in self.typed::<Vec<Value>>(response["configs"].clone())? {
+        for entry in self.parse_as::<Vec<Value>>(response["configs"].clone())? {
             let key = entry["value"]["name"].as_str();
             let errors = entry["value"]["errors"].as_array();
             let errors = errors.into_iter().flatten().filter_map(Value::as_str);

@@ -13,8 +13,8 @@ use super::Config;
 /// Shown in place of a secret (Kafka: `Password.HIDDEN`).
 pub const HIDDEN: &str = "[hidden]";
 
-/// A key that contains one of these words is secret, unless its last word is in [`PLAIN_ENDS`].
-const WORDS: [&str; 7] = [
+/// A key that contains one of these words is secret, unless its last word is in [`HARMLESS_LAST_WORDS`].
+const SECRET_WORDS: [&str; 7] = [
     "password",
     "passwd",
     "passphrase",
@@ -23,14 +23,15 @@ const WORDS: [&str; 7] = [
     "credential",
     "apikey",
 ];
+/// A key with one of these last words only describes a secret, as `token.endpoint.url` does.
 #[rustfmt::skip] // a table
-const PLAIN_ENDS: [&str; 21] = [
+const HARMLESS_LAST_WORDS: [&str; 21] = [
     "class", "dir", "enable", "enabled", "endpoint", "field", "file", "location", "method", "mode", "ms", "name",
     "path", "provider", "region", "seconds", "size", "source", "type", "uri", "url",
 ];
 /// The endings of other secret keys, with the separators removed.
 #[rustfmt::skip] // a table
-const ENDS: [&str; 16] = [
+const SECRET_ENDINGS: [&str; 16] = [
     "accesskey", "accountkey", "authorization", "encryptionkey", "jaasconfig", "keyfile", "keystorekey", "licensekey",
     "license", "privatekey", "pwd", "saskey", "sharedkey", "sslkey", "subscriptionkey", "userinfo",
 ];
@@ -41,10 +42,15 @@ const UNMISTAKABLE_BYTES: usize = 12;
 static EMBEDDED: LazyLock<Regex> = LazyLock::new(|| {
     let name = "(?:password|passwd|pwd|secret|token|api[_-]?key|account[_-]?key|access[_-]?key|[?&]sig)";
     let patterns = [
+        // scheme://user:SECRET@host
         r#"://[^/@:\s]*:([^\s,"]+)@"#.to_owned(),
+        // jdbc:oracle:thin:user/SECRET@host
         r"jdbc:oracle:\w+:\w+/([^@\s]+)@".to_owned(),
+        // password="SECRET" in JAAS, or "password": "SECRET" in JSON
         format!(r#"{name}(?:\s*=|"\s*:)\s*(?:"([^"]+)"|'([^']+)')"#),
+        // password=SECRET in a query or a connection string
         format!(r#"{name}=([^&;,"'\s]+)"#),
+        // Authorization: Bearer SECRET
         r#"(?:authorization|api-?key)"?\s*[:=]\s*"?(?:(?:basic|bearer) )?([^\s,;|"]+)"#.to_owned(),
     ];
     Regex::new(&format!("(?i){}", patterns.join("|"))).expect("a valid expression")
@@ -56,8 +62,10 @@ pub fn is_secret_key(key: &str) -> bool {
     let words: Vec<_> = key.split(['.', '_', '-']).collect();
     let joined = words.concat();
     let last = words.last().copied().unwrap_or_default();
-    let has_word = WORDS.iter().any(|word| key.contains(word)) && !PLAIN_ENDS.contains(&last);
-    has_word || last == "pass" || joined.ends_with("apikey") || ENDS.iter().any(|end| joined.ends_with(end))
+    let has_secret_word = SECRET_WORDS.iter().any(|word| key.contains(word)) && !HARMLESS_LAST_WORDS.contains(&last);
+    let has_secret_ending = joined.ends_with("apikey") || SECRET_ENDINGS.iter().any(|end| joined.ends_with(end));
+
+    has_secret_word || last == "pass" || has_secret_ending
 }
 
 /// Whether a value only tells a config provider where to look: `${file:/run/secrets:password}`.
@@ -69,6 +77,8 @@ fn is_reference(value: &str) -> bool {
 /// Returns the byte ranges of the secrets that are embedded in a text.
 fn embedded(text: &str) -> impl Iterator<Item = std::ops::Range<usize>> {
     let found = EMBEDDED.captures_iter(text).map_while(Result::ok);
+
+    // Group 0 is the whole match. Of the other groups, only that of the matching pattern is set.
     let secrets = found.filter_map(|groups| groups.iter().skip(1).flatten().next());
     secrets
         .filter(|secret| !is_reference(secret.as_str()))
@@ -208,7 +218,7 @@ mod tests {
         let config = Config::from(config.map(|(key, value)| (key.to_owned(), value.to_owned())));
         let mut secrets = Secrets::default();
         secrets.add(&config, ["pin".to_owned()]);
-        let shown = Vec::from_iter(secrets.shown_config(&config).into_values());
+        let shown: Vec<_> = secrets.shown_config(&config).into_values().collect();
         assert_eq!(shown, ["${file:/s:a}", HIDDEN, HIDDEN]);
         assert_eq!(
             secrets.hide_in("forgot 'org', xcorrect-horsey"),

@@ -147,7 +147,7 @@ impl Workers {
             "" => None,
             _ => if_found(self.read_connector(name))?,
         };
-        found.ok_or_else(|| self.missing(name))
+        found.ok_or_else(|| self.not_found_error(name))
     }
 
     fn read_connector(&self, name: &str) -> Result<Connector, Error> {

@@ -1,8 +1,12 @@
 //! A [`Step`] is one change of one connector.
 //!
-//! It is the counterpart of a plan for Connect. A constructor reads the connector and computes the edits,
-//! [`Step::objections`] predicts whether the workers would reject the step, and [`Step::apply`] sends it. A step is
-//! refused if the connector has changed since it was planned.
+//! A constructor reads the connector and computes the edits, [`Step::objections`] predicts whether the workers would
+//! reject the step, and [`Step::apply`] sends it. A step is refused if the connector has changed since it was planned.
+//!
+//! A connector's [`Definition`] is its config and its [`Target`], which is the state that it was asked to be in:
+//! running, paused or stopped. An [`Edit`] records one part of a connector (`thing`), with its state before and after a
+//! change. Dry runs print the edits. The [`Gate`] writes them to the journal before a request is sent, so that
+//! `kt undo` can revert them.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -78,42 +82,11 @@ impl Step {
         after: Option<Definition>,
     ) -> Result<Self, Error> {
         let secrets = workers.secrets(before.iter().chain(&after).map(|definition| &definition.config))?;
-        let mut edits = Vec::new();
-        let mut add = |part, before, after| edits.push(workers.edit(name, part, before, after));
-        let whole = |definition: &Definition| State::Is(json!(secrets.shown_config(&definition.config)));
-        let target = |definition: &Definition| State::Is(definition.target.name().into());
+        let edits = definition_changes(before.as_ref(), after.as_ref(), &secrets)
+            .into_iter()
+            .map(|change| workers.edit(name, change.part, change.before, change.after))
+            .collect();
 
-        // The order of the edits matters, because an undo replays them backwards: it must restore a deleted
-        // connector before its target state.
-        match (&before, &after) {
-            (None, None) => {}
-            (None, Some(new)) => {
-                add(ConnectorPart::Whole, State::Absent, whole(new));
-                if new.target != Target::Running {
-                    add(ConnectorPart::Target, State::Absent, target(new));
-                }
-            }
-            (Some(old), None) => {
-                // A connector with secrets cannot be restored, so its target state is not recorded either.
-                if old.target != Target::Running && secrets.shown_config(&old.config) == old.config {
-                    add(ConnectorPart::Target, target(old), State::Absent);
-                }
-                add(ConnectorPart::Whole, whole(old), State::Absent);
-            }
-            (Some(old), Some(new)) => {
-                let keys: BTreeSet<_> = old.config.keys().chain(new.config.keys()).collect();
-                for key in keys {
-                    let values = [old, new].map(|definition| definition.config.get(key));
-                    if values[0] != values[1] {
-                        let [old, new] = values.map(|value| config_state(&secrets, key, value));
-                        add(ConnectorPart::Config(key.clone()), old, new);
-                    }
-                }
-                if old.target != new.target {
-                    add(ConnectorPart::Target, target(old), target(new));
-                }
-            }
-        }
         Ok(Self {
             name: name.to_owned(),
             edits,
@@ -154,7 +127,9 @@ impl Step {
             Restart::Failed => status.failed().collect(),
             Restart::Task(task) => status.tasks.iter().filter(|known| known.task == Some(task)).collect(),
         };
-        if let (Restart::Task(task), []) = (which, selected.as_slice()) {
+        if let Restart::Task(task) = which
+            && selected.is_empty()
+        {
             let text = format!("connector '{name}' has no task {task}; see 'kt connect describe'");
             return Err(Error::new(ErrorKind::NotFound, text));
         }
@@ -238,28 +213,43 @@ impl Step {
     /// Describes what has changed since the step was planned. A config is sent as a whole, so a change of any key
     /// counts.
     fn differences(&self, workers: &Workers) -> Result<Vec<String>, Error> {
-        let name = &self.name;
-        let changes_target =
-            matches!(&self.action, Action::Define { before: Some(old), after: Some(new) } if old.target != new.target);
-        Ok(match &self.action {
-            Action::Define { before, .. } => match (before, workers.definition(name)?) {
-                (None, None) => Vec::new(),
-                // The target state may have changed, as long as this step does not set it.
-                (Some(old), Some(now)) if old.config == now.config && (old.target == now.target || !changes_target) => {
-                    Vec::new()
-                }
-                (None, _) => vec![format!("connector {name} has been created")],
-                (_, None) => vec![format!("connector {name} has been deleted")],
-                (Some(_), now) => {
-                    let since = Self::define(workers, name, before.clone(), now)?.edits;
-                    since.iter().map(|edit| format!("{} has changed", edit.thing)).collect()
-                }
-            },
+        match &self.action {
+            Action::Define { before, after } => self.definition_differences(workers, before.as_ref(), after.as_ref()),
             Action::Offsets(desired) => {
-                stale::differences(&self.edits, &Self::offsets(workers, name, desired.clone())?.edits)
+                let planned_again = Self::offsets(workers, &self.name, desired.clone())?;
+                Ok(stale::differences(&self.edits, &planned_again.edits))
             }
-            Action::SetTarget(_) | Action::Restart(_) => Vec::new(),
-        })
+            Action::SetTarget(_) | Action::Restart(_) => Ok(Vec::new()),
+        }
+    }
+
+    /// Describes how the connector now differs from `before`, the definition that the step was planned on.
+    fn definition_differences(
+        &self,
+        workers: &Workers,
+        before: Option<&Definition>,
+        after: Option<&Definition>,
+    ) -> Result<Vec<String>, Error> {
+        let name = &self.name;
+        let (before, now) = match (before, workers.definition(name)?) {
+            (None, None) => return Ok(Vec::new()),
+            (None, Some(_)) => return Ok(vec![format!("connector {name} has been created")]),
+            (Some(_), None) => return Ok(vec![format!("connector {name} has been deleted")]),
+            (Some(before), Some(now)) => (before, now),
+        };
+
+        // The target state may have changed, as long as this step does not set it.
+        let sets_target = after.is_some_and(|after| after.target != before.target);
+        let has_target_conflict = sets_target && now.target != before.target;
+        if now.config == before.config && !has_target_conflict {
+            return Ok(Vec::new());
+        }
+
+        let edits_since = Self::define(workers, name, Some(before.clone()), Some(now))?.edits;
+        Ok(edits_since
+            .iter()
+            .map(|edit| format!("{} has changed", edit.thing))
+            .collect())
     }
 
     /// Describes what has changed since these steps were planned. Only the first step of each connector is checked,
@@ -368,7 +358,7 @@ impl Step {
             Action::Define { after: None, .. } => {
                 // "Not found" is a success, because an earlier attempt whose response was lost may have deleted it.
                 if_found(self.call(workers, "DELETE", "", None))?;
-                workers.await_end(&self.name);
+                workers.wait_until_deleted(&self.name);
                 Ok(())
             }
             Action::SetTarget(target) => self.send_target(workers, *target),
@@ -414,7 +404,7 @@ impl Step {
             created => drop(created?),
         }
         if new.target != Target::Running {
-            workers.settle(&self.name, new.target);
+            workers.wait_for_target(&self.name, new.target);
         }
         Ok(())
     }
@@ -426,15 +416,71 @@ impl Step {
             Target::Stopped => "/stop",
         };
         self.call(workers, "PUT", rest, None)?;
-        workers.settle(&self.name, target);
+        workers.wait_for_target(&self.name, target);
         Ok(())
     }
+}
+
+/// One part of a connector, with its state before and after a step.
+struct PartChange {
+    part: ConnectorPart,
+    before: State,
+    after: State,
+}
+
+/// Lists the parts in which two definitions differ, with secrets hidden. `None` means that the connector does not
+/// exist.
+///
+/// The order matters, because an undo replays the changes backwards: it must restore a deleted connector before its
+/// target state.
+fn definition_changes(before: Option<&Definition>, after: Option<&Definition>, secrets: &Secrets) -> Vec<PartChange> {
+    let mut changes = Vec::new();
+    let mut add = |part, before, after| changes.push(PartChange { part, before, after });
+    let config_of = |definition: &Definition| State::Is(json!(secrets.shown_config(&definition.config)));
+    let target_of = |definition: &Definition| State::Is(definition.target.name().into());
+
+    match (before, after) {
+        (None, None) => {}
+        (None, Some(created)) => {
+            add(ConnectorPart::Whole, State::Absent, config_of(created));
+            if created.target != Target::Running {
+                add(ConnectorPart::Target, State::Absent, target_of(created));
+            }
+        }
+        (Some(deleted), None) => {
+            // A connector with secrets cannot be restored, so its target state is not recorded either.
+            let has_secrets = secrets.shown_config(&deleted.config) != deleted.config;
+            if deleted.target != Target::Running && !has_secrets {
+                add(ConnectorPart::Target, target_of(deleted), State::Absent);
+            }
+            add(ConnectorPart::Whole, config_of(deleted), State::Absent);
+        }
+        (Some(old), Some(new)) => {
+            let keys: BTreeSet<_> = old.config.keys().chain(new.config.keys()).collect();
+            for key in keys {
+                let old_value = old.config.get(key);
+                let new_value = new.config.get(key);
+                if old_value != new_value {
+                    add(
+                        ConnectorPart::Config(key.clone()),
+                        config_state(secrets, key, old_value),
+                        config_state(secrets, key, new_value),
+                    );
+                }
+            }
+            if old.target != new.target {
+                add(ConnectorPart::Target, target_of(old), target_of(new));
+            }
+        }
+    }
+    changes
 }
 
 /// Calls `send`, and has the gate journal `edits` if there is one.
 fn through_gate(gate: Option<&Gate>, edits: Vec<Edit>, send: impl FnOnce() -> Result<(), Error>) -> Result<(), Error> {
     let Some(gate) = gate else { return send() };
 
+    // If the request got no response, the journal keeps the edits as unconfirmed.
     gate.around_unsure(edits, send, |e| e.kind == ErrorKind::Unconfirmed)?;
     Ok(())
 }

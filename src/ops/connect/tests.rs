@@ -1,3 +1,6 @@
+//! Tests Connect's steps, retries and undo against scripted workers, without a network. The connector is called `c`,
+//! and its plugin `Db`.
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,41 +14,50 @@ use super::*;
 use crate::journal::{Draft, Journal, Origin};
 use crate::plan::{Edit, Gate};
 
-type Answer = Result<(u16, String), NoAnswer>;
-type Sent = Arc<Mutex<Vec<String>>>;
+type Response = Result<(u16, String), NoAnswer>;
+type SentChanges = Arc<Mutex<Vec<String>>>;
 
-fn ok(body: &Value) -> Answer {
+fn ok(body: &Value) -> Response {
     Ok((200, body.to_string()))
 }
 
-fn error(status: u16, message: &str) -> Answer {
+fn error(status: u16, message: &str) -> Response {
     Ok((status, json!({"error_code": status, "message": message}).to_string()))
 }
 
-/// A worker that answers the requests that begin like a line, each line once except for the last of its kind. Also
-/// returns the changes that it gets.
-fn worker(script: Vec<(&'static str, Answer)>) -> (Transport, Sent) {
-    let (script, sent) = (Mutex::new(script), Sent::default());
-    let noted = sent.clone();
-    let answer = move |method: &str, path: &str, body: Option<&str>, _| {
+/// A worker that responds from a script. Each entry has the beginning of a request, such as `POST /connectors`, and its
+/// response. If several entries match a request, they are used in order, and the last one is repeated.
+///
+/// Also returns a log of the requests that would change something.
+fn worker(script: Vec<(&'static str, Response)>) -> (Transport, SentChanges) {
+    let script = Mutex::new(script);
+    let sent = SentChanges::default();
+    let log = sent.clone();
+
+    let respond = move |method: &str, path: &str, body: Option<&str>, _| {
         let request = format!("{method} {path} {}", body.unwrap_or_default());
         if method != "GET" && !path.ends_with("validate") {
-            noted.lock().push(request.trim().to_owned());
+            log.lock().push(request.trim().to_owned());
         }
+
         let mut script = script.lock();
-        match Vec::from_iter((0..script.len()).filter(|n| request.starts_with(script[*n].0)))[..] {
-            [] if path.ends_with("validate") => ok(&json!({"configs": []})),
-            [] => error(404, "not found"),
-            [only] => script[only].1.clone(),
-            [first, ..] => script.remove(first).1,
-        }
+        let matching: Vec<usize> = (0..script.len())
+            .filter(|index| request.starts_with(script[*index].0))
+            .collect();
+        let (_, response) = match matching[..] {
+            [] if path.ends_with("validate") => return ok(&json!({"configs": []})),
+            [] => return error(404, "not found"),
+            [only] => script[only].clone(),
+            [first, ..] => script.remove(first),
+        };
+        response
     };
-    (Box::new(answer), sent)
+    (Box::new(respond), sent)
 }
 
-fn workers(script: Vec<(&'static str, Answer)>) -> (Workers, Sent) {
+fn workers(script: Vec<(&'static str, Response)>) -> (Workers, SentChanges) {
     let (transport, sent) = worker(script);
-    (Workers::over(vec![("http://w".to_owned(), transport)]), sent)
+    (Workers::with_transports(vec![("http://w".to_owned(), transport)]), sent)
 }
 
 fn definition(pairs: &[(&str, &str)]) -> Option<Definition> {
@@ -59,29 +71,31 @@ fn definition(pairs: &[(&str, &str)]) -> Option<Definition> {
     })
 }
 
-fn present(pairs: &[(&str, &str)]) -> (&'static str, Answer) {
+/// The script entry for an existing connector with this config.
+fn config_response(pairs: &[(&str, &str)]) -> (&'static str, Response) {
     (
         "GET /connectors/c/config ",
         ok(&json!(definition(pairs).unwrap().config)),
     )
 }
 
-fn declares_pin() -> (&'static str, Answer) {
+/// The script entry in which the plugin declares its setting `pin` as a password.
+fn declares_pin() -> (&'static str, Response) {
     (
         "GET /connector-plugins/Db/config",
         ok(&json!([{"name": "pin", "type": "PASSWORD"}])),
     )
 }
 
-/// Makes a step, and returns what the journal has of it, as edits and as text.
-fn journal_of(step: &Step, workers: &Workers) -> (Result<(), Error>, Vec<Edit>, String) {
+/// Applies a step. Returns its result, the edits in the journal, and the text of the journal's file.
+fn apply_with_journal(step: &Step, workers: &Workers) -> (Result<(), Error>, Vec<Edit>, String) {
     let dir = tempfile::tempdir().unwrap();
     let journal = Journal::at(dir.path());
     let gate = Gate::journal(Draft::new(journal.clone(), Origin::default()), |_| {});
-    let end = step.apply(workers, Some(&gate));
+    let result = step.apply(workers, Some(&gate));
     let entry = gate.close().and_then(|id| journal.entry(id).unwrap());
     let text = std::fs::read_to_string(dir.path().join("1.jsonl")).unwrap_or_default();
-    (end, entry.map(|entry| entry.edits).unwrap_or_default(), text)
+    (result, entry.map(|entry| entry.edits).unwrap_or_default(), text)
 }
 
 #[test]
@@ -101,9 +115,9 @@ fn a_rebalance_is_waited_for_and_a_refusal_is_not() {
         ),
     ]);
     let step = Step::define(&busy, "c", None, definition(&[("db.password", "hunter2")])).unwrap();
-    let (end, edits, _) = journal_of(&step, &busy);
+    let (result, edits, _) = apply_with_journal(&step, &busy);
     assert_eq!(
-        (end, edits, sent.lock().len()),
+        (result, edits, sent.lock().len()),
         (Err(Error::refused("no: [hidden]")), Vec::new(), 3)
     );
 }
@@ -112,8 +126,11 @@ fn a_rebalance_is_waited_for_and_a_refusal_is_not() {
 fn another_worker_takes_over_and_a_lost_answer_is_no_failure() {
     // Until its answer is lost, the first worker has no such connector.
     let (first, _) = worker(vec![("POST", Err(NoAnswer::Lost("closed".to_owned())))]);
-    let (second, _) = worker(vec![("POST", error(409, "Connector c already exists")), present(&[])]);
-    let both = Workers::over(vec![("http://a".to_owned(), first), ("http://b".to_owned(), second)]);
+    let (second, _) = worker(vec![
+        ("POST", error(409, "Connector c already exists")),
+        config_response(&[]),
+    ]);
+    let both = Workers::with_transports(vec![("http://a".to_owned(), first), ("http://b".to_owned(), second)]);
     let create = |pairs| {
         Step::define(&both, "c", None, definition(pairs))
             .unwrap()
@@ -126,10 +143,10 @@ fn another_worker_takes_over_and_a_lost_answer_is_no_failure() {
 
 #[test]
 fn a_change_without_an_answer_stays_in_the_journal() {
-    let (silent, _) = workers(vec![("DELETE", error(500, "Request timed out")), present(&[])]);
+    let (silent, _) = workers(vec![("DELETE", error(500, "Request timed out")), config_response(&[])]);
     let silent = silent.waiting(Some(Duration::ZERO));
-    let (end, edits, _) = journal_of(&Step::delete(&silent, "c").unwrap(), &silent);
-    assert_eq!((end.unwrap_err().kind, edits.len()), (ErrorKind::Unconfirmed, 1));
+    let (result, edits, _) = apply_with_journal(&Step::delete(&silent, "c").unwrap(), &silent);
+    assert_eq!((result.unwrap_err().kind, edits.len()), (ErrorKind::Unconfirmed, 1));
 }
 
 #[test]
@@ -165,7 +182,7 @@ fn lists_have_connectors_without_a_status_and_traces_have_no_secrets() {
         declares_pin(),
     ]);
     let line = |c: status::Connector| format!("{} {} {:?}", c.name, c.status.connector.state, c.status.failure());
-    let lines = Vec::from_iter(workers.connectors().unwrap().into_iter().map(line));
+    let lines: Vec<_> = workers.connectors().unwrap().into_iter().map(line).collect();
     assert_eq!(
         lines,
         [
@@ -182,7 +199,7 @@ fn an_old_worker_restarts_the_failed_tasks_one_by_one() {
         "GET /connectors/c/status",
         ok(&json!({"connector": {"state": "RUNNING"}, "tasks": tasks})),
     );
-    let (old, sent) = workers(vec![status, present(&[]), ("POST", Ok((204, String::new())))]);
+    let (old, sent) = workers(vec![status, config_response(&[]), ("POST", Ok((204, String::new())))]);
     Step::restart(&old, "c", Restart::Failed)
         .unwrap()
         .apply(&old, None)
@@ -192,21 +209,19 @@ fn an_old_worker_restarts_the_failed_tasks_one_by_one() {
 
 #[test]
 fn an_undo_restores_what_is_no_secret() {
-    let (old, new) = (
-        [("pin", "old-pin"), ("a", "1.0")],
-        [("pin", "new-pin"), ("a", "1"), ("b", "2")],
-    );
+    let old = [("pin", "old-pin"), ("a", "1.0")];
+    let new = [("pin", "new-pin"), ("a", "1"), ("b", "2")];
     let (workers, sent) = workers(vec![
-        present(&old),
-        present(&new),
+        config_response(&old),
+        config_response(&new),
         declares_pin(),
         ("PUT /connectors/", ok(&json!({}))),
     ]);
     let step = Step::define(&workers, "c", definition(&old), definition(&new)).unwrap();
-    let (_, edits, text) = journal_of(&step, &workers);
+    let (_, edits, text) = apply_with_journal(&step, &workers);
     assert!(text.contains("1.0") && !text.contains("-pin"), "{text}");
     assert_eq!(
-        Vec::from_iter(edits.iter().filter_map(Edit::loss)),
+        edits.iter().filter_map(Edit::loss).collect::<Vec<_>>(),
         ["the old config pin of connector c"]
     );
     let undo = Undo::plan(&workers, "http://w", &edits).unwrap();
@@ -218,8 +233,9 @@ fn an_undo_restores_what_is_no_secret() {
 
 #[test]
 fn a_step_does_not_bring_back_what_was_changed_after_it_was_planned() {
-    let (workers, sent) = workers(vec![present(&[("pin", "new-pin")]), declares_pin()]);
-    let (old, new) = ([("pin", "old-pin")], [("pin", "old-pin"), ("a", "1")]);
+    let (workers, sent) = workers(vec![config_response(&[("pin", "new-pin")]), declares_pin()]);
+    let old = [("pin", "old-pin")];
+    let new = [("pin", "old-pin"), ("a", "1")];
     for after in [definition(&new), None] {
         let step = Step::define(&workers, "c", definition(&old), after).unwrap();
         let text = step.apply(&workers, None).unwrap_err().to_string();
@@ -233,7 +249,7 @@ fn a_step_does_not_bring_back_what_was_changed_after_it_was_planned() {
 
 #[test]
 fn an_undo_notices_later_changes_and_does_not_invent_secrets() {
-    let (changed, _) = workers(vec![present(&[("a", "3")])]);
+    let (changed, _) = workers(vec![config_response(&[("a", "3")])]);
     let conflicts = |before, after| {
         let edits = Step::define(&changed, "c", before, after).unwrap().edits;
         Undo::plan(&changed, "http://w", &edits).unwrap().conflicts

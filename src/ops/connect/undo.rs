@@ -1,6 +1,10 @@
 //! Plans the steps that revert the journaled edits of connectors.
 //!
 //! For each connector, the edits are replayed backwards on its current definition. The result is what to restore.
+//!
+//! A connector's [`Definition`] is its config and its [`Target`], which is the state that it was asked to be in:
+//! running, paused or stopped. An [`Edit`] records one part of a connector (`thing`), with its state before and after a
+//! change. A "conflict" is a later change by somebody else, which the undo would overwrite.
 
 use indexmap::IndexMap;
 use serde::Deserialize;
@@ -32,7 +36,7 @@ pub fn places(edits: &[Edit]) -> Vec<&str> {
 }
 
 /// The edits of one connector, each with the part that it changes. The latest edit comes first.
-type Parts<'a> = Vec<(&'a ConnectorPart, &'a Edit)>;
+type PartEdits<'a> = Vec<(&'a ConnectorPart, &'a Edit)>;
 
 impl Undo {
     /// Plans the undo of the edits that were made in the Connect cluster `place`. `edits` must be in the order in which
@@ -41,7 +45,7 @@ impl Undo {
     /// # Errors
     /// The workers do not respond.
     pub fn plan(workers: &Workers, place: &str, edits: &[Edit]) -> Result<Self, Error> {
-        let mut by_name: IndexMap<&str, Parts<'_>> = IndexMap::new();
+        let mut by_name: IndexMap<&str, PartEdits<'_>> = IndexMap::new();
         for edit in edits.iter().rev() {
             if let Resource::Connector {
                 workers,
@@ -56,7 +60,8 @@ impl Undo {
 
         let mut undo = Self::default();
         for (name, mut parts) in by_name {
-            // If the connector itself cannot be restored, neither can any of its parts.
+            // `Edit::loss` names what an undo cannot restore, such as a secret. If the connector itself cannot be
+            // restored, neither can any of its parts.
             let is_lost = parts
                 .iter()
                 .any(|(part, edit)| **part == ConnectorPart::Whole && edit.loss().is_some());
@@ -71,9 +76,9 @@ impl Undo {
     }
 
     /// Adds the steps, conflicts and objections of one connector.
-    fn add(&mut self, workers: &Workers, name: &str, parts: &Parts<'_>) -> Result<(), Error> {
+    fn add(&mut self, workers: &Workers, name: &str, parts: &PartEdits<'_>) -> Result<(), Error> {
         let now = workers.definition(name)?;
-        let (restored, old_offsets) = rewind(now.clone(), parts);
+        let (restored, old_offsets) = revert_edits(now.clone(), parts);
 
         let restores_offsets = !old_offsets.is_empty() && now.is_some();
         let current_offsets = if restores_offsets {
@@ -81,7 +86,10 @@ impl Undo {
         } else {
             Vec::new()
         };
-        if restored != now || !old_offsets.is_empty() || now.is_none() {
+
+        // If somebody has already reverted the edits, the undo overwrites nothing.
+        let is_already_reverted = now.is_some() && restored == now && old_offsets.is_empty();
+        if !is_already_reverted {
             self.conflicts
                 .extend(conflicts(workers, now.as_ref(), &current_offsets, parts)?);
         }
@@ -104,7 +112,7 @@ impl Undo {
 }
 
 /// Reverts the edits in a connector's definition. Returns the earlier definition, and the earlier offsets.
-fn rewind(mut definition: Option<Definition>, parts: &Parts<'_>) -> (Option<Definition>, Vec<Offset>) {
+fn revert_edits(mut definition: Option<Definition>, parts: &PartEdits<'_>) -> (Option<Definition>, Vec<Offset>) {
     let mut offsets = Vec::new();
 
     for (part, edit) in parts {
@@ -152,7 +160,7 @@ fn conflicts(
     workers: &Workers,
     now: Option<&Definition>,
     offsets: &[Offset],
-    parts: &Parts<'_>,
+    parts: &PartEdits<'_>,
 ) -> Result<Vec<String>, Error> {
     let has_whole_edit = parts.iter().any(|(part, _)| **part == ConnectorPart::Whole);
     let Some(now) = now else {
@@ -190,7 +198,7 @@ fn conflicts(
 }
 
 /// Checks an edit that has created or deleted a connector against the connector that exists `now`.
-fn whole_conflict(edit: &Edit, now: &Definition, secrets: &Secrets, parts: &Parts<'_>) -> Option<String> {
+fn whole_conflict(edit: &Edit, now: &Definition, secrets: &Secrets, parts: &PartEdits<'_>) -> Option<String> {
     let thing = &edit.thing;
     let Some(created_config) = value(&edit.after).and_then(|config| Config::deserialize(config).ok()) else {
         // The edit has deleted the connector.

@@ -1,30 +1,33 @@
 //! Polls a connector's status until it shows a change. Workers have no event for that, and their status lags behind.
+//!
+//! A connector's "target" is the state that it was asked to be in: running, paused or stopped.
 
 use std::time::{Duration, Instant};
 
 use super::status::{Connector, State, Status};
 use super::{Error, Target, Workers};
 
-const INTERVAL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a new target state or a deletion may take to show.
-const SETTLE_LIMIT: Duration = Duration::from_secs(10);
+const PROPAGATION_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a state must last to count. Many tasks run for a moment before they fail.
-const STEADY: Duration = Duration::from_secs(2);
+const STEADY_AFTER: Duration = Duration::from_secs(2);
 /// How long a state must last if it has not changed since polling began, because it may predate the change.
-const STEADY_IF_OLD: Duration = Duration::from_secs(5);
+const STEADY_AFTER_IF_UNCHANGED: Duration = Duration::from_secs(5);
 
 /// Decides from successive polls whether one connector is running.
 #[derive(Debug, Default)]
-struct Watch {
+struct StartupTracker {
     /// The result of the last poll, and the time when that status was first seen.
     last: Option<(Connector, Duration)>,
+    /// Whether the status has changed since polling began.
     has_changed: bool,
 }
 
-impl Watch {
-    /// Takes the result of a poll at the time `now`. Returns whether the connector runs, or why not, once its status is
-    /// steady or `limit` is reached. Returns `None` to keep polling.
-    fn see(&mut self, seen: Connector, now: Duration, limit: Duration) -> Option<Result<(), String>> {
+impl StartupTracker {
+    /// Takes the result of a poll. `now` and `limit` are measured from the start of polling. Returns whether the
+    /// connector runs, or why not, once its status is steady or `limit` is reached. Returns `None` to keep polling.
+    fn record_poll(&mut self, seen: Connector, now: Duration, limit: Duration) -> Option<Result<(), String>> {
         let since = match self.last.take() {
             Some((last, since)) if last.status == seen.status && last.task_count == seen.task_count => since,
             last => {
@@ -35,18 +38,26 @@ impl Watch {
         let (seen, _) = self.last.insert((seen, since));
         let status = &seen.status;
 
-        let is_over = now >= limit;
-        let steady_after = if self.has_changed { STEADY } else { STEADY_IF_OLD };
-        if !is_over && now - since < steady_after {
+        let is_timed_out = now >= limit;
+        let steady_after = if self.has_changed {
+            STEADY_AFTER
+        } else {
+            STEADY_AFTER_IF_UNCHANGED
+        };
+        if !is_timed_out && now - since < steady_after {
             return None;
         }
 
         let running = status.tasks.iter().filter(|task| task.state == State::Running).count();
-        match (status.failure(), &status.connector.state) {
-            (Some(failure), _) => Some(Err(format!("has failed: {failure}"))),
-            (_, State::Running) if running > 0 && running == seen.task_count => Some(Ok(())),
-            (_, state @ (State::Paused | State::Stopped)) => Some(Err(format!("is {state}; use 'kt connect resume'"))),
-            (_, state) if is_over => {
+        if let Some(failure) = status.failure() {
+            return Some(Err(format!("has failed: {failure}")));
+        }
+
+        let state = &status.connector.state;
+        match state {
+            State::Running if running > 0 && running == seen.task_count => Some(Ok(())),
+            State::Paused | State::Stopped => Some(Err(format!("is {state}; use 'kt connect resume'"))),
+            _ if is_timed_out => {
                 let limit = humantime::format_duration(limit);
                 Some(Err(format!(
                     "is {state} after {limit}, and {running} of {} tasks run",
@@ -64,47 +75,53 @@ impl Workers {
     /// # Errors
     /// A connector is gone, or the workers do not respond.
     pub fn await_running(&self, names: &[String], limit: Duration) -> Result<Vec<String>, Error> {
-        let mut pending: Vec<_> = names.iter().map(|name| (name, Watch::default())).collect();
+        let mut pending: Vec<_> = names.iter().map(|name| (name, StartupTracker::default())).collect();
         let mut failures = Vec::new();
         let started = Instant::now();
         while !pending.is_empty() {
-            for (name, mut watch) in std::mem::take(&mut pending) {
-                match watch.see(self.connector(name)?, started.elapsed(), limit) {
+            for (name, mut tracker) in std::mem::take(&mut pending) {
+                match tracker.record_poll(self.connector(name)?, started.elapsed(), limit) {
                     Some(Ok(())) => {}
                     Some(Err(why)) => failures.push(format!("connector {name} {why}")),
-                    None => pending.push((name, watch)),
+                    None => pending.push((name, tracker)),
                 }
             }
-            std::thread::sleep(INTERVAL);
+            std::thread::sleep(POLL_INTERVAL);
         }
         Ok(failures)
     }
 
     /// Waits until a deleted connector has no status. Until then, its tasks could auto-create a topic that is deleted
     /// next.
-    pub(super) fn await_end(&self, name: &str) {
+    pub(super) fn wait_until_deleted(&self, name: &str) {
         let started = Instant::now();
-        while self.status(name).is_ok_and(|status| status != Status::default()) && started.elapsed() < SETTLE_LIMIT {
-            std::thread::sleep(INTERVAL);
+        while self.status(name).is_ok_and(|status| status != Status::default())
+            && started.elapsed() < PROPAGATION_TIMEOUT
+        {
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
     /// Waits until the connector shows its target state, so that the next command sees that state. A timeout is not an
     /// error, because the target has been set anyway.
-    pub(super) fn settle(&self, name: &str, target: Target) {
+    pub(super) fn wait_for_target(&self, name: &str, target: Target) {
         let started = Instant::now();
         while let Ok(status) = self.status(name) {
-            let has_arrived =
-                |state: &State| *state == State::Failed || Target::named(&state.to_string()) == Some(target);
-            let is_there = match target {
-                Target::Stopped => has_arrived(&status.connector.state) && status.tasks.is_empty(),
-                _ => status.instances().all(|instance| has_arrived(&instance.state)),
-            };
-            if is_there || started.elapsed() >= SETTLE_LIMIT {
+            if shows_target(&status, target) || started.elapsed() >= PROPAGATION_TIMEOUT {
                 return;
             }
-            std::thread::sleep(INTERVAL);
+            std::thread::sleep(POLL_INTERVAL);
         }
+    }
+}
+
+/// Whether the connector and its tasks are in the target state. A failed one never gets there, so it is not waited for.
+fn shows_target(status: &Status, target: Target) -> bool {
+    let is_done = |state: &State| *state == State::Failed || Target::named(&state.to_string()) == Some(target);
+
+    match target {
+        Target::Stopped => is_done(&status.connector.state) && status.tasks.is_empty(),
+        Target::Running | Target::Paused => status.instances().all(|instance| is_done(&instance.state)),
     }
 }
 
@@ -115,31 +132,39 @@ mod tests {
 
     /// Each letter is the state of the only task for a second. Returns the second of the verdict, and the verdict.
     fn verdict(states: &str) -> (u64, Result<(), String>) {
-        let mut watch = Watch::default();
-        let see = |(second, letter): (u64, char)| {
-            let instance = |task, state| Instance {
-                task,
-                state,
-                ..Instance::default()
-            };
-            let states = [('R', State::Running), ('F', State::Failed), ('r', State::Restarting)];
-            let task = states.into_iter().find(|(known, _)| *known == letter);
-            let tasks = Vec::from_iter(task.map(|(_, state)| instance(Some(0), state)));
-            let status = Status {
+        let mut tracker = StartupTracker::default();
+        let limit = Duration::from_secs(9);
+
+        for (second, letter) in (0..).zip(states.chars()) {
+            if let Some(result) = tracker.record_poll(connector_with_task(letter), Duration::from_secs(second), limit) {
+                return (second, result);
+            }
+        }
+        panic!("no verdict for {states}");
+    }
+
+    /// A running connector whose task runs (`R`), has failed (`F`), restarts (`r`), or has no status (`-`).
+    fn connector_with_task(letter: char) -> Connector {
+        let instance = |task, state| Instance {
+            task,
+            state,
+            ..Instance::default()
+        };
+        let tasks = match letter {
+            'R' => vec![instance(Some(0), State::Running)],
+            'F' => vec![instance(Some(0), State::Failed)],
+            'r' => vec![instance(Some(0), State::Restarting)],
+            _ => Vec::new(),
+        };
+
+        Connector {
+            status: Status {
                 connector: instance(None, State::Running),
                 tasks,
-            };
-            let seen = Connector {
-                status,
-                task_count: 1,
-                ..Connector::default()
-            };
-            Some((
-                second,
-                watch.see(seen, Duration::from_secs(second), Duration::from_secs(9))?,
-            ))
-        };
-        (0..).zip(states.chars()).find_map(see).unwrap()
+            },
+            task_count: 1,
+            ..Connector::default()
+        }
     }
 
     #[test]

@@ -30,21 +30,25 @@ const FIRST_TIMEOUT: Duration = Duration::from_secs(10);
 const MIN_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
 const MIN_BACKOFF: Duration = Duration::from_millis(50);
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
+/// The user is notified once, after this many failed rounds. Most rebalances are over by then.
+const ROUNDS_BEFORE_NOTICE: u64 = 4;
 
 /// Sends one request to one worker. Takes the method, path, body and timeout, and returns the HTTP status and body.
 pub(super) type Transport =
     Box<dyn Fn(&str, &str, Option<&str>, Duration) -> Result<(u16, String), NoAnswer> + Send + Sync>;
 
+/// A blocking client for the REST API of one Connect cluster.
 pub struct Workers {
     /// The URL and the transport of each worker.
     endpoints: Vec<(String, Transport)>,
     /// The timeout that [`Workers::waiting`] has set. With it, workers that have not started yet are waited for.
     explicit_timeout: Option<Duration>,
     /// The timeout if there is no `explicit_timeout`.
-    limit: Duration,
+    default_timeout: Duration,
     notify: Box<dyn Fn(&str) + Send + Sync>,
     /// The index of the worker that responded last.
     current: AtomicUsize,
+    /// Whether any worker has ever responded, which shows that the URLs are right.
     has_responded: AtomicBool,
     /// For each plugin, the keys that it declares as passwords.
     pub(super) passwords: Mutex<HashMap<String, Vec<String>>>,
@@ -68,7 +72,7 @@ struct FailedAttempts {
     /// Whether any server has responded in the current round, but could not serve the request yet.
     is_busy: bool,
     /// Whether any attempt, in any round, may have been executed.
-    may_have_arrived: bool,
+    may_have_executed: bool,
 }
 
 /// What an HTTP response means for a request. All kinds but `Final` are retried.
@@ -98,14 +102,14 @@ impl Workers {
         if endpoints.is_empty() {
             return Err(Error::new(ErrorKind::Unreachable, "the URL of Kafka Connect is empty"));
         }
-        Ok(Self::over(endpoints))
+        Ok(Self::with_transports(endpoints))
     }
 
-    pub(super) fn over(endpoints: Vec<(String, Transport)>) -> Self {
+    pub(super) fn with_transports(endpoints: Vec<(String, Transport)>) -> Self {
         Self {
             endpoints,
             explicit_timeout: None,
-            limit: TIMEOUT,
+            default_timeout: TIMEOUT,
             notify: Box::new(|_| {}),
             current: AtomicUsize::new(0),
             has_responded: AtomicBool::new(false),
@@ -125,7 +129,10 @@ impl Workers {
     /// Gives up sooner, unless [`Workers::waiting`] says how long to wait.
     #[must_use]
     pub fn limited_to(self, limit: Duration) -> Self {
-        Self { limit, ..self }
+        Self {
+            default_timeout: limit,
+            ..self
+        }
     }
 
     /// Sets a callback that gets one line for each request that is still being retried after a few rounds.
@@ -156,16 +163,16 @@ impl Workers {
     }
 
     pub(super) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Error> {
-        self.typed(self.call("GET", path, None, &Secrets::default())?)
+        self.parse_as(self.call("GET", path, None, &Secrets::default())?)
     }
 
-    pub(super) fn typed<T: DeserializeOwned>(&self, response: Value) -> Result<T, Error> {
+    pub(super) fn parse_as<T: DeserializeOwned>(&self, response: Value) -> Result<T, Error> {
         // serde's error is dropped, because it would quote a value, which may be a secret.
         serde_json::from_value(response).map_err(|_| self.not_a_worker_error("its JSON has other fields"))
     }
 
     fn not_a_worker_error(&self, why: &str) -> Error {
-        let url = &self.endpoints[self.current.load(Ordering::Relaxed)].0;
+        let (url, _) = &self.endpoints[self.current.load(Ordering::Relaxed)];
         Error::new(
             ErrorKind::Unreachable,
             format!("{url} does not seem to be a Connect worker: {why}"),
@@ -185,8 +192,10 @@ impl Workers {
         let started = Instant::now();
         let mut failures = FailedAttempts::default();
         let mut backoff = MIN_BACKOFF;
+        let mut failed_rounds = 0;
 
         loop {
+            // A round tries each worker once, beginning with the one that responded last.
             let first = self.current.load(Ordering::Relaxed);
             for attempt in 0..self.endpoints.len() {
                 let index = (first + attempt) % self.endpoints.len();
@@ -197,22 +206,23 @@ impl Workers {
                 if let Some((status, text)) = self.final_response(response, &mut failures) {
                     self.current.store(index, Ordering::Relaxed);
                     self.has_responded.store(true, Ordering::Relaxed);
-                    return self.read(status, &text, secrets);
+                    return self.parse_response(status, &text, secrets);
                 }
             }
 
             let what = self.describe_round(&mut failures, secrets);
-            if !failures.is_retriable || started.elapsed() + backoff >= self.timeout(method) {
+            let is_out_of_time = started.elapsed() + backoff >= self.timeout(method);
+            if !failures.is_retriable || is_out_of_time {
                 let is_change = method != "GET" && !path.ends_with("/validate");
-                if is_change && failures.may_have_arrived {
+                if is_change && failures.may_have_executed {
                     let text = format!("{what}; the change may still take effect");
                     return Err(Error::new(ErrorKind::Unconfirmed, text));
                 }
                 return Err(Error::new(ErrorKind::Unreachable, what));
             }
 
-            // The user is notified once, after the fourth round. Most rebalances are over by then.
-            if backoff == MIN_BACKOFF * 8 {
+            failed_rounds += 1;
+            if failed_rounds == ROUNDS_BEFORE_NOTICE {
                 let timeout = humantime::format_duration(self.timeout(method));
                 (self.notify)(&format!("{what}; trying again for up to {timeout}"));
             }
@@ -220,7 +230,7 @@ impl Workers {
             backoff = (backoff * 2).min(MAX_BACKOFF);
 
             failures = FailedAttempts {
-                may_have_arrived: failures.may_have_arrived,
+                may_have_executed: failures.may_have_executed,
                 ..FailedAttempts::default()
             };
         }
@@ -230,8 +240,10 @@ impl Workers {
     fn timeout(&self, method: &str) -> Duration {
         match self.explicit_timeout {
             Some(timeout) => timeout,
-            None if method == "GET" && !self.has_responded.load(Ordering::Relaxed) => FIRST_TIMEOUT.min(self.limit),
-            None => self.limit,
+            None if method == "GET" && !self.has_responded.load(Ordering::Relaxed) => {
+                FIRST_TIMEOUT.min(self.default_timeout)
+            }
+            None => self.default_timeout,
         }
     }
 
@@ -259,8 +271,10 @@ impl Workers {
             Err(no_response) => {
                 // A worker that is down is waited for only on request, or if the cluster has responded before.
                 let is_awaited = self.explicit_timeout.is_some() || self.has_responded.load(Ordering::Relaxed);
+                // `Away` means that the request was not sent, `Lost` that it may have arrived, and `Final` that another
+                // attempt would fail in the same way.
                 failures.is_retriable |= is_awaited && !matches!(no_response, NoAnswer::Final(_));
-                failures.may_have_arrived |= matches!(no_response, NoAnswer::Lost(_));
+                failures.may_have_executed |= matches!(no_response, NoAnswer::Lost(_));
 
                 let (NoAnswer::Final(cause) | NoAnswer::Away(cause) | NoAnswer::Lost(cause)) = no_response;
                 failures.causes.push(cause);
@@ -268,11 +282,11 @@ impl Workers {
             }
         };
 
-        let message = message(&text);
+        let message = error_message(&text);
         match self.classify(status, message.as_deref()) {
             ResponseKind::Final => return Some((status, text)),
             ResponseKind::NotExecuted => {}
-            ResponseKind::MaybeExecuted => failures.may_have_arrived = true,
+            ResponseKind::MaybeExecuted => failures.may_have_executed = true,
         }
 
         // Only a worker's own error shows that the URL is right. A bare status may come from a proxy.
@@ -285,7 +299,7 @@ impl Workers {
         None
     }
 
-    /// `message` is that of the worker's error, if the body is one.
+    /// Decides whether a response ends the request. `message` is that of the worker's error, if the body is one.
     fn classify(&self, status: u16, message: Option<&str>) -> ResponseKind {
         const AMBIGUOUS_ERRORS: [&str; 3] = [
             "Request timed out",
@@ -307,7 +321,7 @@ impl Workers {
     }
 
     /// Turns a final response into its JSON, or into an error with advice.
-    fn read(&self, status: u16, text: &str, secrets: &Secrets) -> Result<Value, Error> {
+    fn parse_response(&self, status: u16, text: &str, secrets: &Secrets) -> Result<Value, Error> {
         let denied = |advice: &str| {
             let text = format!(
                 "Kafka Connect at {} denied access (HTTP {status}); {advice}",
@@ -315,13 +329,14 @@ impl Workers {
             );
             Err(Error::new(ErrorKind::Unreachable, text))
         };
-        match (status, message(text)) {
+        match (status, error_message(text)) {
             (200..=299, _) if text.trim().is_empty() => Ok(Value::Null),
             (200..=299, _) => {
                 serde_json::from_str(text).map_err(|_| self.not_a_worker_error("it does not respond with JSON"))
             }
             (401, _) => denied("set or correct connect.basic.auth.user.info=USER:PASSWORD"),
             (403, _) => denied("check the permissions of this user"),
+            // A worker's 404 names the missing connector. The generic text means that the path itself is unknown.
             (404, Some(message)) if message != "HTTP 404 Not Found" => {
                 Err(Error::new(ErrorKind::NotFound, secrets.hide_in(&message)))
             }
@@ -330,31 +345,33 @@ impl Workers {
                 self.urls()
             ))),
             (_, Some(message)) => Err(Error::refused(secrets.hide_in(&message))),
-            (400, None)
-                if ["Ambiguous URI", "Suspicious Path"]
-                    .iter()
-                    .any(|words| text.contains(words)) =>
-            {
-                Err(Error::refused(
-                    "the workers' web server refuses names with /, \\, % or a control character",
-                ))
-            }
+            (400, None) if text.contains("Ambiguous URI") || text.contains("Suspicious Path") => Err(Error::refused(
+                "the workers' web server refuses names with /, \\, % or a control character",
+            )),
             (404, None) => Err(self.not_a_worker_error("HTTP 404; if it is still starting, use --wait")),
             (_, None) => Err(self.not_a_worker_error(&format!("HTTP {status}"))),
         }
     }
 }
 
-/// The message of a worker's error, in one line.
-fn message(text: &str) -> Option<String> {
-    let error: Value = serde_json::from_str(text).ok()?;
-    let message = error["message"]
+/// The message of a worker's error, in one line. `None` if the body is not such an error, as when it comes from a
+/// proxy.
+fn error_message(body: &str) -> Option<String> {
+    let error: Value = serde_json::from_str(body).ok()?;
+    let is_workers_error = error.get("error_code").is_some();
+    if !is_workers_error {
+        return None;
+    }
+
+    let mut message = error["message"]
         .as_str()
         .unwrap_or("the worker gives no reason; see its log");
-    // The text after these phrases is long, and of no use to kt's users.
-    let ends = ["\nYou can also find the above list", ", available connectors are"];
-    let message = ends
-        .iter()
-        .fold(message, |message, end| message.split(end).next().unwrap_or(message));
-    error.get("error_code").map(|_| message.trim().replace('\n', " "))
+
+    // The text from these phrases on is long, and of no use to kt's users.
+    for phrase in ["\nYou can also find the above list", ", available connectors are"] {
+        if let Some((before, _)) = message.split_once(phrase) {
+            message = before;
+        }
+    }
+    Some(message.trim().replace('\n', " "))
 }
