@@ -81,23 +81,24 @@ fn silent_voters(info: &QuorumInfo) -> Vec<i32> {
 /// Sends one request to each broker. Returns the brokers that do not respond, each with the reason.
 #[boxed]
 pub async fn silent_brokers(admin: &Admin, brokers: &[NodeInfo]) -> Vec<(NodeInfo, String)> {
-    let check = |node: &NodeInfo| {
-        let node = node.clone();
-        async move {
-            // `presence` sends DescribeCluster, which unlike Metadata is pipelined with the check of a new connection.
-            // A refusal is a response too, so it does not make a broker silent.
-            let error = presence(&admin.at_broker(node.id))
-                .await
-                .err()
-                .filter(|e| !e.is_refusal())?;
-            Some((node, wording::obstacle(&error)))
-        }
-    };
-    join_all(brokers.iter().map(check))
-        .await
-        .into_iter()
-        .flatten()
-        .collect()
+    let mut checks = Vec::new();
+    for node in brokers {
+        checks.push(check_broker(admin, node.clone()));
+    }
+
+    join_all(checks).await.into_iter().flatten().collect()
+}
+
+/// Returns the broker and the reason if it does not respond.
+async fn check_broker(admin: &Admin, node: NodeInfo) -> Option<(NodeInfo, String)> {
+    // `presence` sends DescribeCluster, which unlike Metadata is pipelined with the check of a new connection.
+    let response = presence(&admin.at_broker(node.id)).await;
+
+    match response {
+        // A refusal is a response too, so it does not make a broker silent.
+        Err(e) if !e.is_refusal() => Some((node, wording::obstacle(&e))),
+        _ => None,
+    }
 }
 
 /// Requests the cluster id. The id is never cached, so a result proves that a broker is up.

@@ -3,6 +3,9 @@
 //! Names and cluster ids are not enough: a topic can be created again, and all clusters that start from the same
 //! container image have the same id. So an identity also has the brokers' addresses and the ids of topics. Topics that
 //! are included only to recognize the cluster are called landmarks.
+//!
+//! Plans and journal entries store an identity. Before they are applied or undone, [`Identity::kinship`] compares it
+//! with the cluster's present one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,6 +45,7 @@ pub enum Kinship {
     InItsPlace(String),
     /// It has the same id, and nothing else in common.
     SameIdOnly(String),
+    /// It has another cluster id.
     Other(String),
 }
 
@@ -66,15 +70,19 @@ pub async fn metadata(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result
         let name = TopicName(StrBytes::from_string(name.clone()));
         MetadataRequestTopic::default().with_name(Some(name))
     };
-    let make = |version| {
+    let make_request = |version| {
         // Brokers without topic ids create an internal topic when a Metadata request names it.
-        let is_harmless = |name: &&String| version >= FIRST_WITH_IDS || *name != LANDMARK;
+        let is_safe_to_name = |name: &&String| version >= FIRST_WITH_IDS || *name != LANDMARK;
+        let topics = names.map(|names| names.iter().filter(is_safe_to_name).map(topic).collect());
+
         MetadataRequest::default()
-            .with_topics(names.map(|names| names.iter().filter(is_harmless).map(topic).collect()))
+            .with_topics(topics)
             // Without names, nothing can be created. The flag then keeps its default, which versions before 4 imply.
             .with_allow_auto_topic_creation(names.is_none())
     };
-    admin.request("metadata", Target::Any, make, |_| Verdict::Done).await
+    admin
+        .request("metadata", Target::Any, make_request, |_| Verdict::Done)
+        .await
 }
 
 impl Identity {
@@ -205,14 +213,18 @@ impl Identity {
 
     /// Whether the topic of this name has another id now.
     pub fn is_replaced(&self, topic: &str, now: &Self) -> bool {
-        let ids = self.topics.get(topic).zip(now.topics.get(topic));
-        ids.is_some_and(|(then, now)| then != now)
+        match (self.topics.get(topic), now.topics.get(topic)) {
+            (Some(old_id), Some(new_id)) => old_id != new_id,
+            _ => false,
+        }
     }
 
     /// Returns a sentence if the cluster is a different one, and otherwise one for each of `topics` that was replaced.
     pub fn differences(&self, now: &Self, topics: &BTreeSet<String>) -> Vec<String> {
         let kinship = self.kinship(now);
-        if let Some(why) = kinship.doubt().filter(|_| kinship.is_elsewhere()) {
+        if kinship.is_elsewhere()
+            && let Some(why) = kinship.doubt()
+        {
             return vec![why.to_owned()];
         }
         if self.is_replaced(LANDMARK, now) {

@@ -2,6 +2,13 @@
 //!
 //! Schemas can refer to versions of other subjects. So referenced schemas are registered first and deleted last, and
 //! the version numbers in the files are translated to those that the registry assigns.
+//!
+//! "The files" are the input of `kt apply`, which is parsed into a [`DesiredState`]. [`find`] turns the differences
+//! into [`Step`]s, and reports each schema that the registry would reject as a [`Fault`]. A "level" is a subject's
+//! compatibility level, such as `BACKWARD`.
+//!
+//! For example, the files have version 3 of `address`, and `order` refers to that version. In an empty registry,
+//! `address` is registered first and becomes version 1, so the reference of `order` is rewritten from 3 to 1.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -40,7 +47,7 @@ enum Action {
 }
 
 /// The compatibility level that accepts any schema.
-const UNCHECKED: &str = "NONE";
+const NO_COMPATIBILITY_CHECK: &str = "NONE";
 
 impl Step {
     /// Makes the change, unless the subject has changed since the step was planned.
@@ -65,7 +72,7 @@ impl Step {
                 references,
                 normalize,
             } => {
-                let schema = text_of(&Subject {
+                let schema = schema_text(&Subject {
                     kind,
                     text,
                     references,
@@ -73,14 +80,18 @@ impl Step {
                 });
                 registry.register(&self.subject, &schema, normalize).map(drop)
             }
-            Action::Delete => registry.delete(&self.subject, None, false).map(drop),
+            Action::Delete => {
+                let is_permanent = false;
+                registry.delete(&self.subject, None, is_permanent).map(drop)
+            }
         }
     }
 
+    /// Describes how the subject has changed since the step was planned, if it has.
     fn difference(&self, registry: &Client) -> Result<Option<String>, ClientError> {
         let before = match self.action {
-            Action::SetLevel(_) => level(registry, &self.subject)?,
-            Action::Register { .. } | Action::Delete => version_state(latest(registry, &self.subject)?),
+            Action::SetLevel(_) => current_level(registry, &self.subject)?,
+            Action::Register { .. } | Action::Delete => version_state(latest_version(registry, &self.subject)?),
         };
         let now = Edit {
             before,
@@ -114,13 +125,13 @@ impl Step {
     }
 }
 
-fn level(registry: &Client, subject: &str) -> Result<State, ClientError> {
+fn current_level(registry: &Client, subject: &str) -> Result<State, ClientError> {
     Ok(State::of(ClientError::if_found(
         registry.setting(Setting::Compatibility, Some(subject)),
     )?))
 }
 
-fn latest(registry: &Client, subject: &str) -> Result<Option<i64>, ClientError> {
+fn latest_version(registry: &Client, subject: &str) -> Result<Option<i64>, ClientError> {
     Ok(ClientError::if_found(registry.version(subject, "latest"))?.map(|latest| latest.version))
 }
 
@@ -166,13 +177,13 @@ pub fn find(
     desired: &DesiredState,
     prune: Option<&Names>,
 ) -> Result<(Vec<Step>, Vec<Fault>), ClientError> {
-    let mut finder = Finder {
+    let mut planner = StepPlanner {
         registry,
         steps: Vec::new(),
         faults: Vec::new(),
-        numbers: BTreeMap::new(),
+        registry_versions: BTreeMap::new(),
     };
-    let ordered = referred_first(schemas_in(desired));
+    let ordered = registration_order(schemas_in(desired));
 
     let mut remaining_versions: BTreeMap<&str, usize> = BTreeMap::new();
     for schema in &ordered {
@@ -191,18 +202,23 @@ pub fn find(
 
         if started_subjects.insert(name) {
             // If the files have several versions of a new subject, they are registered without compatibility checks,
-            // and the level is set after the last one. An export omits some versions, so it may have 1 and 3, which
-            // were each compatible only with 2.
-            let restores_history = !is_last_version && level.is_some() && latest(registry, name)?.is_none();
-            finder.set_level(name, if restores_history { Some(UNCHECKED) } else { level })?;
+            // and the level is set after the last one. The checks could fail, because an export omits versions: it may
+            // have 1 and 3, which are each compatible only with 2.
+            let restores_history = !is_last_version && level.is_some() && latest_version(registry, name)?.is_none();
+            let initial_level = if restores_history {
+                Some(NO_COMPATIBILITY_CHECK)
+            } else {
+                level
+            };
+            planner.set_level(name, initial_level)?;
         }
-        finder.register(schema)?;
+        planner.register(schema)?;
         if is_last_version {
-            finder.set_level(name, level)?;
+            planner.set_level(name, level)?;
         }
     }
 
-    let Finder { mut steps, faults, .. } = finder;
+    let StepPlanner { mut steps, faults, .. } = planner;
     if let Some(is_in_scope) = prune {
         steps.extend(prune_steps(registry, desired, is_in_scope)?);
     }
@@ -210,17 +226,14 @@ pub fn find(
 }
 
 /// Lists the schemas in the files: the numbered versions of each subject, or else its only schema.
-fn schemas_in(desired: &DesiredState) -> Vec<Schema<'_>> {
+fn schemas_in(desired: &DesiredState) -> Vec<DeclaredSchema<'_>> {
     let mut schemas = Vec::new();
 
     for (name, (place, subject)) in &desired.subjects {
-        let mut numbered = desired
-            .reach
-            .versions
-            .range((name.clone(), 0)..=(name.clone(), i64::MAX))
-            .peekable();
+        let all_numbers = (name.clone(), 0)..=(name.clone(), i64::MAX);
+        let mut numbered = desired.reach.versions.range(all_numbers).peekable();
         if numbered.peek().is_none() {
-            schemas.push(Schema {
+            schemas.push(DeclaredSchema {
                 name,
                 number: None,
                 place,
@@ -228,7 +241,7 @@ fn schemas_in(desired: &DesiredState) -> Vec<Schema<'_>> {
             });
         }
         for ((_, number), (place, subject)) in numbered {
-            schemas.push(Schema {
+            schemas.push(DeclaredSchema {
                 name,
                 number: Some(*number),
                 place,
@@ -246,7 +259,7 @@ fn prune_steps(registry: &Client, desired: &DesiredState, is_in_scope: &Names) -
     let mut pruned = registry.latest(false)?;
     pruned.retain(|latest| is_in_scope(&latest.subject) && !is_kept(&latest.subject));
 
-    let steps = referring_first(pruned).into_iter().map(|latest| Step {
+    let steps = deletion_order(pruned).into_iter().map(|latest| Step {
         edit: Edit::new(
             Resource::other("schema", &latest.subject),
             Some(version_state(Some(latest.version))),
@@ -258,18 +271,18 @@ fn prune_steps(registry: &Client, desired: &DesiredState, is_in_scope: &Names) -
     Ok(steps.collect())
 }
 
-/// Sorts items so that each comes after those that it depends on. `waits` returns for each remaining item whether it
-/// depends on another remaining item. Items in a cycle come last, and the registry will reject them.
-fn sort_by_dependencies<T>(mut remaining: Vec<T>, waits: impl Fn(&[T]) -> Vec<bool>) -> Vec<T> {
+/// Sorts items so that each comes after those that it depends on. `find_blocked` returns for each remaining item
+/// whether it depends on another remaining item. Items in a cycle come last, and the registry will reject them.
+fn sort_by_dependencies<T>(mut remaining: Vec<T>, find_blocked: impl Fn(&[T]) -> Vec<bool>) -> Vec<T> {
     let mut ordered = Vec::new();
     loop {
-        let waiting = waits(&remaining);
-        if !waiting.contains(&false) {
+        let is_blocked = find_blocked(&remaining);
+        if !is_blocked.contains(&false) {
             ordered.extend(remaining);
             return ordered;
         }
 
-        for (item, has_to_wait) in std::mem::take(&mut remaining).into_iter().zip(waiting) {
+        for (item, has_to_wait) in std::mem::take(&mut remaining).into_iter().zip(is_blocked) {
             if has_to_wait {
                 remaining.push(item);
             } else {
@@ -281,7 +294,7 @@ fn sort_by_dependencies<T>(mut remaining: Vec<T>, waits: impl Fn(&[T]) -> Vec<bo
 
 /// Orders subjects for deletion: a subject can be deleted only after those that refer to it. Where the references of
 /// the latest versions do not decide, the newest schema goes first.
-fn referring_first(mut subjects: Vec<Version>) -> Vec<Version> {
+fn deletion_order(mut subjects: Vec<Version>) -> Vec<Version> {
     subjects.sort_by_key(|latest| std::cmp::Reverse(latest.id));
     sort_by_dependencies(subjects, |remaining| {
         let mut referred = HashSet::new();
@@ -312,10 +325,10 @@ pub fn overtaken(registry: &Client, desired: &DesiredState, steps: &[Step]) -> R
     let mut outdated = Vec::new();
     for (name, (place, subject)) in desired.subjects.iter().filter(|(name, _)| !skipped.contains(name)) {
         // The lookup can fail because the schema's references have other version numbers in this registry.
-        let Ok(found) = registry.look_up(name, &text_of(subject), subject.normalize) else {
+        let Ok(found) = registry.look_up(name, &schema_text(subject), subject.normalize) else {
             continue;
         };
-        if let Some(latest) = latest(registry, name)?.filter(|latest| *latest > found.version) {
+        if let Some(latest) = latest_version(registry, name)?.filter(|latest| *latest > found.version) {
             outdated.push(format!(
                 "{place}: this is version {} of subject {name}, but the latest is {latest}",
                 found.version
@@ -325,7 +338,7 @@ pub fn overtaken(registry: &Client, desired: &DesiredState, steps: &[Step]) -> R
     Ok(outdated)
 }
 
-fn text_of(subject: &Subject) -> SchemaText {
+fn schema_text(subject: &Subject) -> SchemaText {
     let kinds = [SchemaType::Json, SchemaType::Protobuf];
     let references = subject.references.iter().cloned();
     SchemaText {
@@ -342,16 +355,20 @@ fn text_of(subject: &Subject) -> SchemaText {
 
 /// A schema in the files.
 #[derive(Clone, Copy)]
-struct Schema<'a> {
+struct DeclaredSchema<'a> {
+    /// The name of its subject.
     name: &'a str,
     /// The version number by which other files refer to this schema, if it has the annotation.
     number: Option<i64>,
+    /// Where the files declare it.
     place: &'a Place,
+    /// Its text, references and settings.
     subject: &'a Subject,
 }
 
-impl Schema<'_> {
-    fn comes_after(&self, other: &Schema<'_>) -> bool {
+impl DeclaredSchema<'_> {
+    /// Whether `other` must be registered first, because it is an earlier version, or this schema refers to it.
+    fn comes_after(&self, other: &DeclaredSchema<'_>) -> bool {
         if self.name == other.name {
             return other.number < self.number;
         }
@@ -362,13 +379,13 @@ impl Schema<'_> {
 }
 
 /// Orders schemas for registration: each comes after its earlier versions, and after the schemas that it refers to.
-fn referred_first(schemas: Vec<Schema<'_>>) -> Vec<Schema<'_>> {
+fn registration_order(schemas: Vec<DeclaredSchema<'_>>) -> Vec<DeclaredSchema<'_>> {
     sort_by_dependencies(schemas, |remaining| {
-        let mut by_name: BTreeMap<&str, Vec<&Schema<'_>>> = BTreeMap::new();
+        let mut by_name: BTreeMap<&str, Vec<&DeclaredSchema<'_>>> = BTreeMap::new();
         for schema in remaining {
             by_name.entry(schema.name).or_default().push(schema);
         }
-        let waits = |schema: &Schema<'_>| {
+        let waits = |schema: &DeclaredSchema<'_>| {
             let referred = schema.subject.references.iter().map(|(_, subject, _)| subject.as_str());
             let related = referred.chain([schema.name]).filter_map(|name| by_name.get(name));
             related.flatten().any(|other| schema.comes_after(other))
@@ -378,15 +395,15 @@ fn referred_first(schemas: Vec<Schema<'_>>) -> Vec<Schema<'_>> {
 }
 
 /// Collects the steps and faults while the schemas are compared in order.
-struct Finder<'a> {
+struct StepPlanner<'a> {
     registry: &'a Client,
     steps: Vec<Step>,
     faults: Vec<Fault>,
     /// The version that a schema has or gets in the registry, by its subject and its number in the files.
-    numbers: BTreeMap<(String, i64), i64>,
+    registry_versions: BTreeMap<(String, i64), i64>,
 }
 
-impl Finder<'_> {
+impl StepPlanner<'_> {
     fn last_step(&self, resource: &Resource) -> Option<&Step> {
         self.steps.iter().rfind(|step| step.edit.thing == *resource)
     }
@@ -396,7 +413,7 @@ impl Finder<'_> {
         let Some(desired) = desired else { return Ok(()) };
         let before = match self.last_step(&Resource::other("compatibility", name)) {
             Some(earlier) => earlier.edit.after.clone(),
-            None => level(self.registry, name)?,
+            None => current_level(self.registry, name)?,
         };
 
         let step = Step::set_level(name, before, desired);
@@ -407,8 +424,8 @@ impl Finder<'_> {
     }
 
     /// Adds a step that registers a schema, unless its subject has that schema already.
-    fn register(&mut self, in_files: &Schema<'_>) -> Result<(), ClientError> {
-        let Schema {
+    fn register(&mut self, in_files: &DeclaredSchema<'_>) -> Result<(), ClientError> {
+        let DeclaredSchema {
             name,
             number,
             place,
@@ -419,17 +436,18 @@ impl Finder<'_> {
         // The references get the version numbers of the registry in place of those in the files.
         let mut subject = subject.clone();
         for (_, referred_subject, version) in &mut subject.references {
-            if let Some(&in_registry) = self.numbers.get(&(referred_subject.clone(), *version)) {
+            if let Some(&in_registry) = self.registry_versions.get(&(referred_subject.clone(), *version)) {
                 *version = in_registry;
             }
         }
-        let schema = text_of(&subject);
+        let schema = schema_text(&subject);
 
         // Without an edit, the subject has this schema already, and only its version number is needed.
         let Some(mut edit) = registration(registry, name, &schema, subject.normalize)? else {
             if let Some(number) = number {
                 let existing = registry.look_up(name, &schema, subject.normalize)?;
-                self.numbers.insert((name.to_owned(), number), existing.version);
+                self.registry_versions
+                    .insert((name.to_owned(), number), existing.version);
             }
             return Ok(());
         };
@@ -441,12 +459,13 @@ impl Finder<'_> {
         if let Some(number) = number {
             // The registry never reuses a number, not even that of a deleted version.
             let highest = registry.highest_version(name)?;
-            let planned = self.steps.iter().filter(|step| step.edit.thing == edit.thing).count() as i64;
-            self.numbers.insert((name.to_owned(), number), highest + planned + 1);
+            let planned_versions = self.steps.iter().filter(|step| step.edit.thing == edit.thing).count() as i64;
+            self.registry_versions
+                .insert((name.to_owned(), number), highest + planned_versions + 1);
 
             // The edit describes the registry as it is now, but earlier steps will have added versions.
-            if planned > 0 {
-                edit.before = version_state(Some(highest + planned));
+            if planned_versions > 0 {
+                edit.before = version_state(Some(highest + planned_versions));
                 edit.after = State::Is("a new version".into());
             }
         }
@@ -501,6 +520,7 @@ pub fn export(registry: &Client, is_in_scope: &Names) -> Result<Vec<Value>, Clie
     let mut remaining = registry.latest(false)?;
     remaining.retain(|latest| is_in_scope(&latest.subject));
 
+    // Each exported schema adds the versions that it refers to, until none is missing.
     let mut schemas = BTreeMap::new();
     let mut referred = BTreeSet::new();
     while let Some(exported) = remaining.pop() {

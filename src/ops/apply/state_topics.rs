@@ -60,7 +60,8 @@ pub async fn among(admin: &Admin, names: &[String]) -> Result<BTreeMap<String, &
             continue;
         }
 
-        // The application id is both the prefix of the topic and the name of the group.
+        // The application id is both the prefix of the topic and the name of the group. It may contain dashes, so for
+        // `my-app-store-changelog`, the groups `my`, `my-app` and `my-app-store` are tried.
         let has_group = name.match_indices('-').any(|(dash, _)| groups.contains(&name[..dash]));
         if has_group || may_lack_groups {
             found.insert(name.clone(), STREAMS);
@@ -79,12 +80,10 @@ pub async fn among(admin: &Admin, names: &[String]) -> Result<BTreeMap<String, &
 async fn connect_topics(admin: &Admin, names: &[String], has_workers: bool) -> Result<Vec<String>, ApiError> {
     let mut partition_counts = BTreeMap::new();
     for (name, definition) in names.iter().zip(definitions(admin, names).await) {
-        if let Some(topic) = definition?
-            && topic
-                .configs
-                .get("cleanup.policy")
-                .is_some_and(|policy| policy.trim() == "compact")
-        {
+        let Some(topic) = definition? else { continue };
+
+        let cleanup_policy = topic.configs.get("cleanup.policy");
+        if cleanup_policy.is_some_and(|policy| policy.trim() == "compact") {
             partition_counts.insert(name.as_str(), topic.partition_count());
         }
     }
@@ -97,6 +96,7 @@ async fn connect_topics(admin: &Admin, names: &[String], has_workers: bool) -> R
 
         let is_state = match has_connect_keys.get(name) {
             Some(&keys_match) => keys_match && (has_workers || has_role_in_name),
+            // No record of the topic could be read, so only its name and its size are left as hints.
             None if has_workers => has_role_in_name || CONNECT_PARTITIONS.contains(&partition_count),
             None => has_role_in_name && lower.contains("connect"),
         };
@@ -112,13 +112,12 @@ async fn connect_topics(admin: &Admin, names: &[String], has_workers: bool) -> R
 async fn check_first_keys(admin: &Admin, partition_counts: &BTreeMap<&str, usize>) -> BTreeMap<String, bool> {
     let mut start_offsets = Vec::new();
     for (name, count) in partition_counts {
-        start_offsets.extend(
-            (0..)
-                .take(*count)
-                .map(|partition| (TopicPartition::new(*name, partition), 0)),
-        );
+        for partition in (0..).take(*count) {
+            start_offsets.push((TopicPartition::new(*name, partition), 0));
+        }
     }
 
+    // A short timeout keeps a broker that is down from delaying the command.
     let admin = admin.with_timeout(admin.timeout().min(crate::health::answer_limit(admin)));
     let mut has_connect_keys = BTreeMap::new();
     for (partition, first) in admin.look_ahead(&start_offsets, IsolationLevel::ReadUncommitted).await {

@@ -1,6 +1,10 @@
-//! Orders what `kt apply` does to the brokers: plans, and the replica moves that change replication factors.
+//! A [`Work`] is everything that `kt apply` does to the brokers, in the right order.
 //!
-//! A [`Work`] comes either from the drift between files and a cluster, or from the edits of a saved plan.
+//! It has two kinds of steps. [`Plans`] are changes that take effect at once, such as new topics, configs and ACLs. A
+//! [`Course`] is a set of replica moves, which `kt apply` needs to change a topic's replication factor.
+//!
+//! A `Work` comes either from a [`Drift`], which has the differences between the files and the cluster, or from the
+//! edits of a saved plan. An [`Edit`] is one resource (`thing`), with its state before and after the change.
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, NewPartitions, ScramAlteration, ScramMechanism};
@@ -22,6 +26,7 @@ use crate::reassign::survey;
 pub struct Work {
     /// The moves that add replicas. They come first, because the plans may raise `min.insync.replicas`.
     pub rising: Course,
+    /// All changes that need no replica to move.
     pub plans: Plans,
     /// The moves that remove replicas.
     pub falling: Course,
@@ -40,10 +45,11 @@ impl Work {
         let moves = drift::moves(admin, &factors).await?;
         let plans = std::mem::take(&mut drift.plans);
         let growth = std::mem::take(&mut drift.growth);
-        Self::of(admin, plans, moves, growth).await
+        Self::assemble(admin, plans, moves, growth).await
     }
 
-    async fn of(admin: &Admin, plans: Plans, moves: Vec<Move>, growth: Plans) -> Result<Self, ApiError> {
+    /// Splits the moves into those that add replicas and the others.
+    async fn assemble(admin: &Admin, plans: Plans, moves: Vec<Move>, growth: Plans) -> Result<Self, ApiError> {
         let (rising, falling) = moves
             .into_iter()
             .partition(|planned| planned.to.len() > planned.from.len());
@@ -95,6 +101,9 @@ impl Work {
         }
 
         let moves = survey::moves_to(admin, &std::mem::take(&mut changes.moves)).await?;
+
+        // New partitions get the replication factor that their topic has at that moment. So in a topic that loses
+        // replicas, they are added after the moves.
         let loses_replicas = |change: &AddPartitions| {
             moves
                 .iter()
@@ -106,9 +115,11 @@ impl Work {
         let mut plans = changes.into_plans();
         let mut growth = Plans::default();
         growth.push(after_moves);
+
+        // Reading gives each plan the present state of its resources.
         plans.read(admin).await;
         growth.read(admin).await;
-        Self::of(admin, plans, moves, growth).await
+        Self::assemble(admin, plans, moves, growth).await
     }
 
     /// Lists the resources that the work touches, including those that stay as they are.

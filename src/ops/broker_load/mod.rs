@@ -77,30 +77,59 @@ pub struct Fault {
     pub count: i64,
 }
 
-/// The MBean and the attribute of each kind of fault.
-const FAULTS: [(&str, &[&str], &str); 4] = [
-    (
-        "kafka.log:type=LogCleaner,name=DeadThreadCount",
-        &["Value"],
-        "dead log cleaner threads",
-    ),
-    (
-        "kafka.server:type=ReplicaFetcherManager,name=DeadThreadCount,clientId=Replica",
-        &["Value"],
-        "dead replica fetcher threads",
-    ),
-    (
-        "kafka.server:type=ReplicaFetcherManager,name=FailedPartitionsCount,clientId=Replica",
-        &["Value"],
-        "partitions that it has stopped replicating",
-    ),
-    (
-        "kafka.server:type=broker-metadata-metrics",
-        &["metadata-apply-error-count"],
-        "errors in applying metadata",
-    ),
+/// The metric that counts one kind of fault.
+#[derive(Clone, Copy)]
+struct FaultMetric<'a> {
+    mbean: &'a str,
+    /// The one attribute that has the count.
+    attribute: &'static [&'static str; 1],
+    what: &'static str,
+}
+
+const FAULTS: [FaultMetric<'static>; 4] = [
+    FaultMetric {
+        mbean: "kafka.log:type=LogCleaner,name=DeadThreadCount",
+        attribute: &["Value"],
+        what: "dead log cleaner threads",
+    },
+    FaultMetric {
+        mbean: "kafka.server:type=ReplicaFetcherManager,name=DeadThreadCount,clientId=Replica",
+        attribute: &["Value"],
+        what: "dead replica fetcher threads",
+    },
+    FaultMetric {
+        mbean: "kafka.server:type=ReplicaFetcherManager,name=FailedPartitionsCount,clientId=Replica",
+        attribute: &["Value"],
+        what: "partitions that it has stopped replicating",
+    },
+    FaultMetric {
+        mbean: "kafka.server:type=broker-metadata-metrics",
+        attribute: &["metadata-apply-error-count"],
+        what: "errors in applying metadata",
+    },
 ];
 const UNCLEANABLE: &str = "kafka.log:type=LogCleanerManager,name=uncleanable-partitions-count,logDirectory=*";
+
+const BYTES_IN: &str = "kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec";
+const BYTES_OUT: &str = "kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec";
+const HANDLERS: &str = "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent";
+const BROKER_HANDLERS: &str = "kafka.server:type=KafkaRequestHandlerPool,name=BrokerRequestHandlerAvgIdlePercent";
+const SHRINKS: &str = "kafka.server:type=ReplicaManager,name=IsrShrinksPerSec";
+const PRODUCE: &str = "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Produce";
+const FETCH: &str = "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=FetchConsumer";
+const MEMORY: &str = "java.lang:type=Memory";
+const CONTROLLER: &str = "kafka.server:type=ControllerServer,name=ClusterId";
+
+/// The MBeans that are read from every broker, in groups that have the same attributes.
+const METRICS: [(&[&str], &[&str]); 4] = [
+    (
+        &[BYTES_IN, BYTES_OUT, HANDLERS, BROKER_HANDLERS, SHRINKS],
+        &["Count", "OneMinuteRate", "MeanRate"],
+    ),
+    (&[PRODUCE, FETCH], &["Count", "99thPercentile"]),
+    (&[MEMORY], &["HeapMemoryUsage"]),
+    (&[CONTROLLER], &["Value"]),
+];
 
 /// A thread pool that has too little idle time. It prints as `request handler threads are 4% idle`.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -151,6 +180,7 @@ pub async fn all_brokers(admin: &Admin, known: &[NodeInfo]) -> Result<Vec<NodeIn
         ..DescribeClusterOptions::default()
     };
     match admin.describe_cluster(with_fenced).await {
+        // The cluster is too old for the option, or refuses it. The live brokers are listed below instead.
         Err(e) if admin.tolerates(&e) || !e.is_retriable() => {}
         cluster => return Ok(cluster?.nodes),
     }
@@ -201,6 +231,7 @@ async fn read_broker(props: &Properties, broker: &NodeInfo, timeout: Duration) -
     // The timeout of a single JMX call is raised, so that the timeout for the whole read expires first.
     settings.timeout = settings.timeout.saturating_add(timeout);
 
+    // The client lives outside the future, so that it can be closed even after a timeout.
     let mut session = None;
     let reading = async {
         let client = session.insert(connect(&url, &settings, broker.id).await?);
@@ -252,26 +283,6 @@ impl Load {
     }
 
     async fn read(client: &mut Client) -> Result<Self, kt_jmx::Error> {
-        const BYTES_IN: &str = "kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec";
-        const BYTES_OUT: &str = "kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec";
-        const HANDLERS: &str = "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent";
-        const BROKER_HANDLERS: &str =
-            "kafka.server:type=KafkaRequestHandlerPool,name=BrokerRequestHandlerAvgIdlePercent";
-        const SHRINKS: &str = "kafka.server:type=ReplicaManager,name=IsrShrinksPerSec";
-        const PRODUCE: &str = "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Produce";
-        const FETCH: &str = "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=FetchConsumer";
-        const MEMORY: &str = "java.lang:type=Memory";
-        const CONTROLLER: &str = "kafka.server:type=ControllerServer,name=ClusterId";
-        const METRICS: [(&[&str], &[&str]); 4] = [
-            (
-                &[BYTES_IN, BYTES_OUT, HANDLERS, BROKER_HANDLERS, SHRINKS],
-                &["Count", "OneMinuteRate", "MeanRate"],
-            ),
-            (&[PRODUCE, FETCH], &["Count", "99thPercentile"]),
-            (&[MEMORY], &["HeapMemoryUsage"]),
-            (&[CONTROLLER], &["Value"]),
-        ];
-
         // The MBeans to read are collected first, so that all of them can be read concurrently.
         let listeners = Listeners::find(client).await?;
         let mut requests = listeners.requests();
@@ -285,31 +296,26 @@ impl Load {
         // The log cleaner has one metric for each log directory.
         let cleaners = client.query_names(Some(&ObjectName::parse(UNCLEANABLE)?)).await?;
         let cleaners: Vec<String> = cleaners.iter().map(ToString::to_string).collect();
-        let mut fault_metrics = FAULTS.to_vec();
-        fault_metrics.extend(
-            cleaners
-                .iter()
-                .map(|mbean| (mbean.as_str(), &["Value"][..], "partitions that it cannot compact")),
-        );
-        requests.extend(fault_metrics.iter().map(|&(mbean, attributes, _)| Request {
-            mbean: mbean.to_owned(),
-            attributes,
-        }));
+        let mut fault_metrics: Vec<FaultMetric<'_>> = FAULTS.to_vec();
+        for mbean in &cleaners {
+            fault_metrics.push(FaultMetric {
+                mbean,
+                attribute: &["Value"],
+                what: "partitions that it cannot compact",
+            });
+        }
+        for metric in &fault_metrics {
+            requests.push(Request {
+                mbean: metric.mbean.to_owned(),
+                attributes: metric.attribute,
+            });
+        }
 
         let error_meters = ErrorMeters::find(client, is_refusal).await?;
         requests.extend(error_meters.requests());
 
         let readings = Readings::read(client, &requests).await?;
-        let faults = fault_metrics.iter().filter_map(|&(mbean, attributes, what)| {
-            let count = readings.number(mbean, attributes[0]).filter(|count| *count > 0.0)? as i64;
-            Some(Fault { what, count })
-        });
-
-        // On a node that is also a controller, the older metric is the sum of both pools (KAFKA-19606). The
-        // controller's threads are nearly always idle.
-        let controller_share = if readings.has(CONTROLLER) { 1.0 } else { 0.0 };
-        let without_controller = readings.rate(HANDLERS).map(|idle| (idle - controller_share).max(0.0));
-        let handler_idle = readings.rate(BROKER_HANDLERS).or(without_controller);
+        let faults = fault_metrics.iter().filter_map(|metric| metric.fault(&readings));
         let integer = |mbean: &str, path: &str| readings.number(mbean, path).map(|number| number as i64);
 
         Ok(Self {
@@ -317,7 +323,7 @@ impl Load {
             bytes_out_per_sec: readings.rate(BYTES_OUT),
             produce_p99_ms: readings.p99(PRODUCE),
             fetch_p99_ms: readings.p99(FETCH),
-            handler_idle: handler_idle.map(|idle| idle.min(1.0)),
+            handler_idle: handler_idle(&readings).map(|idle| idle.min(1.0)),
             network_idle: listeners.least_idle(&readings),
             isr_shrinks: integer(SHRINKS, "Count"),
             isr_shrinks_per_sec: readings.number(SHRINKS, "OneMinuteRate"),
@@ -326,6 +332,31 @@ impl Load {
             faults: faults.collect(),
             errors: error_meters.rates(&readings),
             failed_authentications: listeners.failed_authentications(&readings),
+        })
+    }
+}
+
+/// The share of time that the broker's request handler threads are idle.
+fn handler_idle(readings: &Readings) -> Option<f64> {
+    if let Some(idle) = readings.rate(BROKER_HANDLERS) {
+        return Some(idle);
+    }
+
+    // On a node that is also a controller, the older metric is the sum of both pools (KAFKA-19606). The controller's
+    // threads are nearly always idle.
+    let controller_share = if readings.has(CONTROLLER) { 1.0 } else { 0.0 };
+    let idle = readings.rate(HANDLERS)?;
+    Some((idle - controller_share).max(0.0))
+}
+
+impl FaultMetric<'_> {
+    /// Returns the fault if the broker reports a count above zero.
+    fn fault(&self, readings: &Readings) -> Option<Fault> {
+        let count = readings.number(self.mbean, self.attribute[0])?;
+
+        (count > 0.0).then_some(Fault {
+            what: self.what,
+            count: count as i64,
         })
     }
 }

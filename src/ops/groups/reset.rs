@@ -68,10 +68,16 @@ pub async fn new_offsets(
         To::Offset(offset) => in_range(admin, partitions.iter().map(|tp| (tp.clone(), offset)).collect()).await?,
         To::Time(ms) => at_time(admin, partitions, ms).await?,
         To::Current(committed) => {
-            let (with, without): (Vec<_>, Vec<_>) =
-                partitions.iter().cloned().partition(|tp| committed.contains_key(tp));
-            let mut offsets: Vec<_> = with.into_iter().map(|tp| exactly(committed[&tp], tp)).collect();
-            offsets.extend(look_up(admin, &without, OffsetSpec::Latest).await?);
+            let mut offsets = Vec::new();
+            let mut without_commit = Vec::new();
+            for tp in partitions {
+                match committed.get(tp) {
+                    Some(&offset) => offsets.push(exactly(offset, tp.clone())),
+                    None => without_commit.push(tp.clone()),
+                }
+            }
+
+            offsets.extend(look_up(admin, &without_commit, OffsetSpec::Latest).await?);
             offsets
         }
         To::Shifted(committed, by) => {
@@ -87,6 +93,8 @@ pub async fn new_offsets(
 /// Finds the first record at or after a time in each partition. A partition without one is reset to its end.
 async fn at_time(admin: &Admin, partitions: &[TopicPartition], time_ms: i64) -> Result<Vec<NewOffset>, ApiError> {
     let found = look_up(admin, partitions, OffsetSpec::Timestamp(time_ms)).await?;
+
+    // A broker responds with the offset -1 if the partition has no record that late.
     let (mut offsets, missed): (Vec<_>, Vec<_>) = found.into_iter().partition(|new| new.offset != -1);
 
     let missed: Vec<TopicPartition> = missed.into_iter().map(|new| new.partition).collect();

@@ -1,6 +1,10 @@
 //! Writes the journal entry of a running command.
 //!
 //! A failure to write never stops the command. It is reported once, and the rest of the command is not journaled.
+//!
+//! A command changes the cluster in "steps". A step is one request, and its edits say which resources it changes and
+//! how. For each step, the caller writes the edits with `begin_step`, sends the request, and writes which of them were
+//! rejected with `end_step`. At the end, it calls `close`.
 
 use std::fs::File;
 use std::io;
@@ -18,13 +22,15 @@ pub struct Draft {
     journal: Option<Result<Journal, String>>,
     origin: Origin,
     user: Option<String>,
-    /// The ids that have been read since the last line. They are written with the next line.
+    /// The cluster id and the topic ids that have been read since the last line. They are written with the next line.
     identity: Option<Identity>,
+    /// Whether `set_identity` has been called.
     is_identified: bool,
     /// The number of the entry, and its file.
     file: Option<(u64, File)>,
     /// Whether any edit may have been made, apart from those of an open step.
     has_changed: bool,
+    /// Whether a step has been written, and its response has not.
     is_in_step: bool,
 }
 
@@ -75,6 +81,7 @@ impl Draft {
         None
     }
 
+    /// The number of the entry, once a step has changed something.
     pub(crate) fn id(&self) -> Option<u64> {
         let (id, _) = self.file.as_ref()?;
 
@@ -135,11 +142,11 @@ impl Draft {
         };
 
         // On an error, `self.journal` stays `None`, so that the failure is reported only once.
-        let unwritten =
+        let warning =
             |why: String| format!("the journal cannot be written, so kt undo will not know this change: {why}");
-        let journal = journal.map_err(unwritten)?;
+        let journal = journal.map_err(warning)?;
         if let Err(e) = self.write_to(&journal, line) {
-            return Err(unwritten(error_with_path(journal.dir(), &e).to_string()));
+            return Err(warning(error_with_path(journal.dir(), &e).to_string()));
         }
 
         self.journal = Some(Ok(journal));

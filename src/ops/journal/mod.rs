@@ -1,7 +1,8 @@
 //! The journal records each change that was made from this machine, with the state before, for `kt log` and `kt undo`.
 //!
-//! Each step is on disk before it is sent. So even a command that is killed leaves a record of what it may have
-//! changed.
+//! A command changes the cluster in steps, and each step has the edits of one request: the resources, with their states
+//! before and after. A step is on disk before it is sent. So even a command that is killed leaves a record of what it
+//! may have changed.
 //!
 //! An entry is one append-only file, `NUMBER.jsonl`. Creating the file reserves the number, so parallel commands need
 //! no lock. This module defines the file format and reads entries. `draft` writes the entry of a running command, and
@@ -199,17 +200,24 @@ impl Journal {
     /// # Errors
     /// A file cannot be written.
     pub fn mark_undone(&self, entry: &Entry) -> io::Result<()> {
-        let undone_by = |undo: &Entry| {
-            let id = undo.origin.undoes.filter(|id| *id < undo.id)?;
-            self.entry(id).ok()?
-        };
-        let chain = std::iter::successors(Some(entry.clone()), undone_by);
-        let statuses = [Status::Undone, Status::Done].into_iter().cycle();
+        let mut next = Some(entry.clone());
+        let mut is_undone = true;
 
-        for (entry, status) in chain.zip(statuses) {
-            self.mark(entry.id, status)?;
+        // For example, entry 9 undid 8, which undid 7. Undoing 9 makes 8 done again, and so 7 undone.
+        while let Some(entry) = next {
+            next = self.entry_undone_by(&entry);
+            self.mark(entry.id, if is_undone { Status::Undone } else { Status::Done })?;
+            is_undone = !is_undone;
         }
         Ok(())
+    }
+
+    /// The entry that `undo` has undone, if it is an undo and that entry can still be read.
+    fn entry_undone_by(&self, undo: &Entry) -> Option<Entry> {
+        // Only an earlier entry counts, so that a damaged journal cannot cause an endless loop.
+        let id = undo.origin.undoes.filter(|id| *id < undo.id)?;
+
+        self.entry(id).ok()?
     }
 
     /// Creates the file of a new entry, and removes the oldest entries.
@@ -324,6 +332,8 @@ fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
         None => Status::Unconfirmed,
     };
     edits.extend(pending);
+
+    // Several edits of one resource become one, from its first state to its last.
     let edits = undo::net(edits);
 
     let Some((time_ms, origin, user)) = start else {

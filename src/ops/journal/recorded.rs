@@ -1,6 +1,9 @@
 //! Checks that a journal entry belongs to the cluster and the topics that exist now.
 //!
 //! A cluster or a topic may have been created again under the same name. An undo must not apply an old entry to it.
+//!
+//! So each entry stores an [`Identity`]: the cluster id, the brokers' addresses, and the ids of the topics that it has
+//! changed. Here `seen` is that stored identity, and `now` is the present one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +20,7 @@ use crate::plan::{Edit, Resource, State, stale};
 #[derive(Clone, Debug)]
 pub struct Recorded {
     pub entry: Entry,
-    /// `None` in entries of release c29ec881, and in those that are not about brokers.
+    /// `None` in entries that an early release of kt wrote, and in those that are not about brokers.
     pub identity: Option<Identity>,
     /// The user who made the change, if that was recorded.
     pub user: Option<String>,
@@ -62,16 +65,15 @@ impl Recorded {
     }
 
     fn deleted_topics(&self) -> impl Iterator<Item = &String> {
-        self.edited_topics(true)
+        self.entry.edits.iter().filter_map(|edit| match &edit.thing {
+            Resource::Topic { topic } if edit.after == State::Absent => Some(topic),
+            _ => None,
+        })
     }
 
     fn created_topics(&self) -> impl Iterator<Item = &String> {
-        self.edited_topics(false)
-    }
-
-    fn edited_topics(&self, are_deleted: bool) -> impl Iterator<Item = &String> {
-        self.entry.edits.iter().filter_map(move |edit| match &edit.thing {
-            Resource::Topic { topic } if (edit.after == State::Absent) == are_deleted => Some(topic),
+        self.entry.edits.iter().filter_map(|edit| match &edit.thing {
+            Resource::Topic { topic } if edit.after != State::Absent => Some(topic),
             _ => None,
         })
     }
@@ -135,6 +137,9 @@ impl Journal {
 
     /// Follows the topics in `seen` through the later entries. If an undo has recreated a deleted topic, the new topic
     /// counts as the old one, so `seen` gets its id. Returns the topics that were deleted and not recreated.
+    ///
+    /// For example, entry 5 changes a config of `orders`, entry 6 deletes that topic, and entry 7 undoes 6. Entry 5 can
+    /// then still be undone, although `orders` has a new id.
     fn follow_topics(&self, recorded: &Recorded, seen: &mut Identity) -> BTreeSet<String> {
         let ids = self.ids().unwrap_or_default().into_iter();
         let later = ids.filter(|id| *id > recorded.entry.id);
@@ -145,19 +150,16 @@ impl Journal {
         let mut deleted_by: BTreeMap<String, u64> = BTreeMap::new();
         for change in std::iter::once(recorded.clone()).chain(later) {
             for topic in change.deleted_topics() {
-                if change
-                    .topic_id(topic)
-                    .is_some_and(|id| seen.topics.get(topic) == Some(id))
-                {
+                let deleted_id = change.topic_id(topic);
+                if deleted_id.is_some() && deleted_id == seen.topics.get(topic) {
                     deleted_by.insert(topic.clone(), change.entry.id);
                 }
             }
 
             for topic in change.created_topics() {
                 let undoes = change.entry.origin.undoes;
-                if let Some(id) = change.topic_id(topic)
-                    && undoes.is_some_and(|undone| deleted_by.get(topic) == Some(&undone))
-                {
+                let undoes_its_deletion = undoes.is_some() && undoes == deleted_by.get(topic).copied();
+                if undoes_its_deletion && let Some(id) = change.topic_id(topic) {
                     deleted_by.remove(topic);
                     seen.topics.insert(topic.clone(), id.clone());
                 }

@@ -1,6 +1,7 @@
 use super::*;
 use crate::plan::{Resource, State};
 
+/// An edit that moves partition 0 of a topic from one broker to another.
 fn edit(topic: &str, before: i32, after: i32) -> Edit {
     let thing = Resource::Replicas {
         topic: topic.to_owned(),
@@ -13,11 +14,15 @@ fn edit(topic: &str, before: i32, after: i32) -> Edit {
     )
 }
 
-fn note(journal: &Journal, steps: &[(&[Edit], Option<&[bool]>)]) -> Option<u64> {
+/// Writes an entry, and returns its number. Each step has its edits, and for each edit whether the cluster has refused
+/// it. `None` stands for a step that got no response.
+fn write_entry(journal: &Journal, steps: &[(&[Edit], Option<&[bool]>)]) -> Option<u64> {
     let mut draft = Draft::new(journal.clone(), Origin::default());
     for (edits, answer) in steps {
         draft.begin_step(edits).unwrap();
-        answer.inspect(|is_refused| draft.end_step(is_refused).unwrap());
+        if let Some(is_refused) = answer {
+            draft.end_step(is_refused).unwrap();
+        }
     }
     draft.close()
 }
@@ -26,10 +31,11 @@ fn note(journal: &Journal, steps: &[(&[Edit], Option<&[bool]>)]) -> Option<u64> 
 fn an_entry_has_what_was_not_refused_from_its_first_state_to_its_last() {
     let dir = tempfile::tempdir().unwrap();
     let journal = Journal::at(dir.path().join("new"));
-    assert_eq!(note(&journal, &[(&[edit("a", 1, 2)], Some(&[true]))]), None);
-    assert_eq!(journal.ids().unwrap(), [0; 0]);
+    assert_eq!(write_entry(&journal, &[(&[edit("a", 1, 2)], Some(&[true]))]), None);
+    assert!(journal.ids().unwrap().is_empty());
+
     let first = [edit("a", 1, 2), edit("b", 1, 2)];
-    let id = note(&journal, &[(&first, Some(&[false, true])), (&[edit("a", 2, 3)], None)]).unwrap();
+    let id = write_entry(&journal, &[(&first, Some(&[false, true])), (&[edit("a", 2, 3)], None)]).unwrap();
     let entry = journal.entry(id).unwrap().unwrap();
     assert_eq!(
         (entry.edits, entry.status),
@@ -41,7 +47,7 @@ fn an_entry_has_what_was_not_refused_from_its_first_state_to_its_last() {
 fn an_entry_that_was_cut_anywhere_can_be_read_and_marked() {
     let dir = tempfile::tempdir().unwrap();
     let journal = Journal::at(dir.path());
-    let id = note(
+    let id = write_entry(
         &journal,
         &[
             (&[edit("ä", 1, 2)], Some(&[false])),
@@ -50,6 +56,8 @@ fn an_entry_that_was_cut_anywhere_can_be_read_and_marked() {
     )
     .unwrap();
     let whole = fs::read(journal.path(id)).unwrap();
+
+    // A longer prefix of the file never has fewer edits than a shorter one.
     let mut known = 0;
     for length in 0..=whole.len() {
         fs::write(journal.path(id), &whole[..length]).unwrap();
@@ -67,21 +75,25 @@ fn an_entry_that_was_cut_anywhere_can_be_read_and_marked() {
 fn parallel_commands_get_numbers_of_their_own_and_old_entries_go() {
     let dir = tempfile::tempdir().unwrap();
     let journal = Journal::at(dir.path());
-    let old = MAX_ENTRIES as u64;
-    (1..=old).for_each(|id| fs::write(journal.path(id), "").unwrap());
-    let one = || note(&journal, &[(&[edit("a", 1, 2)], Some(&[false]))]).unwrap();
+    let max_entries = MAX_ENTRIES as u64;
+    (1..=max_entries).for_each(|id| fs::write(journal.path(id), "").unwrap());
+    let write_one = || write_entry(&journal, &[(&[edit("a", 1, 2)], Some(&[false]))]).unwrap();
+
     let mut ids: Vec<u64> = std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..8).map(|_| scope.spawn(one)).collect();
+        let threads: Vec<_> = (0..8).map(|_| scope.spawn(write_one)).collect();
         threads.into_iter().map(|thread| thread.join().unwrap()).collect()
     });
     ids.sort_unstable();
-    assert_eq!(ids, Vec::from_iter(old + 1..=old + 8));
-    let last = one();
-    assert_eq!(journal.ids().unwrap(), Vec::from_iter(last + 1 - old..=last));
+    assert_eq!(ids, Vec::from_iter(max_entries + 1..=max_entries + 8));
 
+    // Only the newest entries are kept.
+    let last = write_one();
+    assert_eq!(journal.ids().unwrap(), Vec::from_iter(last + 1 - max_entries..=last));
+
+    // An entry that exceeds the size limit is removed, together with all older ones.
     let large = OpenOptions::new().write(true).open(journal.path(last - 1)).unwrap();
     large.set_len(MAX_BYTES).unwrap();
-    assert_eq!(one(), last + 1);
+    assert_eq!(write_one(), last + 1);
     assert_eq!(journal.ids().unwrap(), [last, last + 1]);
 }
 

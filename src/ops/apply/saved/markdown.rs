@@ -62,29 +62,36 @@ pub fn write(plan: &SavedPlan) -> Result<String, serde_json::Error> {
     text += &section("Schemas", plan.schemas.iter().filter_map(schema));
     text += &section("Notes", plan.notes.iter().cloned());
 
-    let id = plan
-        .cluster
-        .as_ref()
-        .map(|cluster| cluster.cluster_id.as_deref().unwrap_or("without an id"));
-    let cluster = id.map(|id| format!("cluster {id} at {}", plan.servers));
-    let registry = plan.registry.as_ref().map(|url| format!("schema registry at {url}"));
-    text += &section(
-        "Made for",
-        cluster
-            .into_iter()
-            .chain(registry)
-            .chain([format!("as of {}", plan.time)]),
-    );
+    text += &section("Made for", target_lines(plan));
 
     let json = block("json", &[serde_json::to_string(plan)?]);
     Ok(format!("{text}{BEFORE_JSON}\n\n{json}</details>\n"))
 }
 
+/// Names the cluster and the schema registry that the plan was made for, and its time.
+fn target_lines(plan: &SavedPlan) -> Vec<String> {
+    let mut lines = Vec::new();
+
+    if let Some(cluster) = &plan.cluster {
+        let id = cluster.cluster_id.as_deref().unwrap_or("without an id");
+        lines.push(format!("cluster {id} at {}", plan.servers));
+    }
+    if let Some(url) = &plan.registry {
+        lines.push(format!("schema registry at {url}"));
+    }
+    lines.push(format!("as of {}", plan.time));
+    lines
+}
+
 /// Returns the JSON at the end of a plan's Markdown. It is the line before the closing fence and `</details>`.
 pub fn json_in(text: &str) -> Option<&str> {
     let mut last_first = text.lines().rev().filter(|line| !line.trim().is_empty());
-    let is_closed = last_first.next()?.trim() == "</details>";
-    last_first.nth(1).filter(|_| is_closed)
+    if last_first.next()?.trim() != "</details>" {
+        return None;
+    }
+
+    let _closing_fence = last_first.next()?;
+    last_first.next()
 }
 
 /// Compares two texts without trailing whitespace, because editors and git change line endings.

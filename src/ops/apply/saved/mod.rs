@@ -4,6 +4,9 @@
 //! against the cluster, and must come out the same. A file whose summary no longer matches its edits is refused.
 //!
 //! The file is JSON, or Markdown with that JSON at its end, which `markdown` writes.
+//!
+//! An [`Edit`] is one resource (`thing`), with its state before and after the change. An [`Identity`] has the ids by
+//! which a cluster and its topics are recognized again.
 
 mod markdown;
 
@@ -164,6 +167,7 @@ impl SavedPlan {
             }
         }
 
+        // The edits that are left have no counterpart in the saved plan.
         let additional = now
             .iter()
             .filter(|edit| edit.is_change() && unmatched[&edit.thing].contains(edit));
