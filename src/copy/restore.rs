@@ -73,13 +73,14 @@ impl Restore {
     #[boxed(?Send)]
     pub async fn fill(&self, admin: &Admin, logs: &dyn Logs, watcher: &dyn Watcher) -> Result<Vec<Shortfall>> {
         self.create_topics(admin).await?;
-        let mut gaps = self.write_logs(logs, watcher).await?;
+        let mut shortfalls = self.write_logs(logs, watcher).await?;
 
         for kind in [Kind::Consumer, Kind::Share] {
-            let problems = groups::set(admin, kind, self.groups(kind), false).await?;
-            gaps.extend(problems.into_iter().map(Shortfall::Groups));
+            let is_dry_run = false;
+            let problems = groups::set(admin, kind, self.group_offsets(kind), is_dry_run).await?;
+            shortfalls.extend(problems.into_iter().map(Shortfall::Groups));
         }
-        Ok(gaps)
+        Ok(shortfalls)
     }
 
     async fn create_topics(&self, admin: &Admin) -> Result {
@@ -125,9 +126,10 @@ impl Restore {
         }
     }
 
+    /// Appends all batches of the backup to the logs. Returns what the backup lacks.
     async fn write_logs(&self, logs: &dyn Logs, watcher: &dyn Watcher) -> Result<Vec<Shortfall>> {
         let mut ranges = Vec::new();
-        let mut gaps = Vec::new();
+        let mut shortfalls = Vec::new();
         let mut log_ends = HashMap::new();
 
         for partition in SourcePartition::all(&self.topics) {
@@ -135,7 +137,7 @@ impl Restore {
             let offsets = partition.offsets(&self.topics);
 
             logs.begin(&name, offsets.start).map_err(refused)?;
-            gaps.extend(self.backup.gaps(&name, 0));
+            shortfalls.extend(self.backup.gaps(&name, 0));
             log_ends.insert(partition, offsets.start);
             ranges.push(OffsetRange { partition, offsets });
         }
@@ -143,16 +145,16 @@ impl Restore {
         let mut scan = Source::from(self.backup.clone()).scan(&ranges, &self.topics)?;
         loop {
             match scan.next().await? {
-                Step::FetchedBatches(load) => {
-                    if let Some(last) = load.parsed().last() {
-                        log_ends.insert(scan.source_partition(&load.partition), last.header.next_offset());
+                Step::FetchedBatches(fetched) => {
+                    if let Some(last) = fetched.parsed().last() {
+                        log_ends.insert(scan.source_partition(&fetched.partition), last.header.next_offset());
                     }
-                    for batch in load.batches {
-                        logs.append(&load.partition, batch).map_err(refused)?;
+                    for batch in fetched.batches {
+                        logs.append(&fetched.partition, batch).map_err(refused)?;
                     }
-                    watcher.advance(load.offsets.end.abs_diff(load.offsets.start));
+                    watcher.advance(fetched.offsets.end.abs_diff(fetched.offsets.start));
                 }
-                Step::Damaged(damage) => gaps.push(Shortfall::DamagedSource(damage)),
+                Step::Damaged(damage) => shortfalls.push(Shortfall::DamagedSource(damage)),
                 Step::Missing(_) | Step::Changed(_) => {}
                 Step::End => break,
             }
@@ -169,14 +171,15 @@ impl Restore {
                 base_offset: offsets.end - 1,
                 ..BatchOptions::default()
             });
-            logs.append(&partition.named(&self.topics), empty.build_ending_at(0))
-                .map_err(refused)?;
+            let last_offset_delta = 0;
+            let batch = empty.build_ending_at(last_offset_delta);
+            logs.append(&partition.named(&self.topics), batch).map_err(refused)?;
         }
-        Ok(gaps)
+        Ok(shortfalls)
     }
 
     /// Returns the committed offsets of all groups of one kind, capped at the end of each partition.
-    fn groups(&self, kind: Kind) -> Offsets {
+    fn group_offsets(&self, kind: Kind) -> Offsets {
         let mut by_group = Offsets::new();
         for topic in &self.topics {
             let facts = self.backup.facts(&topic.name);
@@ -218,7 +221,7 @@ impl Restore {
         let mut registrar = Registrar::new(registry, None, Mode::Import);
         for topic in &self.topics {
             let (name, catalog) = source.catalog(topic);
-            registrar.place_all(&catalog, [&name, &topic.name], &mut Vec::new())?;
+            registrar.register_missing(&catalog, &name, &topic.name, &mut Vec::new())?;
         }
 
         Ok(registry.force_mode("READWRITE")?)

@@ -1,12 +1,17 @@
-//! Runs one flow.
+//! Runs one *flow* of `kt mirror`, which copies topics from one source cluster to one target cluster.
 //!
-//! Two loops run concurrently. One surveys the topics and publishes those that are ready to be copied. The other is a
-//! member of the flow's consumer group, and copies the partitions of its assigned slots. It starts a new [`Shift`]
-//! whenever the topics or the assignment change.
+//! Two loops run concurrently:
 //!
-//! A *survey* finds the source's topics, and creates their copies in the target. A *slot* is a partition of the offsets
-//! topic, and stands for the source partitions whose positions are stored there. A *shift* copies a fixed set of
-//! partitions.
+//! - `survey_topics` repeats a *survey*: it lists the source's topics, and creates their copies in the target. It
+//!   passes the topics that are ready to the other loop.
+//! - `copy_with_retries` joins the flow's consumer group, and copies records. A [`Shift`] is one period of copying with
+//!   a fixed set of partitions, so a new shift starts whenever the topics or the group's assignment change.
+//!
+//! The group does not subscribe to the mirrored topics, but to the target's *offsets topic*, which stores the
+//! *position* of each source partition: how far it has been copied. A partition of the offsets topic is called a
+//! *slot*. The member that is assigned a slot copies all source partitions whose positions are stored in it.
+//!
+//! A flow that runs as a Kafka Connect connector has a `host`, which is its worker, and joins no group.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -79,7 +84,7 @@ pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
         tokio::join!(
             trouble::log_outages(flow, &flow.source.alias, &running.context.source),
             trouble::log_outages(flow, &flow.target.alias, &running.context.target),
-            running.update_gauge()
+            running.update_lag_metrics()
         );
         Ok(())
     };
@@ -108,7 +113,8 @@ struct RunningFlow<'a> {
 }
 
 impl RunningFlow<'_> {
-    async fn update_gauge(&self) {
+    /// Keeps the lag metrics current, if the flow's metrics are served.
+    async fn update_lag_metrics(&self) {
         let gauge = &self.context.flow.gauge;
         while gauge.is_shown() {
             gauge.sample(&self.context.source).await;
@@ -121,13 +127,14 @@ impl RunningFlow<'_> {
     /// This only returns with an error, and only before anything has been copied. Later errors become warnings.
     async fn survey_topics(&self) -> Result {
         let flow = self.context.flow;
-        let mut refresh_due = Due::new(flow.refresh_topics);
-        let mut configs_due = Due::new(flow.sync_configs);
-        let mut acls_due = Due::new(flow.sync_acls);
-        let mut names = None;
+        let mut refresh_timer = Due::new(flow.refresh_topics);
+        let mut configs_timer = Due::new(flow.sync_configs);
+        let mut acls_timer = Due::new(flow.sync_acls);
+        let mut cached_names = None;
+
         // The first survey fails the flow if no topic can be copied. A task that has only a part of the connector's
         // partitions cannot know that, so it never fails here.
-        let mut may_fail = flow.task_partitions.as_ref().is_none_or(Share::is_whole);
+        let mut errors_are_fatal = flow.task_partitions.as_ref().is_none_or(Share::is_whole);
         let mut topic_warnings = Warnings::default();
         let mut acl_warnings = Warnings::default();
         let mut backoff = self.context.target.backoff();
@@ -141,29 +148,21 @@ impl RunningFlow<'_> {
             let previous_topics = self.topics.borrow().clone();
 
             // This only restarts the timer if it is due. Every round refreshes the topics, whatever has started it.
-            refresh_due.take();
-            let syncs_configs = configs_due.take();
+            refresh_timer.take();
+            let syncs_configs = configs_timer.take();
 
-            let round = async {
-                // If refreshing is disabled, the topics are listed only once.
-                if names.is_none() || flow.refresh_topics.is_some() {
-                    names = Some(survey.names().await?);
-                }
-                let already_synced = if syncs_configs {
-                    &[]
-                } else {
-                    previous_topics.as_deref().unwrap_or_default()
-                };
-                survey
-                    .prepare(names.as_deref().unwrap_or_default(), already_synced)
-                    .await
+            let already_synced: &[MirroredTopic] = match &previous_topics {
+                Some(topics) if !syncs_configs => topics,
+                _ => &[],
             };
-            let topics = match round.await {
-                Ok(topics) if may_fail && topics.is_empty() && !survey.problems.is_empty() => {
+
+            let result = list_and_prepare(&mut survey, &mut cached_names, already_synced).await;
+            let topics = match result {
+                Ok(topics) if errors_are_fatal && topics.is_empty() && !survey.problems.is_empty() => {
                     return Err(refused(survey.problems.remove(0)));
                 }
                 Ok(topics) => topics,
-                Err(e) if may_fail && !e.is_retriable() => return Err(e),
+                Err(e) if errors_are_fatal && !e.is_retriable() => return Err(e),
                 Err(e) => {
                     topic_warnings.set(flow, [format!("cannot discover topics: {e}")]);
                     backoff.wait().await;
@@ -172,20 +171,22 @@ impl RunningFlow<'_> {
             };
 
             let has_only_heartbeats = topics.iter().all(|topic| flow.names.is_heartbeats(&topic.name));
-            if has_only_heartbeats && survey.problems.is_empty() && flow.task_partitions.is_none() {
+            let is_connector_task = flow.task_partitions.is_some();
+            if has_only_heartbeats && survey.problems.is_empty() && !is_connector_task {
                 survey.note_no_match();
             }
             topic_warnings.set(flow, std::mem::take(&mut survey.problems));
-            may_fail = false;
+            errors_are_fatal = false;
             backoff = self.context.target.backoff();
 
             let have_topics_changed = self.publish_topics(topics);
-            if acls_due.take() || (have_topics_changed && flow.sync_acls.is_some()) {
+            let new_topics_need_acls = have_topics_changed && flow.sync_acls.is_some();
+            if acls_timer.take() || new_topics_need_acls {
                 let failure = survey.sync_acls().await.err();
                 acl_warnings.set(flow, failure.map(|e| format!("cannot copy the ACLs: {e}")));
             }
 
-            let timers = [&refresh_due, &configs_due, &acls_due];
+            let timers = [&refresh_timer, &configs_timer, &acls_timer];
             tokio::select! {
                 () = Due::first(&timers) => {}
                 () = self.context.survey_now.notified() => {}
@@ -290,6 +291,8 @@ impl RunningFlow<'_> {
 
         while let Some(assignment) = unless_stopped(&self.stop, member.next_assignment()).await {
             let slots = assignment.map_err(|e| e.about(format_args!("group {}", flow.group_id)))?;
+
+            // The metrics forget the partitions of the previous assignment.
             flow.gauge.assign([]);
 
             // The slots are counted again, because the offsets topic may have gained partitions.
@@ -304,13 +307,16 @@ impl RunningFlow<'_> {
                 break;
             };
 
-            // A rebalance waits until `turn` is dropped, so the next owner of a slot finds its positions stored.
-            let Some(turn) = member.turn() else { continue };
+            // A rebalance waits until this guard is dropped, so the next owner of a slot finds its positions stored.
+            // There is no guard if the assignment is already outdated.
+            let Some(rebalance_guard) = member.turn() else { continue };
             if slots.is_empty() {
                 continue;
             }
-            let is_over = || turn.is_over() || member.has_news() || *self.stop.borrow();
-            self.run_shifts(&slots, slot_count, is_over).await?;
+
+            // The shifts end if a rebalance is waiting, if the group has a new assignment or an error, or on a stop.
+            let must_end = || rebalance_guard.is_over() || member.has_news() || *self.stop.borrow();
+            self.run_shifts(&slots, slot_count, must_end).await?;
         }
         Ok(())
     }
@@ -325,6 +331,8 @@ impl RunningFlow<'_> {
 
         let group_ids = std::slice::from_ref(&flow.group_id);
         let described = self.context.target.describe_consumer_groups(group_ids).await;
+
+        // If the group cannot be described, there are no members to check.
         let mut members = described
             .iter()
             .flat_map(|(_, group)| group)
@@ -353,17 +361,17 @@ impl RunningFlow<'_> {
         }
     }
 
-    /// Runs one shift after another for the same slots, until `is_over` returns true.
-    async fn run_shifts(&self, slots: &BTreeSet<i32>, slot_count: usize, is_over: impl Fn() -> bool) -> Result {
+    /// Runs one shift after another for the same slots, until `must_end` returns true.
+    async fn run_shifts(&self, slots: &BTreeSet<i32>, slot_count: usize, must_end: impl Fn() -> bool) -> Result {
         let flow = self.context.flow;
         let mut topic_updates = self.topics.subscribe();
         let mut warnings = Warnings::default();
         let mut backoff = self.context.target.backoff();
         let mut partition_counts = HashMap::new();
 
-        while !is_over() {
+        while !must_end() {
             let topics = topic_updates.borrow_and_update().clone();
-            let shift_end = changed_or_over(&mut topic_updates, &is_over);
+            let shift_end = wait_for_shift_end(&mut topic_updates, &must_end);
             let Some(topics) = topics else {
                 shift_end.await;
                 continue;
@@ -392,9 +400,23 @@ impl RunningFlow<'_> {
     }
 }
 
-/// Waits until the topics change, or until `is_over` returns true.
-async fn changed_or_over(topics: &mut watch::Receiver<Topics>, is_over: impl Fn() -> bool) {
-    while !is_over() {
+/// Makes the source's topics ready to be copied. If refreshing is disabled, their names are listed only once.
+async fn list_and_prepare(
+    survey: &mut TopicSurvey<'_>,
+    cached_names: &mut Option<Vec<String>>,
+    already_synced: &[MirroredTopic],
+) -> Result<Vec<MirroredTopic>> {
+    if cached_names.is_none() || survey.flow.refresh_topics.is_some() {
+        *cached_names = Some(survey.list_names().await?);
+    }
+
+    let names = cached_names.as_deref().unwrap_or_default();
+    survey.prepare(names, already_synced).await
+}
+
+/// Waits until the topics change, or until `must_end` returns true.
+async fn wait_for_shift_end(topics: &mut watch::Receiver<Topics>, must_end: impl Fn() -> bool) {
+    while !must_end() {
         if tokio::time::timeout(END_POLL_INTERVAL, topics.changed()).await.is_ok() {
             return;
         }

@@ -1,4 +1,7 @@
-//! Runs one part of a flow as a connector in a Kafka Connect worker, which is the flow's *host*.
+//! Runs one of MirrorMaker 2's three connectors inside a Kafka Connect worker.
+//!
+//! A *flow* mirrors one source cluster to one target cluster. On its own, it copies records, writes checkpoints and
+//! emits heartbeats. As a connector, it does only one of those, which is its [`Role`], and the worker is its [`Host`].
 //!
 //! The worker provides the target's clients and the offsets topic. It also assigns the tasks, so a hosted flow joins no
 //! consumer group.
@@ -87,6 +90,8 @@ pub async fn run_task(
     stop: impl Future<Output = ()>,
 ) -> Result {
     let mut flow = Flow::of_connector(role, config, host)?;
+
+    // The ACLs are synced once for the whole connector, by its first task.
     if share.as_ref().is_some_and(|share| !share.is_first) {
         flow.sync_acls = None;
     }
@@ -101,24 +106,24 @@ pub async fn run_task(
         return Ok(());
     }
 
-    let (stopping, stopped) = watch::channel(false);
+    let (stop_sender, stop_receiver) = watch::channel(false);
     let work = async {
         match role {
-            Role::Source => flow::run(flow, stopped).await,
-            Role::Checkpoint => flow::unless_stopped(&stopped, run_checkpoints(flow))
+            Role::Source => flow::run(flow, stop_receiver).await,
+            Role::Checkpoint => flow::unless_stopped(&stop_receiver, run_checkpoints(flow))
                 .await
                 .unwrap_or(Ok(())),
             Role::Heartbeat => {
                 flow.report_topic_use(&flow.heartbeats.name);
                 let (heartbeat_loop, _) = heartbeats::beat(flow);
-                flow::unless_stopped(&stopped, heartbeat_loop).await;
+                flow::unless_stopped(&stop_receiver, heartbeat_loop).await;
                 Ok(())
             }
         }
     };
     let forward_stop = async {
         stop.await;
-        stopping.send_replace(true);
+        stop_sender.send_replace(true);
         std::future::pending().await
     };
     tokio::select! {
@@ -138,8 +143,9 @@ async fn run_checkpoints(flow: &Flow) -> crate::error::Result {
     let mut topics = Vec::new();
     let mut warnings = Warnings::default();
     loop {
-        // With a single slot, every partition belongs to slot 0.
-        let assigned = AssignedPartition::in_slots(flow, &topics, &BTreeSet::from([0]), 1);
+        // Standalone processes divide the partitions into slots. This connector needs all, so it uses a single slot.
+        let slot_count = 1;
+        let assigned = AssignedPartition::in_slots(flow, &topics, &BTreeSet::from([0]), slot_count);
 
         let topics_changed = async {
             loop {

@@ -1,4 +1,8 @@
 //! Creates, reads and writes a flow's internal topics: offsets, offset syncs, checkpoints and heartbeats.
+//!
+//! A *flow* mirrors one cluster to another, and a [`Side`] has the client settings for one of the two. The offsets
+//! topic stores *positions*, which say how far each partition has been copied. An [`Entry`] is a record to write, and
+//! an [`Extent`] is a range of offsets to read in one partition.
 
 use std::ops::ControlFlow;
 
@@ -21,6 +25,7 @@ const BATCH_BYTES: usize = 256 << 10;
 const SMALL_SEGMENTS: (&str, &str) = ("segment.bytes", "16777216");
 
 impl InternalTopic {
+    /// The definition from which the topic is created.
     pub fn topic(&self) -> Topic {
         let mut configs = vec![("cleanup.policy", "compact")];
         if !self.keeps_history {

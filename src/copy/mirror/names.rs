@@ -1,4 +1,6 @@
 //! Decides which topics a flow copies, and names their copies, like Kafka's `TopicFilter` and `ReplicationPolicy`.
+//!
+//! A *flow* mirrors one source cluster to one target cluster. In the flow `a->b`, the copy of `orders` is `a.orders`.
 
 use std::sync::Arc;
 
@@ -24,7 +26,8 @@ impl Filter {
 
         let is_admitted = match matches_any(&self.include) {
             Ok(true) => matches_any(&self.exclude).map(|is_excluded| !is_excluded),
-            not_included => not_included,
+            Ok(false) => Ok(false),
+            Err(why) => Err(why),
         };
         is_admitted.unwrap_or_else(|why| {
             tracing::warn!("skipping {name}: {why}");
@@ -67,12 +70,14 @@ impl Names {
 
     /// The name of the checkpoints topic.
     pub fn checkpoints(&self) -> String {
-        format!("{}{1}checkpoints{1}internal", self.source, self.internal_separator)
+        let separator = &self.internal_separator;
+        format!("{}{separator}checkpoints{separator}internal", self.source)
     }
 
     /// The name of the offset-syncs topic. `other` is the alias of the cluster that does not hold this topic.
     pub fn offset_syncs(&self, other: &str) -> String {
-        format!("mm2-offset-syncs{0}{other}{0}internal", self.internal_separator)
+        let separator = &self.internal_separator;
+        format!("mm2-offset-syncs{separator}{other}{separator}internal")
     }
 
     /// Whether the flow copies a topic of its source.

@@ -1,23 +1,27 @@
-//! Finds the offset at which a shift resumes each of its partitions.
+//! Finds the offset at which `kt mirror` resumes each partition. A [`Shift`], which copies a fixed set of partitions,
+//! calls this once when it starts.
 //!
-//! That is normally the position in the offsets topic. A partition starts earlier if the source topic was recreated,
-//! if the source log was truncated, or if the target has lost records that were already copied.
+//! A partition normally resumes after its *position*: the last source offset that was copied. Positions are stored in
+//! the target's offsets topic, whose partitions are called *slots*. kt stores two more things with a position:
 //!
-//! A *shift* copies a fixed set of partitions. A *position* is the last source offset that was copied, and its *slot*
-//! is the partition of the offsets topic that stores it. kt adds a *trail* to a position, which has the ids of both
-//! topics and maps the latest source offsets to target offsets.
+//! - The leader epoch of the last record, which shows whether the source log has been truncated since.
+//! - A [`Trail`], which has the ids of both topics, and maps the latest source offsets to target offsets in *runs* of
+//!   consecutive records. It shows whether a topic has been recreated, or the target has lost records.
+//!
+//! If the source topic was recreated, or either log was truncated, the partition starts earlier than its position.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
 use std::time::Duration;
 
 use kt_client::admin::{IsolationLevel, OffsetSpec};
+use kt_client::net::metadata::is_other_topic;
 use kt_ops::storage::{self, Extent};
 
 use super::formats::{Position, trail_in_header};
 use super::internal;
 use super::shift::{AssignedPartition, Shift};
-use super::trail::{Trail, is_other};
+use super::trail::Trail;
 use super::writer::Progress;
 use crate::accounting::account::Epoch;
 use crate::accounting::ranges::in_words;
@@ -37,7 +41,7 @@ struct PositionRecord {
 
 impl Shift<'_> {
     /// Reads the stored positions, and returns where each assigned partition resumes.
-    pub async fn positions(&self) -> Result<Vec<Progress<'_>>> {
+    pub async fn read_positions(&self) -> Result<Vec<Progress<'_>>> {
         // If the offsets topic has gained partitions, a key may be in several of them. Then the newest record counts.
         let mut records_by_key: HashMap<&[u8], BTreeMap<i32, PositionRecord>> = self
             .assigned
@@ -63,7 +67,7 @@ impl Shift<'_> {
         for assigned in &self.assigned {
             let records = records_by_key[&assigned.position_key[..]].values();
             let newest = records.max_by_key(|record| record.timestamp);
-            partitions.push(self.progress(assigned, newest)?);
+            partitions.push(self.progress_from_record(assigned, newest)?);
         }
 
         self.rewind_truncated_sources(&mut partitions).await;
@@ -90,7 +94,7 @@ impl Shift<'_> {
     }
 
     /// Parses a partition's position, and checks that it was stored for the current source and target topics.
-    fn progress<'b>(
+    fn progress_from_record<'b>(
         &self,
         assigned: &'b AssignedPartition<'b>,
         record: Option<&PositionRecord>,
@@ -118,15 +122,16 @@ impl Shift<'_> {
         let value_trail = position.trail.as_deref().and_then(Trail::parse);
         let trail = value_trail.or_else(|| header_trail.clone());
 
-        // `is_other` is true if two topic ids differ, and neither is nil.
+        // A topic was recreated if its id differs from the one in the trail. A nil id, before Kafka 2.8, proves
+        // nothing.
         if let Some(trail) = &trail {
-            if is_other(trail.ids.source, ids.source) {
+            if is_other_topic(trail.ids.source, ids.source) {
                 tracing::warn!(
                     "{flow}: copying partition {partition} from its start: the topic was deleted and created again"
                 );
-                return Ok(Progress::new(assigned, None, Some(Trail::new(ids, 0))));
+                return Ok(Progress::at_earliest(assigned));
             }
-            if is_other(trail.ids.target, ids.target) {
+            if is_other_topic(trail.ids.target, ids.target) {
                 if next > 0 {
                     let remote = &assigned.remote;
                     tracing::warn!(
@@ -137,13 +142,17 @@ impl Shift<'_> {
             }
         }
 
-        let epoch = position.epoch.zip(position.epoch_end);
+        let epoch = match (position.epoch, position.epoch_end) {
+            (Some(number), Some(end)) => Some(Epoch { number, end }),
+            _ => None,
+        };
+        let is_connector = flow.host.is_some();
         Ok(Progress {
             assigned,
             next: Some(next),
-            lacks_topic_ids: trail.is_none() && flow.host.is_some(),
+            lacks_topic_ids: trail.is_none() && is_connector,
             trail: Some(trail.unwrap_or_else(|| Trail::new(ids, next))),
-            epoch: epoch.map(|(number, end)| Epoch { number, end }),
+            epoch,
         })
     }
 
@@ -159,17 +168,15 @@ impl Shift<'_> {
             );
         }
 
-        // Without a next offset, a `Progress` starts at the latest offset if it has no trail, and at the earliest if it
-        // has one.
-        if flow.starts_at_end && !self.is_new(assigned) {
-            Progress::new(assigned, None, None)
+        if flow.starts_at_end && !self.has_appeared_since_start(assigned) {
+            Progress::at_latest(assigned)
         } else {
-            Progress::new(assigned, None, Some(Trail::new(assigned.topic.ids, 0)))
+            Progress::at_earliest(assigned)
         }
     }
 
     /// Whether a partition has appeared while the flow was running.
-    fn is_new(&self, assigned: &AssignedPartition<'_>) -> bool {
+    fn has_appeared_since_start(&self, assigned: &AssignedPartition<'_>) -> bool {
         if let Some(share) = &self.flow.task_partitions
             && share.is_new(&assigned.partition)
         {
@@ -184,19 +191,24 @@ impl Shift<'_> {
         };
 
         let at_start = &first_topics[index];
-        let was_recreated = is_other(at_start.ids.source, assigned.topic.ids.source);
+        let was_recreated = is_other_topic(at_start.ids.source, assigned.topic.ids.source);
         was_recreated || assigned.partition.partition >= at_start.partitions
     }
 
     /// Rewinds each partition whose source log was truncated while the mirror was not reading it.
     ///
     /// The log may have grown past the position since then, so only the end of the leader epoch shows the truncation.
+    /// For example, if epoch 3 was copied up to offset 120, but the leader now says that it ends at 100, the offsets
+    /// 100 to 119 have other records by now, and copying resumes at 100.
     async fn rewind_truncated_sources(&self, partitions: &mut [Progress<'_>]) {
         let flow = self.flow;
-        let epochs: Vec<_> = partitions
-            .iter()
-            .filter_map(|progress| Some((progress.assigned.partition.clone(), progress.epoch?.number)))
-            .collect();
+        let mut epochs = Vec::new();
+        for progress in partitions.iter() {
+            if let Some(epoch) = progress.epoch {
+                epochs.push((progress.assigned.partition.clone(), epoch.number));
+            }
+        }
+
         let source = self.context.source.with_timeout(TRUNCATION_CHECK_TIMEOUT);
         let epoch_ends: HashMap<_, _> = source.epoch_ends(&epochs).await.into_iter().collect();
 
@@ -246,6 +258,8 @@ impl Shift<'_> {
                 continue;
             };
 
+            // If the run has put source offset 100 at target offset 7, and the target now ends at 10, then three of its
+            // records have survived, and copying resumes at source offset 103.
             let surviving_records = (log_end.offset - first_lost_run.target).max(0);
             let offset = first_lost_run.source + surviving_records;
 
@@ -260,7 +274,18 @@ impl Shift<'_> {
     }
 }
 
-impl Progress<'_> {
+impl<'a> Progress<'a> {
+    /// Starts at the partition's earliest offset. A `Progress` expresses that by a trail without a next offset.
+    fn at_earliest(assigned: &'a AssignedPartition<'a>) -> Self {
+        let trail = Trail::new(assigned.topic.ids, 0);
+        Self::new(assigned, None, Some(trail))
+    }
+
+    /// Starts at the partition's latest offset. There is no next offset and no trail until that offset is known.
+    fn at_latest(assigned: &'a AssignedPartition<'a>) -> Self {
+        Self::new(assigned, None, None)
+    }
+
     /// Starts over at a source offset, with an empty trail and no epoch.
     fn rewind(&mut self, offset: i64) {
         let trail = Trail::new(self.assigned.topic.ids, offset);

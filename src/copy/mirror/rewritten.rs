@@ -1,6 +1,11 @@
-//! Applies a Connect worker's converters and transforms, which may change a record, drop it, or choose its topic.
+//! Applies a Kafka Connect worker's converters and transforms to the records that a mirror connector has fetched.
 //!
-//! A *load* is a `FetchedBatches`: the batches that one fetch has returned for one partition.
+//! A transform may change a record, drop it, or choose its topic. [`Rewritten`] collects the results in their original
+//! order, and starts a new *part* whenever the topic changes. For example, if the offsets 10 to 19 are fetched, and
+//! only record 14 is sent to topic `b`, the parts are `10..14` for `a`, `14..15` for `b`, and `15..20` for `a`. The
+//! parts cover all fetched offsets, so the mirror also moves past the records that were dropped.
+//!
+//! [`TransformTargets`] creates the topics that transforms choose.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -24,11 +29,18 @@ const MAX_CACHED_TOPICS: usize = 10_000;
 #[derive(Debug)]
 pub struct Rewritten {
     /// Consecutive ranges of source offsets, each with the topic that its records go to. This is never empty.
-    parts: Vec<(Arc<str>, FetchedBatches)>,
+    parts: Vec<BatchesForTopic>,
     /// The batch that is being built for the last part.
     open_batch: Option<OpenBatch>,
     /// The source offset of the record that is being transformed.
     current_offset: i64,
+}
+
+/// The batches that a range of source offsets has become, and the topic that they go to.
+#[derive(Debug)]
+pub(super) struct BatchesForTopic {
+    pub target_topic: Arc<str>,
+    pub fetched: FetchedBatches,
 }
 
 #[derive(Debug)]
@@ -39,30 +51,34 @@ struct OpenBatch {
 }
 
 impl Rewritten {
-    /// Transforms the records of a load whose copy is `remote`. Returns at least one part, even if all are dropped.
+    /// Transforms the fetched records, which go to `remote` unless a transform chooses another topic. Returns at least
+    /// one part, even if all records are dropped.
     pub(super) fn of(
         hooks: &dyn Hooks,
         remote: &TopicPartition,
-        load: &FetchedBatches,
-    ) -> Result<Vec<(Arc<str>, FetchedBatches)>> {
+        fetched: &FetchedBatches,
+    ) -> Result<Vec<BatchesForTopic>> {
         let first_part = FetchedBatches {
-            partition: load.partition.clone(),
-            topic_id: load.topic_id,
-            offsets: load.offsets.clone(),
+            partition: fetched.partition.clone(),
+            topic_id: fetched.topic_id,
+            offsets: fetched.offsets.clone(),
             batches: Vec::new(),
         };
         let mut rewritten = Self {
-            parts: vec![(remote.topic.clone(), first_part)],
+            parts: vec![BatchesForTopic {
+                target_topic: remote.topic.clone(),
+                fetched: first_part,
+            }],
             open_batch: None,
             current_offset: 0,
         };
 
-        for bytes in &load.batches {
+        for bytes in &fetched.batches {
             let batch = Batch::parse(bytes)?.ok_or_else(|| refused("a batch is truncated"))?;
             let mut records = batch.records()?;
             while let Some(record) = records.next() {
                 let record = record?;
-                if load.offsets.contains(&record.offset) {
+                if fetched.offsets.contains(&record.offset) {
                     rewritten.current_offset = record.offset;
                     hooks.rewrite(remote, &record, &mut rewritten)?;
                 }
@@ -79,7 +95,7 @@ impl Rewritten {
         let last = self.parts.len() - 1;
 
         // A batch has a single topic and consecutive offsets.
-        let changes_topic = self.parts[last].0 != *topic;
+        let changes_topic = self.parts[last].target_topic != *topic;
         let skips_offsets = self
             .open_batch
             .as_ref()
@@ -89,21 +105,7 @@ impl Rewritten {
         }
 
         if changes_topic {
-            let (last_topic, last_load) = &mut self.parts[last];
-            if last_load.batches.is_empty() {
-                // The last part has no records yet, so it can change its topic.
-                *last_topic = topic.clone();
-            } else {
-                // The last part ends at this record, and a new part takes over the rest of its offsets.
-                let rest = FetchedBatches {
-                    partition: last_load.partition.clone(),
-                    topic_id: last_load.topic_id,
-                    offsets: offset..last_load.offsets.end,
-                    batches: Vec::new(),
-                };
-                last_load.offsets.end = offset;
-                self.parts.push((topic.clone(), rest));
-            }
+            self.switch_topic(topic);
         }
 
         let options = BatchOptions {
@@ -118,18 +120,45 @@ impl Rewritten {
         &mut batch.builder
     }
 
+    /// Sends the records from the current offset on to `topic`.
+    fn switch_topic(&mut self, topic: &Arc<str>) {
+        let offset = self.current_offset;
+        let Some(last) = self.parts.last_mut() else { return };
+
+        if last.fetched.batches.is_empty() {
+            // The last part has no records yet, so it can change its topic.
+            last.target_topic = topic.clone();
+            return;
+        }
+
+        // The last part ends at this record, and a new part takes over the rest of its offsets.
+        let rest = FetchedBatches {
+            partition: last.fetched.partition.clone(),
+            topic_id: last.fetched.topic_id,
+            offsets: offset..last.fetched.offsets.end,
+            batches: Vec::new(),
+        };
+        last.fetched.offsets.end = offset;
+        self.parts.push(BatchesForTopic {
+            target_topic: topic.clone(),
+            fetched: rest,
+        });
+    }
+
     fn close_batch(&mut self) {
         if let Some(batch) = self.open_batch.take()
-            && let Some((_, load)) = self.parts.last_mut()
+            && let Some(last) = self.parts.last_mut()
         {
-            load.batches.push(batch.builder.build());
+            last.fetched.batches.push(batch.builder.build());
         }
     }
 }
 
 /// A cache of the target's topics that transforms have chosen.
 #[derive(Default)]
-pub(super) struct TransformTargets(HashMap<Arc<str>, TopicLimits>);
+pub(super) struct TransformTargets {
+    limits_by_topic: HashMap<Arc<str>, TopicLimits>,
+}
 
 struct TopicLimits {
     partition_count: usize,
@@ -147,7 +176,7 @@ impl TransformTargets {
         destination: &TopicPartition,
     ) -> Result<usize> {
         let has_destination = |count: usize| usize::try_from(destination.partition).is_ok_and(|number| number < count);
-        if let Some(cached) = self.0.get(&destination.topic)
+        if let Some(cached) = self.limits_by_topic.get(&destination.topic)
             && has_destination(cached.partition_count)
         {
             return Ok(cached.max_batch_bytes);
@@ -175,14 +204,14 @@ impl TransformTargets {
             .and_then(|bytes| bytes.parse().ok())
             .unwrap_or(source_topic.max_batch_bytes);
 
-        if self.0.len() >= MAX_CACHED_TOPICS {
-            self.0.clear();
+        if self.limits_by_topic.len() >= MAX_CACHED_TOPICS {
+            self.limits_by_topic.clear();
         }
         let limits = TopicLimits {
             partition_count,
             max_batch_bytes,
         };
-        self.0.insert(destination.topic.clone(), limits);
+        self.limits_by_topic.insert(destination.topic.clone(), limits);
         Ok(max_batch_bytes)
     }
 }

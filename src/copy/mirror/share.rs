@@ -1,6 +1,8 @@
-//! Finds the work that a connector divides among its tasks, and describes the share of one task.
+//! Divides the work of a MirrorMaker 2 connector among its Kafka Connect tasks.
 //!
-//! The items of work are the source's partitions for the source connector, and its groups for the checkpoint connector.
+//! The *items* of work are the source's partitions for the source connector, and its groups for the checkpoint
+//! connector. The worker calls [`watch_work`] to learn the items, and gives each task a comma-separated list of them,
+//! such as `orders-0,orders-2`. A [`Share`] is that list, as the task uses it. It has nothing to do with share groups.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -51,10 +53,8 @@ impl Share {
     }
 
     pub(super) fn topics(&self) -> BTreeSet<&str> {
-        self.items
-            .iter()
-            .filter_map(|item| Some(item.rsplit_once('-')?.0))
-            .collect()
+        let partitions = self.items.iter().filter_map(|item| item.rsplit_once('-'));
+        partitions.map(|(topic, _number)| topic).collect()
     }
 
     pub(super) fn has_partition(&self, partition: &TopicPartition) -> bool {
@@ -115,14 +115,14 @@ async fn poll_items(
         Role::Source => flow.refresh_topics.map(|interval| interval.min(RECOUNT_INTERVAL)),
         _ => Some(flow.checkpoint_interval()),
     };
-    let mut refresh_due = Due::new(flow.refresh_topics);
+    let mut refresh_timer = Due::new(flow.refresh_topics);
     let mut cached_names = None;
     let mut warnings = Warnings::default();
     let mut backoff = source.backoff();
     let mut is_first_poll = true;
 
     loop {
-        if refresh_due.take() {
+        if refresh_timer.take() {
             cached_names = None;
         }
 
@@ -167,13 +167,13 @@ async fn poll_items(
 async fn list_partitions(survey: &mut TopicSurvey<'_>, cached_names: &mut Option<Vec<String>>) -> Result<Vec<String>> {
     let names = match cached_names {
         Some(names) => names,
-        None => cached_names.insert(survey.names().await?),
+        None => cached_names.insert(survey.list_names().await?),
     };
 
     // Kafka's connector has the topics in the iteration order of Java's hash maps. The two sorts imitate a map of the
     // default size, and then one that is sized for its contents. The first sort decides the order of the topics that
     // share a bucket in the second.
-    let pairs = survey.pairs(names).await?;
+    let pairs = survey.describe_pairs(names).await?;
     let pairs = hash_map_order(pairs, |pair| pair.source.name.as_str());
     let pairs = hash_map_order_with_capacity(pairs.len(), pairs, |pair| pair.source.name.as_str());
 
@@ -188,10 +188,13 @@ async fn list_partitions(survey: &mut TopicSurvey<'_>, cached_names: &mut Option
 /// Lists the selected groups that have an offset in a mirrored topic, and those whose offsets cannot be read.
 async fn list_groups(flow: &Flow, source: &Admin) -> Result<Vec<String>> {
     let groups = checkpoints::selected_groups(flow, source).await?;
+
+    // `None` requests a group's offsets in all partitions.
     let requests: Vec<_> = groups.into_iter().map(|name| (name, None)).collect();
+    let require_stable = false;
 
     let mut names = Vec::new();
-    for (group, result) in source.list_group_offsets(&requests, false).await {
+    for (group, result) in source.list_group_offsets(&requests, require_stable).await {
         let may_read_mirrored_topic = match result {
             Ok(offsets) => offsets
                 .into_iter()

@@ -1,10 +1,18 @@
-//! A *shift* copies a fixed set of partitions, from their stored positions until the assignment or the topics change.
+//! Copies a fixed set of partitions for `kt mirror`. One such period of copying is a [`Shift`]. `flow.rs` ends it, and
+//! starts another, whenever the topics or the assignment of this process change.
 //!
-//! One consumer reads all the partitions, and passes the records through channels to one [`Writer`] per producer. The
-//! offset syncs and the checkpoints are written concurrently.
+//! ```text
+//!                     +-> channel -> Writer -> producer -> records and positions in the target
+//! source -> consumer -+
+//!                     +-> channel -> Writer -> producer -> ...
+//! ```
 //!
-//! A partition's *position* says how far it has been copied. Its *slot* is the partition of the offsets topic that
-//! stores that position. The processes of a flow divide the slots among themselves.
+//! A partition's *position* says how far it has been copied, and is where a shift resumes. Positions are stored in the
+//! target's offsets topic, whose partitions are called *slots*. The processes of a flow divide the slots among
+//! themselves, and each copies the source partitions whose positions are in its slots.
+//!
+//! Concurrently, a shift writes MirrorMaker 2's offset syncs, which map source offsets to target offsets, and its
+//! checkpoints, which are the translated offsets of groups. A flow with a `host` runs as a Kafka Connect connector.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -24,10 +32,10 @@ use super::Flow;
 use super::checkpoints::Checkpoints;
 use super::formats::{Entry, Position};
 use super::internal::Appender;
-use super::rewritten::{Rewritten, TransformTargets};
+use super::rewritten::{BatchesForTopic, Rewritten, TransformTargets};
 use super::survey::MirroredTopic;
 use super::trouble::Warnings;
-use super::writer::{Fetched, Progress, Writer};
+use super::writer::{PendingWrite, Progress, Writer};
 use crate::accounting::account::Epoch;
 use crate::error::{Error, Result};
 use crate::options::BATCH_BYTES;
@@ -65,7 +73,8 @@ impl<'a> AssignedPartition<'a> {
                 let position_key = Position::key(flow.connector(), &flow.names.source, &partition);
                 let slot = Position::slot(&position_key, slot_count);
 
-                if task_share.is_none_or(|share| share.has_partition(&partition)) && slots.contains(&slot) {
+                let is_for_this_task = task_share.is_none_or(|share| share.has_partition(&partition));
+                if is_for_this_task && slots.contains(&slot) {
                     assigned.push(Self {
                         topic,
                         partition,
@@ -85,7 +94,7 @@ pub(super) struct FlowContext<'a> {
     pub flow: &'a Flow,
     pub source: Admin,
     pub target: Admin,
-    /// Requests an immediate survey of the topics.
+    /// Requests an immediate survey, which lists the source's topics and creates their copies in the target.
     pub survey_now: Notify,
     /// The topics of the first survey, sorted by name. Any other partition has appeared while the flow was running.
     pub first_topics: OnceCell<Arc<[MirroredTopic]>>,
@@ -104,12 +113,35 @@ pub(super) struct Shift<'a> {
 /// Leads the records of a source partition to its writer.
 struct Route<'a> {
     topic: &'a MirroredTopic,
-    writer: mpsc::UnboundedSender<Fetched<'a>>,
+    writer: mpsc::UnboundedSender<PendingWrite<'a>>,
     /// The index of the partition in the writer's list.
     partition_index: usize,
 }
 
 type Routes<'a> = HashMap<&'a TopicPartition, Route<'a>>;
+
+/// Adds a route to `writer` for each of the partitions that it writes.
+fn add_routes<'a>(
+    routes: &mut Routes<'a>,
+    partitions: &[Progress<'a>],
+    writer: &mpsc::UnboundedSender<PendingWrite<'a>>,
+) {
+    for (partition_index, progress) in partitions.iter().enumerate() {
+        let assigned = progress.assigned;
+        let route = Route {
+            topic: assigned.topic,
+            writer: writer.clone(),
+            partition_index,
+        };
+        routes.insert(&assigned.partition, route);
+    }
+}
+
+/// The share of [`QUEUE_KIB`] that the pieces take. It is capped, because a semaphore never grants more than its total.
+fn queue_kib_of(pieces: &[Piece]) -> u32 {
+    let kib = pieces.iter().map(|piece| piece.size() / 1024 + 1).sum::<usize>();
+    u32::try_from(kib).unwrap_or(u32::MAX).min(QUEUE_KIB)
+}
 
 impl<'a> Shift<'a> {
     pub fn new(
@@ -135,11 +167,17 @@ impl<'a> Shift<'a> {
         tokio::pin!(end);
 
         // The producers start first, because that fences the previous owners, who could still move the positions.
+        let startup = async {
+            let producers = self.start_producers().await?;
+            let partitions = self.read_positions().await?;
+            Ok::<_, Error>((producers, partitions))
+        };
         let (mut producers, mut partitions) = tokio::select! {
             biased;
             () = &mut end => return Ok(()),
-            ready = async { Ok::<_, Error>((self.start_producers().await?, self.positions().await?)) } => ready?,
+            started = startup => started?,
         };
+
         let starts: Vec<_> = partitions
             .iter()
             .map(|progress| Assignment::new(progress.assigned.partition.clone(), progress.start()))
@@ -151,23 +189,21 @@ impl<'a> Shift<'a> {
         let mut routes = Routes::new();
         let mut writers = Vec::new();
         while let Some((slot, mut producer)) = producers.pop_first() {
+            // A producer without a slot writes all partitions.
             let writer_partitions: Vec<_> = partitions
                 .extract_if(.., |progress| slot.is_none_or(|slot| slot == progress.assigned.slot))
                 .collect();
-            let (sender, receiver) = mpsc::unbounded_channel();
-
-            for (partition_index, progress) in writer_partitions.iter().enumerate() {
-                let assigned = progress.assigned;
-                let route = Route {
-                    topic: assigned.topic,
-                    writer: sender.clone(),
-                    partition_index,
-                };
-                routes.insert(&assigned.partition, route);
-                producer.expect_topic(&assigned.remote, assigned.topic.ids.target);
+            for progress in &writer_partitions {
+                producer.expect_topic(&progress.assigned.remote, progress.assigned.topic.ids.target);
             }
-            writers.push(Writer::new(flow, producer, writer_partitions, sync_sender.clone()).run(receiver));
+
+            let (sender, receiver) = mpsc::unbounded_channel();
+            add_routes(&mut routes, &writer_partitions, &sender);
+
+            let writer = Writer::new(flow, producer, writer_partitions, sync_sender.clone());
+            writers.push(writer.run(receiver));
         }
+
         // `write_syncs` ends when all senders are gone, so only the writers may hold one.
         drop(sync_sender);
 
@@ -195,7 +231,7 @@ impl<'a> Shift<'a> {
         }
     }
 
-    /// Tells the log and the gauge where the shift starts.
+    /// Tells the log and the metrics where the shift starts.
     fn report_start(&self, starts: &[Assignment], partitions: &[Progress<'_>]) {
         let flow = self.flow;
         tracing::info!("{flow}: mirroring {} of the source's partitions", starts.len());
@@ -213,6 +249,7 @@ impl<'a> Shift<'a> {
             );
         }
 
+        // The empty range tells the metrics where reading starts, and that the end is not known yet.
         flow.gauge.assign(partitions.iter().map(|progress| {
             let offsets = progress.next.map(|next| next..next);
             (progress.assigned.partition.clone(), offsets)
@@ -226,8 +263,12 @@ impl<'a> Shift<'a> {
     async fn start_producers(&self) -> Result<BTreeMap<Option<i32>, Producer>> {
         let client = self.flow.target.producer().await?;
         let start = |transactional_id: Option<String>| {
+            let identity = match transactional_id {
+                Some(id) => Identity::Transactional(id),
+                None => Identity::Own,
+            };
             let options = producer::Options {
-                identity: transactional_id.map_or(Identity::Own, Identity::Transactional),
+                identity,
                 ..producer::Options::default()
             };
             Producer::start(client.clone(), options)
@@ -235,14 +276,16 @@ impl<'a> Shift<'a> {
 
         if !self.flow.is_exactly_once || self.flow.host.is_some() {
             let transactional_id = self.flow.host.as_ref().and_then(|host| host.transactional_id.clone());
-            return Ok([(None, start(transactional_id).await?)].into());
+            let producer = start(transactional_id).await?;
+            return Ok(BTreeMap::from([(None, producer)]));
         }
 
         // MirrorMaker 2's tasks have transactional ids of the same form. So its ACLs also cover kt, and starting these
         // producers aborts the transactions that it has left open.
         let producers = self.slots.iter().map(async |slot| {
             let transactional_id = format!("{}-{}-{slot}", self.flow.group_id, self.flow.connector());
-            Ok((Some(*slot), start(Some(transactional_id)).await?))
+            let producer = start(Some(transactional_id)).await?;
+            Ok((Some(*slot), producer))
         });
         join_all(producers).await.into_iter().collect()
     }
@@ -306,26 +349,29 @@ impl<'a> Shift<'a> {
         transform_targets: &mut TransformTargets,
         memory: &'b Semaphore,
     ) -> Result {
-        let load = FetchedBatches::of(&chunk)?;
-        let route = &routes[&load.partition];
+        let fetched = FetchedBatches::of(&chunk)?;
+        let route = &routes[&fetched.partition];
         let topic = route.topic;
-        let number = load.partition.partition;
+        let number = fetched.partition.partition;
         let hooks = self.flow.host.as_ref().map(|host| &*host.hooks);
 
         // A worker's transforms may change the records, and spread them over several topics.
-        let loads_by_topic = match hooks {
+        let batches_by_topic = match hooks {
             Some(hooks) if hooks.rewrites() => {
-                Rewritten::of(hooks, &TopicPartition::new(topic.remote.clone(), number), &load)?
+                Rewritten::of(hooks, &TopicPartition::new(topic.remote.clone(), number), &fetched)?
             }
-            _ => vec![(topic.remote.clone(), load)],
+            _ => vec![BatchesForTopic {
+                target_topic: topic.remote.clone(),
+                fetched,
+            }],
         };
         drop(chunk);
 
-        for (target_topic, load) in loads_by_topic {
+        for BatchesForTopic { target_topic, fetched } in batches_by_topic {
             let destination = TopicPartition::new(target_topic, number);
             let mut max_batch_bytes = topic.max_batch_bytes;
             if let Some(hooks) = hooks
-                && !load.batches.is_empty()
+                && !fetched.batches.is_empty()
             {
                 if destination.topic != topic.remote {
                     max_batch_bytes = transform_targets
@@ -335,43 +381,43 @@ impl<'a> Shift<'a> {
                 hooks.uses(&destination.topic);
             }
 
-            let pieces = self.shape(&load, max_batch_bytes)?;
-            let start_offset = load.offsets.start;
-            let epochs = Epoch::of(&load);
-            drop(load);
+            let pieces = self.fit_to_target(&fetched, max_batch_bytes)?;
+            let start_offset = fetched.offsets.start;
+            let epochs = Epoch::of(&fetched);
 
-            // The size is capped, because the semaphore could never grant more than its total.
-            let kib = pieces.iter().map(|piece| piece.size() / 1024 + 1).sum::<usize>();
-            let kib = u32::try_from(kib).unwrap_or(u32::MAX).min(QUEUE_KIB);
+            // The fetched batches are freed before the wait for memory, which may be long.
+            drop(fetched);
+            let memory_permit = memory.acquire_many(queue_kib_of(&pieces)).await.ok();
 
             // Sending only fails if the writer has ended, and then the writer returns its own error.
-            let _ = route.writer.send(Fetched {
+            let _ = route.writer.send(PendingWrite {
                 partition_index: route.partition_index,
                 start_offset,
                 destination,
                 pieces,
                 epochs,
-                memory_permit: memory.acquire_many(kib).await.ok(),
+                memory_permit,
             });
         }
         Ok(())
     }
 
-    /// Fits the batches to the target's size limit and codec, without filtering or changing any record.
-    fn shape(&self, load: &FetchedBatches, max_batch_bytes: usize) -> Result<Vec<Piece>> {
+    /// Fits the batches to the target's size limit and codec, without filtering or changing any record. Each
+    /// resulting [`Piece`] is a batch, with the source offsets of its records.
+    fn fit_to_target(&self, fetched: &FetchedBatches, max_batch_bytes: usize) -> Result<Vec<Piece>> {
         let shaper = Shaper {
             selection: &Selection::default(),
             times: Times::ALL,
             masks: &[],
             translator: None,
-            present: HashMap::new(),
+            already_in_target: HashMap::new(),
             limit: max_batch_bytes,
-            goal: BATCH_BYTES,
+            preferred_batch_bytes: BATCH_BYTES,
             keeps_offsets: false,
             codec: self.flow.codec,
             joins_compressed: true,
         };
-        shaper.shape(load, &mut [])
+        shaper.shape(fetched, &mut [])
     }
 
     /// Writes the offset syncs of each commit, until all writers have ended.

@@ -1,7 +1,11 @@
-//! Finds the source topics that a flow copies, and gives the target the same topics, partitions, configs and ACLs.
+//! Finds the source topics that `kt mirror` copies, and gives the target the same topics, partitions, configs and ACLs.
 //!
-//! A flow repeats this *survey* periodically. A topic that fails with a permanent error is skipped and reported as a
-//! problem, so that it does not block the other topics.
+//! One such pass is a [`TopicSurvey`]. A *flow*, which mirrors one source cluster to one target cluster, repeats it
+//! periodically: it calls `list_names`, then `prepare`, and then `sync_acls`. As in MirrorMaker 2, the copy of a topic
+//! is called its *remote* topic, and usually has the source's alias as a prefix, as in `east.orders`.
+//!
+//! A topic that fails with a permanent error is skipped and reported as a problem, so that it does not block the
+//! others.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -18,7 +22,7 @@ use super::Flow;
 use super::trail::TopicIds;
 use super::trouble::{self, Warnings};
 use crate::cluster::prepare::{DEFAULT_MAX_BYTES, MAX_BYTES};
-use crate::cluster::survey::{self, setting};
+use crate::cluster::survey::{self as cluster_survey, setting};
 use crate::error::{Error, Result, refused};
 
 /// Topics of old clusters have these configs, but Kafka 4 rejects them.
@@ -87,8 +91,8 @@ pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
     }
 
     let mut survey = TopicSurvey::new(flow, &source, &target);
-    let names = survey.names().await?;
-    let pairs = survey.pairs(&names).await?;
+    let names = survey.list_names().await?;
+    let pairs = survey.describe_pairs(&names).await?;
 
     let is_offsets_topic_missing = flow.offsets.topic().dry_run(&target).await?;
     if !is_offsets_topic_missing {
@@ -151,8 +155,10 @@ impl<'a> TopicSurvey<'a> {
     }
 
     /// Returns the sorted names of the source topics to copy.
-    pub async fn names(&mut self) -> Result<Vec<String>> {
-        let listed = self.source.list_topics(false).await?;
+    pub async fn list_names(&mut self) -> Result<Vec<String>> {
+        let list_internal = false;
+        let listed = self.source.list_topics(list_internal).await?;
+
         let (circular, mut names): (Vec<_>, Vec<_>) = listed
             .into_iter()
             .map(|topic| topic.name)
@@ -176,6 +182,7 @@ impl<'a> TopicSurvey<'a> {
         Ok(names)
     }
 
+    /// Records the problem that the flow's `topics` setting selects nothing.
     pub fn note_no_match(&mut self) {
         let alias = &self.flow.source.alias;
         self.problems
@@ -187,7 +194,7 @@ impl<'a> TopicSurvey<'a> {
             return Ok(false);
         }
 
-        // Two different clusters can have the same cluster id.
+        // Two different clusters can have the same cluster id, so their topic ids are compared too.
         let source = Identity::read_all(self.source).await?;
         let target = Identity::read_all(self.target).await?;
         Ok(source.kinship(&target) == Kinship::Same)
@@ -198,7 +205,8 @@ impl<'a> TopicSurvey<'a> {
         let flow = self.flow;
 
         // A transform may send the records to another topic, so then it is not an error to keep the names.
-        if flow.names.keeps_names && !flow.host.as_ref().is_some_and(|host| host.hooks.rewrites()) {
+        let has_transforms = flow.host.as_ref().is_some_and(|host| host.hooks.rewrites());
+        if flow.names.keeps_names && !has_transforms {
             return Err(refused(format!(
                 "{} and {} are the same cluster, so each topic would be appended to itself; check their \
                  bootstrap.servers",
@@ -207,7 +215,8 @@ impl<'a> TopicSurvey<'a> {
         }
 
         let prefix = format!("{}{}", flow.names.source, flow.names.separator);
-        names.retain(|name| !(flow.names.gets_prefix(name) && name.starts_with(&prefix)));
+        let is_copy = |name: &str| flow.names.gets_prefix(name) && name.starts_with(&prefix);
+        names.retain(|name| !is_copy(name));
         Ok(())
     }
 
@@ -222,9 +231,10 @@ impl<'a> TopicSurvey<'a> {
             })
             .collect();
 
+        let validate_only = true;
         let mut ready_count = pairs.len() - missing.len();
         for topics in missing.chunks(NEW_TOPICS_PER_REQUEST) {
-            let results = self.target.create_topics(topics, true).await;
+            let results = self.target.create_topics(topics, validate_only).await;
             ready_count += self.keep_successes("create topic", results)?.len();
         }
 
@@ -235,7 +245,7 @@ impl<'a> TopicSurvey<'a> {
     }
 
     /// Describes the topics and their copies. It skips a topic that the source does not describe.
-    pub async fn pairs(&mut self, names: &[String]) -> Result<Vec<TopicPair>> {
+    pub async fn describe_pairs(&mut self, names: &[String]) -> Result<Vec<TopicPair>> {
         let remote_names = self.remote_names(names);
         let (in_source, in_target) = tokio::join!(
             self.source.describe_topics(names, false),
@@ -260,13 +270,19 @@ impl<'a> TopicSurvey<'a> {
 
     /// Returns the topics that already have a copy. It creates nothing, and does not read their configs.
     pub async fn already_copied(&mut self) -> Result<Vec<MirroredTopic>> {
-        let names = self.names().await?;
-        let pairs = self.pairs(&names).await?;
+        let names = self.list_names().await?;
+        let pairs = self.describe_pairs(&names).await?;
 
-        let topics = pairs.into_iter().filter_map(|TopicPair { source, remote }| {
-            let remote = remote?;
-            Some(MirroredTopic {
-                partitions: source.partitions.len().min(remote.partitions.len()).try_into().ok()?,
+        let mut topics = Vec::new();
+        for TopicPair { source, remote } in pairs {
+            let Some(remote) = remote else { continue };
+            let common_partitions = source.partitions.len().min(remote.partitions.len());
+            let Ok(partitions) = i32::try_from(common_partitions) else {
+                continue;
+            };
+
+            topics.push(MirroredTopic {
+                partitions,
                 ids: TopicIds {
                     source: source.topic_id,
                     target: remote.topic_id,
@@ -274,18 +290,19 @@ impl<'a> TopicSurvey<'a> {
                 name: source.name.into(),
                 remote: remote.name.into(),
                 max_batch_bytes: DEFAULT_MAX_BYTES,
-            })
-        });
-        Ok(topics.collect())
+            });
+        }
+        Ok(topics)
     }
 
     /// Makes the topics ready to be copied: creates their copies, adds partitions, and syncs configs.
     ///
     /// It skips the configs of a topic that is in `already_synced` with the same topic ids.
     pub async fn prepare(&mut self, names: &[String], already_synced: &[MirroredTopic]) -> Result<Vec<MirroredTopic>> {
-        let pairs = self.pairs(names).await?;
+        let pairs = self.describe_pairs(names).await?;
         let topics = self.create_missing(pairs).await?;
 
+        // A *limit* is the `max.message.bytes` of a copy. It is known for the topics whose configs are already synced.
         let known_limits: HashMap<_, _> = already_synced
             .iter()
             .map(|topic| ((&*topic.name, topic.ids), topic.max_batch_bytes))
@@ -312,7 +329,7 @@ impl<'a> TopicSurvey<'a> {
         let created = self.create_topics(&new_topics).await?;
         let grown = self.add_partitions(&pairs).await?;
 
-        let described = survey::describe_new(self.target, &created).await?;
+        let described = cluster_survey::describe_new(self.target, &created).await?;
         let created_ids: HashMap<_, _> = described
             .into_iter()
             .map(|topic| (topic.name, topic.topic_id))
@@ -354,7 +371,7 @@ impl<'a> TopicSurvey<'a> {
 
         // A copy only gets the configs that the target's brokers know, if their names can be found out.
         let supported_configs = match without_copy(pairs).next() {
-            Some(topic) => survey::config_names(self.target, &self.flow.names.remote(&topic.name)).await,
+            Some(topic) => cluster_survey::config_names(self.target, &self.flow.names.remote(&topic.name)).await,
             None => None,
         };
         let is_supported = |key: &str| supported_configs.as_ref().is_none_or(|names| names.contains(key));
@@ -426,7 +443,7 @@ impl<'a> TopicSurvey<'a> {
     }
 
     async fn read_configs(&mut self, admin: &Admin, names: Vec<String>) -> Result<HashMap<String, Vec<ConfigEntry>>> {
-        let results = survey::configs(admin, ResourceType::Topic, &names).await;
+        let results = cluster_survey::configs(admin, ResourceType::Topic, &names).await;
         self.keep_successes("read the configs of topic", names.into_iter().zip(results).collect())
     }
 
@@ -472,13 +489,7 @@ impl<'a> TopicSurvey<'a> {
                 }
             }
         }
-
-        let mut results = Vec::new();
-        for changes in changes.chunks(ALTERED_TOPICS_PER_REQUEST) {
-            let response = self.target.incremental_alter_configs(changes, false).await;
-            results.extend(response.into_iter().map(|(resource, result)| (resource.name, result)));
-        }
-        let altered = self.keep_successes("change the configs of topic", results)?;
+        let altered = self.alter_configs(&changes).await?;
 
         let mut limits = HashMap::new();
         for (name, remote_name) in names.into_iter().zip(remote_names) {
@@ -500,6 +511,18 @@ impl<'a> TopicSurvey<'a> {
         Ok(limits)
     }
 
+    /// Sends config changes to the target. The result has a key for each topic that was changed.
+    async fn alter_configs(&mut self, changes: &[(ConfigResource, Vec<AlterConfigOp>)]) -> Result<HashMap<String, ()>> {
+        let validate_only = false;
+
+        let mut results = Vec::new();
+        for chunk in changes.chunks(ALTERED_TOPICS_PER_REQUEST) {
+            let response = self.target.incremental_alter_configs(chunk, validate_only).await;
+            results.extend(response.into_iter().map(|(resource, result)| (resource.name, result)));
+        }
+        self.keep_successes("change the configs of topic", results)
+    }
+
     /// Returns the operations that give a copy the configs of its source. It skips configs that the target lacks.
     fn config_changes(&self, in_source: &[ConfigEntry], in_target: &[ConfigEntry]) -> Vec<AlterConfigOp> {
         let overrides: BTreeMap<_, _> = in_target
@@ -508,14 +531,20 @@ impl<'a> TopicSurvey<'a> {
             .map(|entry| (entry.name.as_str(), entry.value.as_deref()))
             .collect();
 
-        self.desired_configs(in_source)
-            .filter(|(key, _)| in_target.iter().any(|entry| entry.name == *key))
-            .filter(|(key, desired)| overrides.get(key).copied().flatten() != *desired)
-            .map(|(key, desired)| match desired {
+        let mut ops = Vec::new();
+        for (key, desired) in self.desired_configs(in_source) {
+            let is_supported = in_target.iter().any(|entry| entry.name == key);
+            let current = overrides.get(key).copied().flatten();
+            if !is_supported || current == desired {
+                continue;
+            }
+
+            ops.push(match desired {
                 Some(value) => AlterConfigOp::set(key, value),
                 None => AlterConfigOp::delete(key),
-            })
-            .collect()
+            });
+        }
+        ops
     }
 
     /// Adds the ACLs of the topics to their copies, and never removes any. A cluster without an authorizer is no error.
@@ -527,10 +556,10 @@ impl<'a> TopicSurvey<'a> {
     }
 
     async fn add_acls(&self) -> Result {
-        let in_source = survey::acls(self.source).await?;
+        let in_source = cluster_survey::acls(self.source).await?;
         let mut missing: Vec<_> = in_source.into_iter().filter_map(|acl| self.acl_for_copy(acl)).collect();
         if !missing.is_empty() {
-            let in_target = survey::acls(self.target).await?;
+            let in_target = cluster_survey::acls(self.target).await?;
             missing.retain(|acl| !in_target.contains(acl));
         }
 

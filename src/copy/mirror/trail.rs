@@ -5,11 +5,13 @@
 //! previous sync.
 //!
 //! The text form is `1 SOURCE_TOPIC_ID TARGET_TOPIC_ID FROM SOURCE:TARGET:COUNT ...`, where 1 is the format's version.
+//! For example, the runs `10:0:5 20:5:2` say that the source offsets 10 to 14 were copied to 0 to 4, and 20 and 21 to 5
+//! and 6. The source had no records to copy in between, perhaps because of compaction.
 
 use std::fmt;
 use std::ops::Range;
 
-pub(super) use kt_ops::storage::is_other;
+use kt_client::net::metadata::is_other_topic;
 use uuid::Uuid;
 
 const VERSION: &str = "1";
@@ -42,7 +44,7 @@ pub(super) struct TopicIds {
 impl TopicIds {
     /// Whether both may describe the same two topics. A nil id matches any id.
     pub fn matches(self, other: Self) -> bool {
-        !is_other(self.source, other.source) && !is_other(self.target, other.target)
+        !is_other_topic(self.source, other.source) && !is_other_topic(self.target, other.target)
     }
 }
 

@@ -1,12 +1,16 @@
-//! Writes the records of some partitions to the target with one producer.
+//! Writes the mirrored records of some partitions to the target, with one producer.
 //!
-//! The order is always the same: first the records, then their positions, then their offset syncs. With exactly-once,
-//! the records and the positions are in one transaction. Without it, a process that is killed between the two steps
-//! copies those records again when it restarts.
+//! A [`Writer`] receives [`PendingWrite`]s from the consumer in `shift.rs`. It always writes in this order:
 //!
-//! A *piece* is a batch for the target, with the source offsets of its records. A *position* says how far a partition
-//! has been copied. A *trail* maps source offsets to target offsets, as a list of *runs* of consecutive offsets. Offset
-//! syncs publish the trail, so that the offsets of groups can be translated.
+//! 1. The records. They come as [`Piece`]s: a batch, with the offsets that its records have in the source.
+//! 2. The *positions*, which say how far each partition has been copied. They go to the target's offsets topic, whose
+//!    partitions are called *slots*.
+//! 3. The *offset syncs*, with which the offsets of consumer groups are translated. They publish the partition's
+//!    [`Trail`], which maps source offsets to target offsets. A trail is a list of *runs*, such as "the 50 records from
+//!    source offset 100 on are at target offset 7".
+//!
+//! With exactly-once, the first two steps are one transaction. Without it, a process that is killed between them copies
+//! those records again when it restarts.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::time::Duration;
@@ -37,7 +41,7 @@ const RUNS_PER_SYNC: usize = 4000;
 const RUNS_PER_POSITION: usize = 64;
 
 /// The records that one fetch response had for one partition, ready to be written.
-pub(super) struct Fetched<'a> {
+pub(super) struct PendingWrite<'a> {
     /// The index of the partition in the writer's list.
     pub partition_index: usize,
     /// The source offset at which the records start.
@@ -51,7 +55,7 @@ pub(super) struct Fetched<'a> {
     pub memory_permit: Option<SemaphorePermit<'a>>,
 }
 
-/// One piece of a [`Fetched`], with a copy of its other fields.
+/// One piece of a [`PendingWrite`], with a copy of its other fields.
 struct QueuedPiece {
     partition_index: usize,
     start_offset: i64,
@@ -85,7 +89,8 @@ impl<'a> Progress<'a> {
         }
     }
 
-    /// Where the consumer starts to read the partition.
+    /// Where the consumer starts to read the partition. Without a position, the presence of a trail decides: a
+    /// partition that starts at its earliest offset is given an empty trail.
     pub fn start(&self) -> Start {
         match (self.next, &self.trail) {
             (Some(offset), _) => Start::Offset(offset),
@@ -100,16 +105,18 @@ impl<'a> Progress<'a> {
         let ids = self.assigned.topic.ids;
         let first_record = piece.runs.first().map(|run| run.start);
 
-        if let Some(next) = self.next
-            && (piece.next < next || first_record.is_some_and(|first| first < next))
-        {
-            // The source was truncated and now reuses these offsets, so the trail no longer describes them.
-            self.trail = None;
+        // If the source offsets go back, the source was truncated and now reuses them. The trail no longer applies.
+        if let Some(expected) = self.next {
+            let starts_too_early = first_record.is_some_and(|first| first < expected);
+            if starts_too_early || piece.next < expected {
+                self.trail = None;
+            }
         }
 
         let trail = self.trail.get_or_insert_with(|| Trail::new(ids, fetch_start));
         if let Some(offset) = target_offset {
-            if trail.runs.last().is_some_and(|last| offset < last.target_end()) {
+            let was_target_truncated = trail.runs.last().is_some_and(|last| offset < last.target_end());
+            if was_target_truncated {
                 let remote = &self.assigned.remote;
                 tracing::warn!(
                     "partition {remote} has lost records that were copied: it has gone back to offset {offset}"
@@ -164,11 +171,11 @@ impl<'a> Progress<'a> {
         };
 
         let run_count = trail.runs.len();
-        let syncs = (0..run_count)
-            .step_by(RUNS_PER_SYNC)
-            .map(|first| trail.part(first..run_count.min(first + RUNS_PER_SYNC)))
-            .filter_map(|part| OffsetSync::entry(&self.assigned.partition, &part))
-            .collect();
+        let mut syncs = Vec::new();
+        for first in (0..run_count).step_by(RUNS_PER_SYNC) {
+            let end = run_count.min(first + RUNS_PER_SYNC);
+            syncs.extend(OffsetSync::entry(&self.assigned.partition, &trail.part(first..end)));
+        }
 
         *trail = trail.tail(1);
         syncs
@@ -182,7 +189,7 @@ pub(super) struct Writer<'a> {
     /// The indexes of the partitions whose positions the next commit must store.
     uncommitted: BTreeSet<usize>,
     /// When the next commit is due. It is `None` while there is nothing to commit.
-    commit_due: Option<Instant>,
+    commit_deadline: Option<Instant>,
     /// Passes the offset syncs of each commit to the shift, which writes them in the background.
     syncs: mpsc::Sender<Vec<Entry>>,
 }
@@ -194,38 +201,38 @@ impl<'a> Writer<'a> {
         partitions: Vec<Progress<'a>>,
         syncs: mpsc::Sender<Vec<Entry>>,
     ) -> Self {
+        // Positions that lack the topic ids are stored again at once, even if no record arrives.
         let uncommitted: BTreeSet<_> = (0..partitions.len())
             .filter(|index| partitions[*index].lacks_topic_ids)
             .collect();
-        let commit_due = (!uncommitted.is_empty()).then(Instant::now);
+        let commit_deadline = (!uncommitted.is_empty()).then(Instant::now);
 
         Self {
             flow,
             producer,
             partitions,
             uncommitted,
-            commit_due,
+            commit_deadline,
             syncs,
         }
     }
 
     /// Runs until `incoming` is closed, all its records are written, and their positions are stored.
-    pub async fn run(mut self, mut incoming: mpsc::UnboundedReceiver<Fetched<'_>>) -> Result {
+    pub async fn run(mut self, mut incoming: mpsc::UnboundedReceiver<PendingWrite<'_>>) -> Result {
         // The previous owner may have died after it stored its positions, but before it wrote their offset syncs.
         self.send_syncs(0..self.partitions.len());
 
-        let mut fetches = Vec::new();
+        let mut writes = Vec::new();
         loop {
-            let receive = incoming.recv_many(&mut fetches, usize::MAX);
-            let received_count = match self.commit_due {
-                Some(due) => tokio::time::timeout_at(due, receive).await.ok(),
-                None => Some(receive.await),
+            // `recv_many` returns 0 only if the channel is closed. If the commit deadline passes first, `writes` stays
+            // empty, and `write` only commits.
+            let receive = incoming.recv_many(&mut writes, usize::MAX);
+            let is_closed = match self.commit_deadline {
+                Some(deadline) => matches!(tokio::time::timeout_at(deadline, receive).await, Ok(0)),
+                None => receive.await == 0,
             };
 
-            // The count is `None` if the commit has become due first. `write` then has no records, and only commits.
-            let is_closed = received_count == Some(0);
-
-            if let Err(e) = self.write(std::mem::take(&mut fetches)).await {
+            if let Err(e) = self.write(std::mem::take(&mut writes)).await {
                 if !self.producer.is_transactional() {
                     // Storing the positions keeps the records that did arrive from being copied again. If that fails
                     // too, the first error is the one to report.
@@ -240,20 +247,20 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes the records in rounds of one piece per partition, and commits between rounds if a commit is due.
-    async fn write(&mut self, fetches: Vec<Fetched<'_>>) -> Result {
+    async fn write(&mut self, writes: Vec<PendingWrite<'_>>) -> Result {
         let mut queues = BTreeMap::<usize, VecDeque<QueuedPiece>>::new();
         // The permits are held until this function returns.
         let mut memory_permits = Vec::new();
-        for fetched in fetches {
-            let pieces = fetched.pieces.into_iter().map(|piece| QueuedPiece {
-                partition_index: fetched.partition_index,
-                start_offset: fetched.start_offset,
-                destination: fetched.destination.clone(),
-                epochs: fetched.epochs.clone(),
+        for pending in writes {
+            let pieces = pending.pieces.into_iter().map(|piece| QueuedPiece {
+                partition_index: pending.partition_index,
+                start_offset: pending.start_offset,
+                destination: pending.destination.clone(),
+                epochs: pending.epochs.clone(),
                 piece,
             });
-            queues.entry(fetched.partition_index).or_default().extend(pieces);
-            memory_permits.push(fetched.memory_permit);
+            queues.entry(pending.partition_index).or_default().extend(pieces);
+            memory_permits.push(pending.memory_permit);
         }
 
         loop {
@@ -261,7 +268,7 @@ impl<'a> Writer<'a> {
             queues.retain(|_, queue| !queue.is_empty());
             self.write_round(round).await?;
 
-            if self.commit_due.is_some_and(|due| due <= Instant::now()) {
+            if self.commit_deadline.is_some_and(|deadline| deadline <= Instant::now()) {
                 self.commit().await?;
             }
             if queues.is_empty() {
@@ -290,45 +297,54 @@ impl<'a> Writer<'a> {
         };
         let outcomes = trouble::warn_if_slow(self.flow, list_partitions, self.producer.flush()).await;
 
-        let mut result = Ok(());
+        let mut result: Result = Ok(());
         for outcome in outcomes {
             let queued = &in_flight[&outcome.part.batch];
             match outcome.result {
-                Ok(written) => self.advance(queued, &queued.piece.part(&outcome.part), written.known_offset()),
-                Err(e) => result = result.and(Err(e.into())),
+                Ok(written) => {
+                    let written_piece = queued.piece.part(&outcome.part);
+                    self.advance(queued, &written_piece, written.known_offset());
+                }
+                Err(e) if result.is_ok() => result = Err(e.into()),
+                Err(_) => {}
             }
         }
         result
     }
 
-    /// Records that `done` is written. It is the queued piece, or a part of it if the producer has split the batch.
-    fn advance(&mut self, queued: &QueuedPiece, done: &Piece, target_offset: Option<i64>) {
+    /// Moves the partition past `written_piece`. That is the queued piece, or a part of it if the producer has split
+    /// the batch.
+    fn advance(&mut self, queued: &QueuedPiece, written_piece: &Piece, target_offset: Option<i64>) {
         let progress = &mut self.partitions[queued.partition_index];
 
         // If a transform has chosen another topic, the offset there is of no use for translating group offsets.
         let is_in_copy = queued.destination == progress.assigned.remote;
         let offset_in_copy = if is_in_copy { target_offset } else { None };
-        progress.advance(queued.start_offset, done, offset_in_copy);
+        progress.advance(queued.start_offset, written_piece, offset_in_copy);
 
-        if let Some(end) = done.runs.last().map(|run| run.end) {
+        // The position stores the leader epoch of the last record, so that a restart can detect a truncated source.
+        if let Some(end) = written_piece.runs.last().map(|run| run.end) {
             let epoch_of_last_record = queued.epochs.iter().find(|epoch| epoch.end >= end);
             progress.epoch = epoch_of_last_record.map(|epoch| Epoch { end, ..*epoch });
         }
 
         let written = Count {
-            records: count(&done.runs),
-            bytes: done.size() as u64,
+            records: count(&written_piece.runs),
+            bytes: written_piece.size() as u64,
         };
         let partition = &progress.assigned.partition;
-        self.flow.gauge.advance(partition, done.next, written, done.timestamp());
+        self.flow
+            .gauge
+            .advance(partition, written_piece.next, written, written_piece.timestamp());
 
         self.uncommitted.insert(queued.partition_index);
-        self.commit_due.get_or_insert_with(|| Instant::now() + COMMIT_DELAY);
+        self.commit_deadline
+            .get_or_insert_with(|| Instant::now() + COMMIT_DELAY);
     }
 
     /// Stores the positions that have moved, commits the transaction if there is one, and queues the offset syncs.
     async fn commit(&mut self) -> Result {
-        self.commit_due = None;
+        self.commit_deadline = None;
         let indexes = std::mem::take(&mut self.uncommitted);
         let is_connector = self.flow.host.is_some();
 

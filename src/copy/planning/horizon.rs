@@ -1,8 +1,11 @@
-//! Ends a run before the first record that is too new, if the end time is relative to the present.
+//! Ends a run of a copy before the first record that is too new, if `--until-time` is relative to the present.
 //!
-//! A fixed end time is a rule that skips newer records for good. With an end time such as `1h ago`, they are only not
-//! due yet, and a later run has to copy them. Reading past such a record would lose it, or copy it out of order. So
-//! each partition stops at its first record that is too new, which is called its horizon.
+//! A fixed end time skips newer records for good. With an end time such as `1h ago`, a later run has to copy them.
+//! Reading past such a record would lose it, or copy it out of order. So each partition stops at its first record that
+//! is too new, which is called its *horizon*.
+//!
+//! For example, the end time is 12:00, and the offsets 7, 8 and 9 have the timestamps 11:58, 12:01 and 11:59. The
+//! horizon is offset 8. The record at offset 9 is old enough, but has to wait for a later run.
 
 use std::collections::HashMap;
 
@@ -19,12 +22,12 @@ use crate::transfer::source::Step;
 struct Horizon {
     offset: i64,
     timestamp: i64,
-    /// How many records after it are old enough to be due.
+    /// How many records after it are old enough to be copied.
     waiting: u64,
 }
 
 impl ReadPlan {
-    /// Shortens each range to its horizon, and reports the due records that have to wait behind it.
+    /// Shortens each range to its horizon, and reports the older records that have to wait behind it.
     pub async fn stop_at_horizon(&mut self, tell: &dyn Fn(&str)) -> Result {
         let Some(until) = self.job.moving_until() else {
             return Ok(());
@@ -32,21 +35,20 @@ impl ReadPlan {
         let horizons = self.find_horizons(until).await?;
 
         for range in &mut self.to_read.ranges {
-            let Some(&Horizon {
-                offset,
-                timestamp,
-                waiting,
-            }) = horizons.get(&range.partition)
-            else {
+            let Some(horizon) = horizons.get(&range.partition) else {
                 continue;
             };
+            let offset = horizon.offset;
+            let waiting = horizon.waiting;
+
             range.offsets.end = offset;
             if waiting == 0 {
                 continue;
             }
 
+            // A record with a timestamp in the future may block the others indefinitely, so they count as missing.
             let partition = range.partition.named(&self.topics);
-            let is_in_future = timestamp > self.began_ms;
+            let is_in_future = horizon.timestamp > self.began_ms;
             if is_in_future {
                 self.to_read.gaps.push(Shortfall::BehindFutureRecord {
                     partition,
@@ -68,17 +70,18 @@ impl ReadPlan {
         // A lookup by timestamp saves reading the records that are certainly older than the end time.
         let selection = &self.job.options.selection;
         let starts = self.source.starts(&self.topics, Start::Time(until), selection).await?;
-        let mut tails = self.to_read.ranges.clone();
-        for tail in &mut tails {
-            let start = starts.get(&tail.partition.named(&self.topics));
-            tail.offsets.start = tail.offsets.start.max(start.copied().unwrap_or(0));
+
+        let mut newest_ranges = self.to_read.ranges.clone();
+        for range in &mut newest_ranges {
+            let start = starts.get(&range.partition.named(&self.topics));
+            range.offsets.start = range.offsets.start.max(start.copied().unwrap_or(0));
         }
 
-        let mut scan = self.source.scan(&tails, &self.topics)?;
+        let mut scan = self.source.scan(&newest_ranges, &self.topics)?;
         let mut horizons = HashMap::new();
         loop {
-            let load = match scan.next().await? {
-                Step::FetchedBatches(load) => load,
+            let fetched = match scan.next().await? {
+                Step::FetchedBatches(fetched) => fetched,
                 Step::Missing(Gap::Offsets {
                     cause: Cause::Deleted, ..
                 })
@@ -88,13 +91,13 @@ impl ReadPlan {
                 Step::End => return Ok(horizons),
             };
 
-            let partition = scan.source_partition(&load.partition);
+            let partition = scan.source_partition(&fetched.partition);
             let mut horizon: Option<Horizon> = horizons.remove(&partition);
-            load.visit(|record| {
-                let is_due = record.timestamp < until;
+            fetched.visit(|record| {
+                let is_old_enough = record.timestamp < until;
                 match &mut horizon {
-                    Some(horizon) if is_due => horizon.waiting += 1,
-                    None if !is_due => {
+                    Some(horizon) if is_old_enough => horizon.waiting += 1,
+                    None if !is_old_enough => {
                         horizon = Some(Horizon {
                             offset: record.offset,
                             timestamp: record.timestamp,

@@ -2,6 +2,10 @@
 //!
 //! [`Job::prepare`] plans the run, and makes every check that is possible without changing the target. The caller can
 //! then show the planned edits and hazards, before [`Job::execute`] sets up the target and copies the records.
+//!
+//! An *inventory* lists the source's topics to copy. A *hazard* is something that the copy would destroy, duplicate or
+//! expose. A *gap*, or `Shortfall`, is something that should be copied but is missing. A *ledger* is the local file in
+//! which a copy to a cluster records its progress.
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -55,7 +59,7 @@ pub(crate) enum Prepared {
 
 impl Prepared {
     /// Returns how far earlier runs have come in a partition.
-    pub fn earlier(&self, partition: SourcePartition) -> Option<ResumePoint> {
+    pub fn resume_point(&self, partition: SourcePartition) -> Option<ResumePoint> {
         match self {
             Self::Cluster(target) => target.history.earlier(partition),
             Self::Backup(target) => target.earlier(partition),
@@ -72,7 +76,7 @@ pub struct Job {
     /// The messages of the plan's shortfalls, which [`Job::gaps`] lends out.
     gap_texts: Vec<String>,
     /// Holds the ledger of a copy that cannot be resumed.
-    _scratch: Option<tempfile::TempDir>,
+    _temporary_ledger_dir: Option<tempfile::TempDir>,
 }
 
 /// Checks that the names in the target are valid and distinct, and that nothing would be both read and written.
@@ -96,16 +100,10 @@ async fn check_no_collisions(source: &Source, target: &Destination, inventory: &
                 return Ok(());
             }
 
-            // Clusters that were set up from the same example share a cluster id, so only the topic ids show whether a
-            // topic is the same.
-            for topic in inventory
-                .topics
-                .iter()
-                .filter(|topic| sources_by_target.contains_key(&topic.name))
-            {
-                let in_target = to.admin.describe_topics(std::slice::from_ref(&topic.name), false).await;
-                if matches!(&in_target[..], [(_, Ok(in_target))] if !topic.differs_from(in_target.topic_id)) {
-                    let name = &topic.name;
+            for topic in &inventory.topics {
+                let name = &topic.name;
+                let is_also_written = sources_by_target.contains_key(name);
+                if is_also_written && has_same_topic(to, topic).await {
                     return Err(refused(format!(
                         "topic {name} would be both read and written; choose another target, or --rename"
                     )));
@@ -117,6 +115,18 @@ async fn check_no_collisions(source: &Source, target: &Destination, inventory: &
             Err(refused("the source and the target are the same directory"))
         }
         _ => Ok(()),
+    }
+}
+
+/// Whether the target may have this very topic of the source. Clusters that were set up from the same example share a
+/// cluster id, so only the topic ids can tell their topics apart.
+async fn has_same_topic(target: &Cluster, topic: &Topic) -> bool {
+    let names = std::slice::from_ref(&topic.name);
+    let described = target.admin.describe_topics(names, false).await;
+
+    match &described[..] {
+        [(_name, Ok(in_target))] => !topic.differs_from(in_target.topic_id),
+        _ => false,
     }
 }
 
@@ -140,14 +150,16 @@ impl Job {
         source: Source,
         inventory: Inventory,
         target: Destination,
-        job: JobOptions,
+        job_options: JobOptions,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
         let began_ms = kt_java::lang::now_ms();
-        let options = &job.options;
+        let options = &job_options.options;
 
         check_no_collisions(&source, &target, &inventory, &options.names).await?;
-        if options.follows && source.admin().is_none() {
+
+        let is_from_backup = source.admin().is_none();
+        if options.follows && is_from_backup {
             return Err(refused("a backup cannot be followed"));
         }
         if let Some(reason) = cluster::survey::hidden_groups(&source, &inventory.topics).await? {
@@ -157,7 +169,7 @@ impl Job {
         let facts = source.facts(&inventory.topics).await?;
         let mut to_read = OffsetsToRead::default();
         let mut limits = None;
-        let mut scratch = None;
+        let mut temporary_ledger_dir = None;
 
         let target = match target {
             Destination::Backup(backup_options) => {
@@ -165,21 +177,22 @@ impl Job {
                 for damage in &target.damage {
                     to_read.gaps.push(Shortfall::DamagedTarget(damage.clone()));
                 }
-                for partition in &job.offline {
+                for partition in &job_options.offline {
                     to_read.gaps.push(Shortfall::Offline(partition.clone()));
                 }
                 Prepared::Backup(Box::new(target))
             }
             Destination::Cluster { cluster, state } => {
-                let state = match state {
+                let ledger_dir = match state {
                     Some(dir) => dir,
                     None => {
                         let dir = tempfile::tempdir().map_err(about(&std::env::temp_dir()))?;
-                        scratch.insert(dir).path().to_owned()
+                        temporary_ledger_dir.insert(dir).path().to_owned()
                     }
                 };
 
-                let mut target = cluster::Prepared::new(*cluster, &source, &inventory, &job, &state, tell).await?;
+                let mut target =
+                    cluster::Prepared::new(*cluster, &source, &inventory, &job_options, &ledger_dir, tell).await?;
                 to_read.present = target.history.present()?;
                 limits = Some(target.limits.clone());
                 Prepared::Cluster(Box::new(target))
@@ -190,7 +203,7 @@ impl Job {
             source,
             topics: inventory.topics,
             facts,
-            job,
+            job: job_options,
             to_read,
             limits,
             began_ms,
@@ -200,9 +213,10 @@ impl Job {
             target,
             hazards: Vec::new(),
             gap_texts: Vec::new(),
-            _scratch: scratch,
+            _temporary_ledger_dir: temporary_ledger_dir,
         };
 
+        // These steps choose the ranges to read, cut them at a relative end time, and read ahead to find problems.
         job.choose_offsets(tell).await?;
         job.read_plan.stop_at_horizon(tell).await?;
         job.look_ahead(tell).await?;
@@ -267,11 +281,11 @@ impl Job {
         stop: LocalBoxFuture<'a, ()>,
     ) -> LocalBoxFuture<'a, Result<Summary>> {
         async move {
-            // `_scratch` is bound so that the temporary directory of the ledger lasts until the copy has ended.
+            // The temporary directory is bound to a name, so that it lasts until the copy has ended.
             let Self {
                 read_plan,
                 target,
-                _scratch,
+                _temporary_ledger_dir,
                 ..
             } = self;
             let topics = &read_plan.topics;

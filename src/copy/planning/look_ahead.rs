@@ -1,10 +1,12 @@
-//! Reads the source without writing, to find problems before the copy starts.
+//! Reads the source without writing, to find problems before a copy starts.
 //!
-//! These checks run before every copy. They catch what would make it fail halfway, such as a record that is too large,
-//! and what would go wrong silently, such as a mistyped mask. [`Job::dry_run`] goes further, and may read all records.
+//! `Job::look_ahead` runs before every copy. It catches what would make the copy fail halfway, such as a record that is
+//! too large, and what would go wrong silently, such as a mistyped `--mask`. [`Job::dry_run`] goes further, and may
+//! read all records.
 //!
 //! A `Shaper` applies the copy's filters, masks and size limit to the fetched batches of one topic, exactly as the real
-//! copy will. So these checks shape records, and discard the result.
+//! copy will. So these checks *shape* records, and discard the result. Topics are identified by their index, and a
+//! source without an admin client is a backup.
 
 use std::collections::BTreeSet;
 
@@ -29,6 +31,7 @@ impl Job {
     pub(crate) async fn look_ahead(&mut self, tell: &dyn Fn(&str)) -> Result {
         self.read_plan.check_sizes_and_masks().await?;
         if let Prepared::Cluster(target) = &mut self.target {
+            // `history` is what earlier copies to this target have recorded in their ledger files.
             target.history.check_original(&self.read_plan).await?;
             self.read_plan.check_order(target, tell).await?;
             self.read_plan.check_older_backup(target).await?;
@@ -67,9 +70,10 @@ impl Job {
             let mut scan = read_plan.source.scan(&ranges, &read_plan.topics)?;
             loop {
                 match scan.next().await? {
-                    Step::FetchedBatches(load) => {
-                        let topic = scan.source_partition(&load.partition).topic;
-                        shapers[topic].shape(&load, &mut vec![false; options.masks.len()])?;
+                    Step::FetchedBatches(fetched) => {
+                        let topic = scan.source_partition(&fetched.partition).topic;
+                        let mut mask_hits = vec![false; options.masks.len()];
+                        shapers[topic].shape(&fetched, &mut mask_hits)?;
                     }
                     Step::Missing(gap) => gaps.push(Shortfall::Unread(gap)),
                     Step::Damaged(damage) => gaps.push(Shortfall::DamagedSource(damage)),
@@ -124,10 +128,11 @@ impl ReadPlan {
         let mut mask_hits = vec![false; masks.len()];
         let mut has_records = false;
         while reads_all || !has_records || mask_hits.contains(&false) {
-            let Some(load) = scan.next_load().await? else { break };
+            let Some(fetched) = scan.next_load().await? else { break };
 
             // Shaping fails for a record that is too large.
-            let pieces = shapers[scan.source_partition(&load.partition).topic].shape(&load, &mut mask_hits)?;
+            let topic = scan.source_partition(&fetched.partition).topic;
+            let pieces = shapers[topic].shape(&fetched, &mut mask_hits)?;
             has_records |= pieces.iter().any(|piece| piece.batch.is_some());
         }
 
@@ -135,10 +140,12 @@ impl ReadPlan {
         if !has_records || self.to_read.is_resumed {
             return Ok(());
         }
-        match masks.iter().zip(mask_hits).find(|(_, hit)| !hit) {
-            Some((mask, _)) => Err(refused(format!("--mask {mask}: no record has this field"))),
-            None => Ok(()),
+        for (mask, has_matched) in masks.iter().zip(mask_hits) {
+            if !has_matched {
+                return Err(refused(format!("--mask {mask}: no record has this field")));
+            }
         }
+        Ok(())
     }
 
     /// Returns the topics that have a batch to copy in `ranges` for which `test` holds. `test` gets the topic's index,
@@ -155,22 +162,33 @@ impl ReadPlan {
 
         let mut found = BTreeSet::new();
         while found != candidates
-            && let Some(load) = scan.next_load().await?
+            && let Some(fetched) = scan.next_load().await?
         {
-            let topic = scan.source_partition(&load.partition).topic;
-            let pieces = shapers[topic].shape(&load, &mut mask_hits)?;
-            let mut batches = pieces
-                .iter()
-                .filter_map(|piece| Batch::parse(piece.batch.as_ref()?).ok()?);
-            if batches.any(|batch| test(topic, batch.header.base_timestamp)) {
-                found.insert(topic);
+            let topic = scan.source_partition(&fetched.partition).topic;
+            let pieces = shapers[topic].shape(&fetched, &mut mask_hits)?;
+
+            for bytes in pieces.iter().filter_map(|piece| piece.batch.as_ref()) {
+                if let Ok(Some(batch)) = Batch::parse(bytes)
+                    && test(topic, batch.header.base_timestamp)
+                {
+                    found.insert(topic);
+                    break;
+                }
             }
         }
         Ok(found)
     }
 
+    /// Returns the topics that have any record to copy in `ranges`.
+    async fn topics_with_records(&self, ranges: &[OffsetRange]) -> Result<BTreeSet<usize>> {
+        self.topics_with(ranges, |_topic, _timestamp| true).await
+    }
+
     /// Reports a backup that has older records than the backup that was restored before. All backups of a cluster share
     /// a ledger, so restoring this one only resumes, and would silently skip those records.
+    ///
+    /// For example, Tuesday's backup has the offsets 500 to 899, and is restored first. Monday's has 0 to 599. Its
+    /// restore resumes at offset 900, so the target never gets the offsets 0 to 499.
     async fn check_older_backup(&mut self, target: &mut cluster::Prepared) -> Result {
         let is_from_backup = self.source.admin().is_none();
         let starts_at_first = matches!(self.job.options.start, Start::First);
@@ -201,7 +219,7 @@ impl ReadPlan {
             }
         }
 
-        for topic in self.topics_with(&older, |_, _| true).await? {
+        for topic in self.topics_with_records(&older).await? {
             self.to_read
                 .gaps
                 .push(Shortfall::OlderThanRestored(self.topics[topic].name.clone()));
@@ -224,7 +242,7 @@ impl ReadPlan {
         }
         older.retain(|range| !range.offsets.is_empty());
 
-        for topic in self.topics_with(&older, |_, _| true).await? {
+        for topic in self.topics_with_records(&older).await? {
             let name = &self.topics[topic].name;
             let what =
                 format!("records of topic {name} come after newer ones, which a copy with other options has brought");

@@ -1,10 +1,15 @@
-//! Decides which offsets a run reads, and accounts for the offsets that it can no longer read.
+//! Decides which offsets a run of a copy reads, and records the offsets that it can no longer read as lost.
 //!
-//! A partition that an earlier run has copied resumes where that run stopped, after a check that the source still has
-//! the same log. Any other partition starts where the options say.
+//! [`Job::choose_offsets`] does that in two steps:
 //!
-//! That check gives a `Lineage`: the log is the same before some offset, is another log, or cannot be recognized. A
-//! partition's `Account` has the evidence for it, and lists the offsets that are lost.
+//! 1. A partition that an earlier run has copied has a [`ResumePoint`]. Resuming there is only safe if the source still
+//!    has the same log. The result of that check is a [`Lineage`]: the log is the same before some offset, is another
+//!    log, or cannot be recognized. A truncated log moves the resume point back, and another log is an error.
+//! 2. Each partition gets a range, which starts at its resume point, or else where the options say.
+//!
+//! An [`Account`] is what the runs store about a partition: the evidence for step 1, and the offsets that are lost.
+//! *Other copies* are those between the same two topics with other options. What they have brought to the target is in
+//! `to_read.present`, and is neither read again nor reported as lost.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
@@ -30,15 +35,18 @@ impl Job {
     pub(crate) async fn choose_offsets(&mut self, tell: &dyn Fn(&str)) -> Result {
         let partitions = self.read_plan.selected_partitions()?;
 
-        let mut resume_points: ResumePoints = partitions
-            .iter()
-            .filter_map(|&partition| Some((partition, self.target.earlier(partition)?)))
-            .collect();
+        let mut resume_points = ResumePoints::new();
+        for &partition in &partitions {
+            if let Some(resume_point) = self.target.resume_point(partition) {
+                resume_points.insert(partition, resume_point);
+            }
+        }
         self.check_earlier_runs(&mut resume_points, tell).await?;
 
         self.read_plan.add_ranges(partitions, &resume_points).await?;
         self.read_plan.to_read.is_resumed = !resume_points.is_empty();
 
+        // A job that takes over from another job in the same process would only repeat that job's reports.
         if self.read_plan.job.handover.is_none() {
             self.read_plan.report_earlier_runs(&resume_points, tell);
         }
@@ -52,30 +60,33 @@ impl Job {
 
         let accounts: Vec<_> = resume_points
             .iter()
-            .map(|(partition, earlier)| (*partition, earlier.account.clone()))
+            .map(|(partition, resume_point)| (*partition, resume_point.account.clone()))
             .collect();
         let lineages = lineage::trace(&self.read_plan.source, &self.read_plan.topics, &accounts).await?;
 
         let mut may_be_truncated = Vec::new();
         let mut may_be_recreated = Vec::new();
-        for (&partition, earlier) in resume_points {
+        for (&partition, resume_point) in resume_points {
             let name = partition.named(&self.read_plan.topics);
             let offsets = partition.offsets(&self.read_plan.topics);
             let lineage = lineages[&partition];
 
             // A leader forgets the epochs before its log start offset, and reports that offset as their end. So a log
             // that seems to be the same exactly up to its start may hide an earlier truncation.
-            if lineage == Lineage::SameBefore(offsets.start) && offsets.start > 0 && !offsets.is_empty() {
+            let has_deleted_records = offsets.start > 0;
+            if lineage == Lineage::SameBefore(offsets.start) && has_deleted_records && !offsets.is_empty() {
                 may_be_truncated.push(name.clone());
             }
 
             // Without a topic id or a known record, a recreated topic goes unnoticed once it has grown past the resume
             // point.
-            if lineage == Lineage::Unknown && earlier.topic_id.is_nil() && (1..offsets.end).contains(&earlier.next) {
+            let is_unrecognizable = lineage == Lineage::Unknown && resume_point.topic_id.is_nil();
+            let has_grown_past_resume_point = resume_point.next > 0 && resume_point.next < offsets.end;
+            if is_unrecognizable && has_grown_past_resume_point {
                 may_be_recreated.push(name);
             }
 
-            self.check_log(partition, earlier, lineage)?;
+            self.check_log(partition, resume_point, lineage)?;
         }
 
         if !may_be_truncated.is_empty() {
@@ -96,9 +107,9 @@ impl Job {
     }
 
     /// Rewinds a partition whose log was truncated at a known offset. Fails if the log has changed in any other way.
-    fn check_log(&mut self, partition: SourcePartition, earlier: &mut ResumePoint, lineage: Lineage) -> Result {
+    fn check_log(&mut self, partition: SourcePartition, resume_point: &mut ResumePoint, lineage: Lineage) -> Result {
         let name = partition.named(&self.read_plan.topics);
-        let cause = if earlier.topic_id.is_nil() {
+        let cause = if resume_point.topic_id.is_nil() {
             "truncated, or deleted and created again"
         } else {
             "truncated"
@@ -106,7 +117,7 @@ impl Job {
         let what = format!("partition {name} of the source was {cause}");
 
         match lineage {
-            Lineage::SameBefore(end) if end < earlier.next => self.rewind(partition, earlier, end)?,
+            Lineage::SameBefore(end) if end < resume_point.next => self.rewind(partition, resume_point, end)?,
             Lineage::Other => {
                 let why = format!("{what}: it has other records than the last run has read");
                 return Err(self.cannot_resume(partition, &why));
@@ -115,8 +126,8 @@ impl Job {
         }
 
         let end = partition.offsets(&self.read_plan.topics).end;
-        if end < earlier.next {
-            let why = format!("{what}: it ends at {end}, but was copied up to {}", earlier.next);
+        if end < resume_point.next {
+            let why = format!("{what}: it ends at {end}, but was copied up to {}", resume_point.next);
             return Err(self.cannot_resume(partition, &why));
         }
         Ok(())
@@ -126,8 +137,8 @@ impl Job {
     /// reported.
     fn check_topics(&self, resume_points: &ResumePoints) -> Result {
         let mut reasons_by_topic = BTreeMap::new();
-        for (partition, earlier) in resume_points {
-            match self.check_topic(*partition, earlier) {
+        for (partition, resume_point) in resume_points {
+            match self.check_topic(*partition, resume_point) {
                 Ok(()) => {}
                 Err(Error::Topics(reasons)) => reasons_by_topic.extend(reasons),
                 Err(e) => return Err(e),
@@ -140,7 +151,8 @@ impl Job {
         Ok(())
     }
 
-    fn check_topic(&self, partition: SourcePartition, earlier: &ResumePoint) -> Result {
+    /// Fails if the topic was recreated, or if this run would treat its schema ids differently than the last one.
+    fn check_topic(&self, partition: SourcePartition, resume_point: &ResumePoint) -> Result {
         let topic = &self.read_plan.topics[partition.topic];
         let job = &self.read_plan.job;
         let name = &topic.name;
@@ -149,12 +161,12 @@ impl Job {
             .handover
             .as_ref()
             .is_some_and(|handover| handover.is_recreated(name));
-        if was_seen_recreated || topic.differs_from(earlier.topic_id) {
+        if was_seen_recreated || topic.differs_from(resume_point.topic_id) {
             let why = format!("topic {name} of the source was deleted and created again since the last run");
             return Err(self.cannot_resume(partition, &why));
         }
 
-        if earlier.account.ids == Some(Ids::Translated) && !job.translates {
+        if resume_point.account.ids == Some(Ids::Translated) && !job.translates {
             return Err(refused(format!(
                 "the last run has translated the schema ids of topic {name}, and this one would mix in those of the \
                  source; name both registries, and omit --keep-schema-ids"
@@ -165,8 +177,9 @@ impl Job {
 
     /// Moves a resume point back to `end`, where the source was truncated. A backup keeps the source's offsets, so it
     /// cannot take other records at offsets that it already has.
-    fn rewind(&mut self, partition: SourcePartition, earlier: &mut ResumePoint, mut end: i64) -> Result {
-        if let Some(read_end) = earlier.account.end()
+    fn rewind(&mut self, partition: SourcePartition, resume_point: &mut ResumePoint, mut end: i64) -> Result {
+        // `read_end` is the offset after the last record that earlier runs have read.
+        if let Some(read_end) = resume_point.account.end()
             && end < read_end
         {
             let name = partition.named(&self.read_plan.topics);
@@ -186,11 +199,11 @@ impl Job {
         } else {
             // Earlier runs found no record from `end` on, so reading those offsets again cannot cause a duplicate.
             let log_start = partition.offsets(&self.read_plan.topics).start;
-            end = end.max(log_start).min(earlier.next);
+            end = end.max(log_start).min(resume_point.next);
         }
 
-        earlier.next = end;
-        earlier.account.rewind(end);
+        resume_point.next = end;
+        resume_point.account.rewind(end);
         match &mut self.target {
             Prepared::Cluster(target) => target.history.rewind(partition, end),
             Prepared::Backup(_) => Ok(()),
@@ -228,17 +241,10 @@ impl ReadPlan {
     async fn add_ranges(&mut self, partitions: Vec<SourcePartition>, resume_points: &ResumePoints) -> Result {
         let resumed_topics: HashMap<usize, &Account> = resume_points
             .iter()
-            .map(|(partition, earlier)| (partition.topic, &earlier.account))
+            .map(|(partition, resume_point)| (partition.topic, &resume_point.account))
             .collect();
 
-        // The start option applies only to topics that are copied for the first time. A partition that is added to a
-        // topic later is read from its beginning. So is everything new in a job that takes over from another job, which
-        // `handover` indicates.
-        let start_option = if self.job.handover.is_some() {
-            Start::First
-        } else {
-            self.job.options.start
-        };
+        // The start option applies only to topics that are copied for the first time.
         let new_topics: Vec<_> = self
             .topics
             .iter()
@@ -248,45 +254,70 @@ impl ReadPlan {
             .collect();
         let requested_starts = self
             .source
-            .starts(&new_topics, start_option, &self.job.options.selection)
+            .starts(&new_topics, self.start_option(), &self.job.options.selection)
             .await?;
 
         for partition in partitions {
-            let resumed_topic = resumed_topics.get(&partition.topic);
+            let topic_account = resumed_topics.get(&partition.topic);
 
             let (start, mut account) = match resume_points.get(&partition) {
-                Some(earlier) => (earlier.next, earlier.account.clone()),
+                Some(resume_point) => (resume_point.next, resume_point.account.clone()),
                 None => {
-                    let name = partition.named(&self.topics);
-                    let end = partition.offsets(&self.topics).end;
-                    let start = match requested_starts.get(&name) {
-                        Some(&start) if start > end && matches!(start_option, Start::Offset(_)) => {
-                            return Err(refused(format!(
-                                "there is no offset {start} in partition {name}; it ends at {end}"
-                            )));
-                        }
-                        Some(&start) => start,
-                        None if resumed_topic.is_some() => 0,
-                        None => self.default_start(partition),
-                    };
+                    let requested = requested_starts.get(&partition.named(&self.topics)).copied();
+                    let is_topic_resumed = topic_account.is_some();
+                    let start = self.start_of_new_partition(partition, requested, is_topic_resumed)?;
 
                     let account = Account {
                         began_ms: Some(self.began_ms),
                         ..Account::default()
                     };
-                    (start.min(end), account)
+                    (start, account)
                 }
             };
 
             // A relative start time stays what it was in the topic's first run, so that no records in between are
             // skipped.
-            account.from_ms = match resumed_topic {
+            account.from_ms = match topic_account {
                 Some(earlier) if self.job.start_moves => earlier.from_ms,
                 _ => self.job.options.start.time(),
             };
             self.add_range(partition, start, account);
         }
         Ok(())
+    }
+
+    /// Where new topics start. A job that takes over from another job, because the followed source has gained a topic
+    /// or a partition, reads everything new from its beginning.
+    fn start_option(&self) -> Start {
+        if self.job.handover.is_some() {
+            Start::First
+        } else {
+            self.job.options.start
+        }
+    }
+
+    /// Returns where a partition starts that no run has copied. `requested` is the offset that the start option gives.
+    fn start_of_new_partition(
+        &self,
+        partition: SourcePartition,
+        requested: Option<i64>,
+        is_topic_resumed: bool,
+    ) -> Result<i64> {
+        let end = partition.offsets(&self.topics).end;
+
+        let start = match requested {
+            Some(start) if start > end && matches!(self.start_option(), Start::Offset(_)) => {
+                let name = partition.named(&self.topics);
+                return Err(refused(format!(
+                    "there is no offset {start} in partition {name}; it ends at {end}"
+                )));
+            }
+            Some(start) => start,
+            // The partition was added after the topic's first run, so all of its records are wanted.
+            None if is_topic_resumed => 0,
+            None => self.default_start(partition),
+        };
+        Ok(start.min(end))
     }
 
     /// Returns where a partition of a new topic starts if the options name no start.
@@ -301,19 +332,15 @@ impl ReadPlan {
 
         // If another copy, such as a restore, ended before the log start offset, the records in between are lost.
         // Starting at the end of that copy gets them reported.
-        match self
-            .to_read
-            .present
-            .get(&partition)
-            .and_then(|present| present.read_end)
-        {
+        let other_copies = self.to_read.present.get(&partition);
+        match other_copies.and_then(|present| present.read_end) {
             Some(read_end) => log_start.min(read_end),
             None => log_start,
         }
     }
 
     /// Returns those of `offsets` whose records the target does not have through other copies.
-    fn absent(&self, partition: SourcePartition, offsets: &Range<i64>) -> Ranges {
+    fn missing_in_target(&self, partition: SourcePartition, offsets: &Range<i64>) -> Ranges {
         match self.to_read.present.get(&partition) {
             Some(present) => present.offsets.absent(offsets),
             None => Ranges::default().absent(offsets),
@@ -325,7 +352,8 @@ impl ReadPlan {
         let name = partition.named(&self.topics);
         let offsets = partition.offsets(&self.topics);
 
-        for lost in self.absent(partition, &(desired_start..offsets.start)).iter() {
+        let deleted = desired_start..offsets.start;
+        for lost in self.missing_in_target(partition, &deleted).iter() {
             self.to_read.gaps.push(Shortfall::Deleted {
                 partition: name.clone(),
                 offsets: lost.clone(),
@@ -376,10 +404,10 @@ impl ReadPlan {
         }
 
         let mut lost = Vec::new();
-        for (&partition, earlier) in resume_points {
-            for offsets in earlier.account.lost.iter() {
+        for (&partition, resume_point) in resume_points {
+            for offsets in resume_point.account.lost.iter() {
                 let name = partition.named(&self.topics);
-                for part in self.absent(partition, &offsets).iter() {
+                for part in self.missing_in_target(partition, &offsets).iter() {
                     lost.push(format!("{} of {name}", in_words(&part)));
                 }
             }
@@ -391,17 +419,17 @@ impl ReadPlan {
             ));
         }
 
-        let doubtful: Vec<_> = self
+        let may_lack_tombstones: Vec<_> = self
             .to_read
             .accounts
             .iter()
             .filter(|(_, account)| account.may_lack_tombstones)
             .map(|(partition, _)| partition.named(&self.topics))
             .collect();
-        if !doubtful.is_empty() {
+        if !may_lack_tombstones.is_empty() {
             tell(&format!(
                 "warning: an earlier run may have missed tombstones of {}",
-                wording::list("partition", &doubtful)
+                wording::list("partition", &may_lack_tombstones)
             ));
         }
     }

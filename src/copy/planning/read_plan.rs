@@ -1,4 +1,7 @@
 //! The result of planning a copy: which offsets of which topics to read, and what to do to their records.
+//!
+//! Topics are identified by their index in [`ReadPlan::topics`]. A partition's [`Account`] is what earlier runs have
+//! stored about it, such as the offsets that were lost.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -17,7 +20,7 @@ use crate::transfer::source::Source;
 pub(crate) struct ReadPlan {
     pub source: Source,
     pub topics: Vec<Topic>,
-    /// One entry for each topic.
+    /// Further details of each topic, such as its cleanup policy.
     pub facts: Vec<TopicDetails>,
     pub job: JobOptions,
     pub to_read: OffsetsToRead,
@@ -28,7 +31,7 @@ pub(crate) struct ReadPlan {
 }
 
 impl ReadPlan {
-    /// Creates a shaper for each topic.
+    /// Creates a [`Shaper`] for each topic, which applies the copy's filters, masks and size limit to its batches.
     pub fn shapers<'a>(&'a self, translator: Option<&'a dyn SchemaTranslator>) -> Vec<Shaper<'a>> {
         let mut shapers: Vec<_> = (0..self.topics.len())
             .map(|topic| Shaper::of(&self.job.options, topic, translator))
@@ -40,12 +43,14 @@ impl ReadPlan {
             shaper.keeps_offsets = false;
         }
 
+        // A relative start time, such as `1h ago`, keeps the value that it had in the topic's first run.
         for (partition, account) in &self.to_read.accounts {
             shapers[partition.topic].times.from = account.from_ms;
         }
+
         for (partition, present) in &self.to_read.present {
             shapers[partition.topic]
-                .present
+                .already_in_target
                 .insert(partition.number, &present.offsets);
         }
         shapers

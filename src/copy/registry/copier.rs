@@ -1,6 +1,8 @@
 //! Translates the schema ids in records during a copy, and copies each schema when its id first appears.
 //!
-//! The copier sees each record before the record is written, so no checkpoint includes a record without its schema.
+//! The copy calls [`SchemaTranslator::new_id`] for each key and value before it writes the record, so the target never
+//! has a record without its schema. A [`Side`] is either the key or the value. Each topic has a [`Catalog`], which
+//! lists the source's schemas that it needs, and a [`Registrar`] registers those in the target's registry.
 //!
 //! A key or value in the registry's wire format starts with a zero byte and a schema id. If the topic has a subject for
 //! its keys or values, all that start this way are taken to have a schema id. Without a subject, such bytes could also
@@ -15,7 +17,7 @@ use kt_schemas::client::{Client, ClientError};
 use kt_schemas::framing::{KEY_HEADER, VALUE_HEADER};
 use kt_schemas::record::{Dialect, Framed};
 
-use super::register::{Mode, Placed, Registrar};
+use super::register::{Mode, Registrar, TargetVersions};
 use super::subject_of;
 use crate::catalog::{Catalog, SchemaTranslator, Side, id_of};
 use crate::error::{Result, refused};
@@ -62,7 +64,7 @@ struct TopicSchemas {
     /// The source's schemas that the topic is known to need.
     catalog: Catalog,
     /// The version that each schema of the catalog has in the target, in the same order.
-    placed: Placed,
+    target_versions: TargetVersions,
     /// The state for keys and for values, indexed by [`Side`].
     sides: [SideState; 2],
     /// Whether any record has got a different id.
@@ -88,7 +90,7 @@ impl TopicSchemas {
             name,
             copy_name: copy_name.to_owned(),
             catalog,
-            placed: Placed::new(),
+            target_versions: TargetVersions::new(),
             sides: Default::default(),
             has_translated: false,
         }
@@ -102,13 +104,17 @@ impl TopicSchemas {
             let subject = subject_of(&self.name, side);
             for (index, schema) in catalog.schemas.iter().enumerate() {
                 let is_of_subject = schema.subject == subject;
-                state.has_subject |= is_of_subject && !catalog.is_retired(schema);
 
-                if is_of_subject || catalog.usage.ids.contains(&(side, schema.id)) {
-                    let in_target = self.placed.get(index).and_then(Option::as_ref);
-                    state
-                        .ids
-                        .insert(schema.id, in_target.map_or(schema.id, |version| version.id));
+                // A retired schema is needed by records, but is no longer a version of its subject.
+                if is_of_subject && !catalog.is_retired(schema) {
+                    state.has_subject = true;
+                }
+
+                let is_used_by_records = catalog.usage.ids.contains(&(side, schema.id));
+                if is_of_subject || is_used_by_records {
+                    let in_target = self.target_versions.get(index).and_then(Option::as_ref);
+                    let target_id = in_target.map_or(schema.id, |version| version.id);
+                    state.ids.insert(schema.id, target_id);
                 }
             }
         }
@@ -141,7 +147,12 @@ impl<'a> SchemaCopier<'a> {
         {
             let mut dry_run = Registrar::new(to, None, Mode::DryRun).with_source(route.from);
             for topic in copier.topics.iter().map(RefCell::borrow) {
-                dry_run.place_all(&topic.catalog, [&topic.name, &topic.copy_name], &mut Placed::new())?;
+                dry_run.register_missing(
+                    &topic.catalog,
+                    &topic.name,
+                    &topic.copy_name,
+                    &mut TargetVersions::new(),
+                )?;
             }
         }
 
@@ -154,7 +165,12 @@ impl<'a> SchemaCopier<'a> {
     /// Registers the schemas that the catalog has gained since the last call, and updates the id mappings.
     fn register_new_schemas(&self, topic: &mut TopicSchemas) -> Result {
         if let Some(registrar) = &mut *self.registrar.borrow_mut() {
-            let result = registrar.place_all(&topic.catalog, [&topic.name, &topic.copy_name], &mut topic.placed);
+            let result = registrar.register_missing(
+                &topic.catalog,
+                &topic.name,
+                &topic.copy_name,
+                &mut topic.target_versions,
+            );
 
             // The notes and the registrations are reported even if a schema has failed.
             for note in registrar.notes.drain(..) {
@@ -175,14 +191,12 @@ impl<'a> SchemaCopier<'a> {
         let has_subject = topic.sides[side as usize].has_subject;
 
         let id_header = if side == Side::Key { KEY_HEADER } else { VALUE_HEADER };
-        if let Some(header) = record
-            .headers
-            .into_iter()
-            .find(|header| header.key == id_header.as_bytes())
-        {
+        let mut headers = record.headers.into_iter();
+        if let Some(header) = headers.find(|header| header.key == id_header.as_bytes()) {
             // A header has either a numeric id or a GUID. A GUID is the same in every registry, so it needs no warning
             // if its schema is copied with the topic's subject.
-            if !has_subject || header.value.and_then(id_of).is_some() {
+            let has_numeric_id = header.value.and_then(id_of).is_some();
+            if has_numeric_id || !has_subject {
                 self.warn_once(topic, side, "has its schema id in a header, which is not translated");
             }
             return Ok(None);
@@ -191,8 +205,8 @@ impl<'a> SchemaCopier<'a> {
         let Some(bytes) = side.of(record) else { return Ok(None) };
         let Some(id) = id_of(bytes) else { return Ok(None) };
 
-        // `discover` is only called for a new id. If it returns true, it has added the id to `ids`.
-        if topic.sides[side as usize].ids.contains_key(&id) || self.discover(topic, side, id, bytes)? {
+        let is_known = topic.sides[side as usize].ids.contains_key(&id);
+        if is_known || self.look_up_and_copy(topic, side, id, bytes)? {
             let target_id = topic.sides[side as usize].ids[&id];
             if target_id == id {
                 return Ok(None);
@@ -219,7 +233,7 @@ impl<'a> SchemaCopier<'a> {
 
     /// Looks up a new id in the source's registry, and copies its schema. `bytes` is the key or value that has the id.
     /// Returns whether the id now has a mapping.
-    fn discover(&self, topic: &mut TopicSchemas, side: Side, id: u32, bytes: &[u8]) -> Result<bool> {
+    fn look_up_and_copy(&self, topic: &mut TopicSchemas, side: Side, id: u32, bytes: &[u8]) -> Result<bool> {
         let state = &mut topic.sides[side as usize];
         let subject = subject_of(&topic.name, side);
 
@@ -243,8 +257,9 @@ impl<'a> SchemaCopier<'a> {
                 return Ok(false);
             }
 
-            // A long can decode by chance. Unless a schema was already found, eight bytes count as a number in keys,
-            // and in values where other records had unknown ids.
+            // A serialized long, such as 00 00 00 00 07 00 00 02, looks like schema id 7 and may decode by chance. So
+            // unless a schema was already found, eight bytes count as a number in keys, which often are numbers, and in
+            // values where other records had unknown ids.
             let numbers_are_likely = side == Side::Key || !state.unknown_ids.is_empty();
             if bytes.len() == LONG_BYTES && state.ids.is_empty() && numbers_are_likely {
                 self.warn_once(topic, side, &format!("is a number, or has schema id {id}"));
@@ -288,7 +303,7 @@ impl SchemaTranslator for SchemaCopier<'_> {
 
     fn lacking(&self, topic: usize) -> Vec<u32> {
         let topic = self.topics[topic].borrow();
-        let schemas = topic.catalog.schemas.iter().zip(&topic.placed);
+        let schemas = topic.catalog.schemas.iter().zip(&topic.target_versions);
         schemas
             .filter(|(_, in_target)| in_target.is_none())
             .map(|(schema, _)| schema.id)

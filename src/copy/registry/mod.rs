@@ -15,7 +15,7 @@ use kt_schemas::client::{Client, ClientError};
 
 #[doc(hidden)]
 pub use self::copier::{Route, SchemaCopier};
-use self::register::Placed;
+use self::register::TargetVersions;
 pub(crate) use self::register::{Mode, Registrar};
 use crate::Result;
 use crate::catalog::{Catalog, Side};
@@ -61,20 +61,20 @@ pub fn write(
     let catalog = Catalog::of(topic, &TopicDetails::default());
     let mode = if is_dry_run { Mode::DryRun } else { Mode::Register };
     let mut registrar = Registrar::new(registry, gate, mode);
-    let mut placed = Placed::new();
-    registrar.place_all(&catalog, [&topic.name, name], &mut placed)?;
+    let mut target_versions = TargetVersions::new();
+    registrar.register_missing(&catalog, &topic.name, name, &mut target_versions)?;
 
     let ids = SchemaIds {
-        key: id_mapping(&catalog, &placed, &subject_of(&topic.name, Side::Key)),
-        value: id_mapping(&catalog, &placed, &subject_of(&topic.name, Side::Value)),
+        key: id_mapping(&catalog, &target_versions, &subject_of(&topic.name, Side::Key)),
+        value: id_mapping(&catalog, &target_versions, &subject_of(&topic.name, Side::Value)),
     };
     Ok((ids, registrar.edits))
 }
 
 /// Maps the source's schema ids of one subject to the target's. Returns `None` if the target has none of the schemas.
-fn id_mapping(catalog: &Catalog, placed: &Placed, subject: &str) -> Option<HashMap<u32, u32>> {
+fn id_mapping(catalog: &Catalog, target_versions: &TargetVersions, subject: &str) -> Option<HashMap<u32, u32>> {
     let mut ids = HashMap::new();
-    for (schema, in_target) in catalog.schemas.iter().zip(placed) {
+    for (schema, in_target) in catalog.schemas.iter().zip(target_versions) {
         if schema.subject == subject
             && let Some(in_target) = in_target
         {

@@ -1,11 +1,14 @@
-//! Registers schemas in the target's registry.
+//! Registers the schemas of a copied topic in the target's registry. Start at [`Registrar::register_missing`].
+//!
+//! The input is a [`Catalog`]: the source's schemas that the topic needs, each after those that it references. They are
+//! handled in that order, so a reference can always be rewritten to the target's version number.
 //!
 //! Producers may write with the latest version of a subject, so an old or deleted schema must never become the latest
 //! version in the target. Such a schema is registered under a *fallback subject* of its own, `SUBJECT.id-SOURCE_ID`.
 //! Consumers look schemas up by id, so they still find it.
 //!
-//! To *place* a schema means to find it in the target, or else to register it there. A schema is *retired* if records
-//! need it, but it is no longer a version of its subject in the source.
+//! A schema is *retired* if records need it, but it is no longer a version of its subject in the source. A schema is
+//! *planned* if a dry run would have registered it. Later schemas of the dry run are checked against the planned ones.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -28,14 +31,15 @@ pub(crate) enum Mode {
     Import,
 }
 
-/// The target's version of each schema that has been placed so far, in the order of the catalog. `None` stands for a
+/// The target's version of each schema that has been handled so far, in the order of the catalog. `None` stands for a
 /// schema that the target lacks, and that a dry run has only planned.
-pub(crate) type Placed = Vec<Option<Version>>;
+pub(crate) type TargetVersions = Vec<Option<Version>>;
 
 #[derive(Debug)]
 pub(crate) struct Registrar<'a> {
     /// The target's registry.
     registry: &'a Client,
+    /// If it is set, each registration passes through it, and is written to the journal of changes.
     gate: Option<&'a Gate>,
     mode: Mode,
     /// The source's registry, to look up versions that were deleted there after an earlier copy.
@@ -92,11 +96,11 @@ fn parse(schemas: &[Schema], index: usize) -> Option<kt_schemas::Schema> {
     kt_schemas::Schema::parse_lenient(schema.kind.parse().ok()?, &schema.text, &dependencies).ok()
 }
 
-/// Returns the first schema that is not placed yet, with its references rewritten to the target's subjects and
+/// Returns the first schema that is not handled yet, with its references rewritten to the target's subjects and
 /// versions. Returns `None` if it references a schema that a dry run has only planned.
-fn next_schema_for_target(schemas: &[Schema], placed: &Placed) -> Result<Option<SchemaText>> {
-    let earlier = &schemas[..placed.len()];
-    let schema = &schemas[placed.len()];
+fn next_schema_for_target(schemas: &[Schema], target_versions: &TargetVersions) -> Result<Option<SchemaText>> {
+    let earlier = &schemas[..target_versions.len()];
+    let schema = &schemas[target_versions.len()];
 
     let mut references = Vec::new();
     for (name, subject, version) in &schema.references {
@@ -106,7 +110,7 @@ fn next_schema_for_target(schemas: &[Schema], placed: &Placed) -> Result<Option<
                 schema.subject
             )));
         };
-        let Some(in_target) = &placed[index] else {
+        let Some(in_target) = &target_versions[index] else {
             return Ok(None);
         };
         references.push(Reference {
@@ -171,27 +175,38 @@ impl<'a> Registrar<'a> {
         Self { source, ..self }
     }
 
-    /// Places the catalog's schemas that are not in `placed` yet, and appends them to it. `topic` and `copy` are the
-    /// names of the topic in the source and in the target.
-    pub fn place_all(&mut self, catalog: &Catalog, [topic, copy]: [&str; 2], placed: &mut Placed) -> Result {
-        for schema in &catalog.schemas[placed.len()..] {
+    /// Finds or registers each schema of the catalog that `target_versions` does not cover yet, and appends its version
+    /// in the target. `topic` and `copy` are the names of the topic in the source and in the target.
+    pub fn register_missing(
+        &mut self,
+        catalog: &Catalog,
+        topic: &str,
+        copy: &str,
+        target_versions: &mut TargetVersions,
+    ) -> Result {
+        for schema in &catalog.schemas[target_versions.len()..] {
             let subject = subject_in_target(&schema.subject, topic, copy);
-            let in_target = self.place_next(catalog, placed, subject)?;
+            let in_target = self.find_or_register_next(catalog, target_versions, subject)?;
 
             if let Some(in_target) = &in_target {
                 let source_version = if catalog.is_retired(schema) { 0 } else { schema.version };
                 let key = (in_target.subject.clone(), in_target.version);
                 self.source_versions.insert(key, source_version);
             }
-            placed.push(in_target);
+            target_versions.push(in_target);
         }
         Ok(())
     }
 
-    /// Places the first schema that is not in `placed`, under `subject` or under its fallback subject.
-    fn place_next(&mut self, catalog: &Catalog, placed: &Placed, subject: String) -> Result<Option<Version>> {
-        let index = placed.len();
-        let text = next_schema_for_target(&catalog.schemas, placed)?;
+    /// Finds or registers the first schema that `target_versions` does not cover, under `subject` or its fallback.
+    fn find_or_register_next(
+        &mut self,
+        catalog: &Catalog,
+        target_versions: &TargetVersions,
+        subject: String,
+    ) -> Result<Option<Version>> {
+        let index = target_versions.len();
+        let text = next_schema_for_target(&catalog.schemas, target_versions)?;
         let schema = &catalog.schemas[index];
         let fallback = format!("{subject}.id-{}", schema.id);
 
@@ -224,7 +239,7 @@ impl<'a> Registrar<'a> {
             }
             // This is a dry run, because only a dry run can leave `text` without a value.
             _ => {
-                self.plan(subject, &catalog.schemas, index)?;
+                self.record_planned(subject, &catalog.schemas, index)?;
                 Ok(None)
             }
         }
@@ -269,7 +284,9 @@ impl<'a> Registrar<'a> {
     /// Returns the version under which a subject in the target has this schema, if it does.
     fn look_up(&self, subject: &str, text: Option<&SchemaText>) -> Result<Option<Version>> {
         let Some(text) = text else { return Ok(None) };
-        Ok(ClientError::if_found(self.registry.look_up(subject, text, false))?)
+
+        let normalize = false;
+        Ok(ClientError::if_found(self.registry.look_up(subject, text, normalize))?)
     }
 
     /// Whether the subject is missing in the target, or its latest version there precedes `schema` in the source.
@@ -312,14 +329,14 @@ impl<'a> Registrar<'a> {
             .unwrap_or_default();
         let is_transitive = level.ends_with("TRANSITIVE");
         let planned = self.planned(subject);
-        let mut faults = Vec::new();
+        let mut incompatibilities = Vec::new();
 
         // Unless the level is transitive, only the latest version counts. That is the last planned one, if any.
         if let Some(text) = text
             && (planned.is_empty() || is_transitive)
             && let Ok(Some(messages)) = self.registry.incompatibilities(subject, None, text)
         {
-            faults.push(messages.into_iter().next().unwrap_or_default());
+            incompatibilities.push(messages.into_iter().next().unwrap_or_default());
         }
 
         let versions_to_check = if is_transitive { planned.len() } else { 1 };
@@ -328,23 +345,25 @@ impl<'a> Registrar<'a> {
                 continue;
             };
             if level.starts_with("BACKWARD") || level.starts_with("FULL") {
-                faults.extend(new.faults(old, Direction::Backward));
+                incompatibilities.extend(new.faults(old, Direction::Backward));
             }
             if level.starts_with("FORWARD") || level.starts_with("FULL") {
-                faults.extend(old.faults(new, Direction::Forward));
+                incompatibilities.extend(old.faults(new, Direction::Forward));
             }
         }
 
-        let Some(fault) = faults.first() else { return Ok(()) };
+        let Some(reason) = incompatibilities.first() else {
+            return Ok(());
+        };
         let why = format!(
-            "it is not compatible ({level}): {fault}; give the subject the level that it has in the source, or \
+            "it is not compatible ({level}): {reason}; give the subject the level that it has in the source, or \
              --rename the topic"
         );
         Err(rejection(subject, why))
     }
 
     /// Records that a dry run would register the schema at `index`. Fails if the subject's mode would not allow that.
-    fn plan(&mut self, subject: String, schemas: &[Schema], index: usize) -> Result {
+    fn record_planned(&mut self, subject: String, schemas: &[Schema], index: usize) -> Result {
         if let Ok(mode) = self.registry.setting(Setting::Mode, Some(&subject))
             && (mode.starts_with("READONLY") || mode == "IMPORT")
         {
@@ -368,7 +387,11 @@ impl<'a> Registrar<'a> {
             return Ok(new);
         }
 
-        let register = || self.registry.register(subject, &new.schema, false).map(drop);
+        let normalize = false;
+        let register = || self.registry.register(subject, &new.schema, normalize).map(drop);
+
+        // After some errors, such as a timeout, the registry may have the schema anyway. `may_be_applied` tells the
+        // gate which errors those are.
         let result = match self.gate {
             Some(gate) => gate
                 .around_unsure(vec![edit], register, ClientError::may_be_applied)

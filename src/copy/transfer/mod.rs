@@ -2,8 +2,8 @@
 //!
 //! The data flows through the files in this order:
 //!
-//! 1. [`source`] reads a cluster or a backup. It yields *loads* (`FetchedBatches`): some batches of one partition.
-//! 2. [`shape`] turns each load into `Piece`s, which are batches that the target accepts. It applies filters, schema
+//! 1. [`source`] reads a cluster or a backup. It yields `FetchedBatches`: some batches of one partition.
+//! 2. [`shape`] turns those into `Piece`s, which are batches that the target accepts. It applies filters, schema
 //!    ids, and the field masks of [`mask`].
 //! 3. [`sink`] writes the pieces to a cluster or a backup.
 //!

@@ -1,11 +1,16 @@
-//! The main loop of a copy: reads the source, shapes its batches, and writes them to the sink at the allowed rate.
+//! The main loop of `kt copy` and `kt backup`. Start at [`ReadLoop::run`].
 //!
-//! Every few seconds, a checkpoint makes the progress durable. A copy that follows its source also copies the offsets
-//! of groups then. However the loop ends, it waits briefly for the batches in flight, and takes a last checkpoint.
+//! The loop reads batches from the source. A [`Shaper`] applies the user's filters and masks, and turns them into
+//! [`Piece`]s, which are the batches for the target. Those go at the allowed rate to the [`Sink`], which writes to a
+//! cluster or a backup. A copy that *follows* its source (`--follow`) keeps reading new records.
 //!
-//! A *load* is some fetched batches of one partition. A `Shaper` turns it into *pieces*, which are the batches for the
-//! target. The *sink* is the writer of a cluster or a backup. A partition's *account* has what the next run must know
-//! about it, such as the offsets that were lost.
+//! Every few seconds, a *checkpoint* makes the progress durable: in a local ledger file if the target is a cluster, and
+//! in the manifest of a backup. However the loop ends, it waits briefly for the batches in flight, and takes a last
+//! one.
+//!
+//! A checkpoint also stores each partition's [`Account`], which has what the next run must know: the offsets that were
+//! lost, and the time up to which the partition is *complete*. A partition is complete up to 12:00 if every record that
+//! the source had at 12:00 has been handled.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::ops::Range;
@@ -81,7 +86,7 @@ pub(crate) struct ReadLoop<'a> {
     read_plan: &'a ReadPlan,
     /// The read plan's topics, updated with the latest configs and offsets of groups.
     topics: Vec<Topic>,
-    facts: Vec<TopicDetails>,
+    topic_details: Vec<TopicDetails>,
     translator: Option<&'a dyn SchemaTranslator>,
     shapers: Vec<Shaper<'a>>,
     sink: Sink,
@@ -92,7 +97,8 @@ pub(crate) struct ReadLoop<'a> {
     counts: Vec<Count>,
     /// The value of `counts` at the last checkpoint.
     stored_counts: Vec<Count>,
-    gaps: Vec<Shortfall>,
+    /// What should have been copied and was not.
+    shortfalls: Vec<Shortfall>,
     /// The warnings that were shown already, and are not repeated.
     reported_lines: BTreeSet<String>,
     /// What to hand over to the next job, if the source changes.
@@ -100,18 +106,26 @@ pub(crate) struct ReadLoop<'a> {
     configs_read_at: Instant,
 }
 
-/// Whether some offsets of a load have no record, so that compaction may have removed one. Transaction markers leave
-/// the same holes.
-fn has_holes(load: &FetchedBatches) -> bool {
+/// Whether some of the fetched offsets have no record, so that compaction may have removed one. Transaction markers
+/// leave the same holes.
+fn has_holes(fetched: &FetchedBatches) -> bool {
     let mut covered = 0;
-    for batch in load.parsed() {
+    for batch in fetched.parsed() {
         let header = batch.header;
-        if header.record_count == header.last_offset_delta + 1 {
-            let offsets = overlap(&(header.base_offset..header.next_offset()), &load.offsets);
+        let has_record_at_every_offset = header.record_count == header.last_offset_delta + 1;
+        if has_record_at_every_offset {
+            let offsets = overlap(&(header.base_offset..header.next_offset()), &fetched.offsets);
             covered += offsets.end - offsets.start;
         }
     }
-    covered < load.offsets.end - load.offsets.start
+    covered < fetched.offsets.end - fetched.offsets.start
+}
+
+/// Returns when the rate limit allows the next write, after a write of `bytes` that was allowed at `allowed_at`.
+fn next_write_time(allowed_at: Instant, bytes: usize, bytes_per_second: u64) -> Instant {
+    // Idle time is not saved up for a burst, except for the little by which a timer may be late.
+    let start = allowed_at.max(Instant::now() - MAX_TIMER_DELAY);
+    start + Duration::from_secs_f64(bytes as f64 / bytes_per_second as f64)
 }
 
 impl<'a> ReadLoop<'a> {
@@ -121,8 +135,8 @@ impl<'a> ReadLoop<'a> {
         translator: Option<&'a dyn SchemaTranslator>,
         watcher: &'a dyn Watcher,
     ) -> Self {
-        // This job handles the recreated topics that exist again. The topics that are still missing are left for a
-        // later job.
+        // The previous job has handed over the topics that were deleted in the source. This job copies those that exist
+        // again, and passes on only those that are still missing.
         let mut handover = read_plan.job.handover.clone().unwrap_or_default();
         for topic in &read_plan.topics {
             handover.recreated.remove(&topic.name);
@@ -130,14 +144,15 @@ impl<'a> ReadLoop<'a> {
         let counts = vec![Count::default(); read_plan.topics.len()];
 
         let mut shapers = read_plan.shapers(translator);
-        if matches!(&sink, Sink::Cluster(writer) if !writer.is_near()) {
-            shapers.iter_mut().for_each(Shaper::suit_distant_target);
+        let has_high_latency = matches!(&sink, Sink::Cluster(writer) if !writer.is_near());
+        if has_high_latency {
+            shapers.iter_mut().for_each(Shaper::tune_for_high_latency);
         }
 
         Self {
             read_plan,
             topics: read_plan.topics.clone(),
-            facts: read_plan.facts.clone(),
+            topic_details: read_plan.facts.clone(),
             translator,
             shapers,
             sink,
@@ -151,7 +166,7 @@ impl<'a> ReadLoop<'a> {
                 .collect(),
             stored_counts: counts.clone(),
             counts,
-            gaps: Vec::new(),
+            shortfalls: Vec::new(),
             reported_lines: BTreeSet::new(),
             configs_read_at: Instant::now(),
             handover,
@@ -164,9 +179,10 @@ impl<'a> ReadLoop<'a> {
         for gap in &read_plan.to_read.gaps {
             self.report(gap.clone());
         }
-        self.init_gauge();
+        self.init_metrics();
 
-        // A copy that follows its source needs the gauge even without metrics, to know up to which time it is complete.
+        // The gauge holds the metrics, and polls the source's end offsets. A copy that follows its source needs those
+        // even if no metrics are served, to know up to which time it is complete.
         let gauge = &read_plan.job.gauge;
         let polls_end_offsets = read_plan.job.options.follows || gauge.is_shown();
         let mut ending = tokio::select! {
@@ -194,12 +210,12 @@ impl<'a> ReadLoop<'a> {
         };
         Summary {
             counts,
-            gaps: self.gaps,
+            gaps: self.shortfalls,
             ending,
         }
     }
 
-    fn init_gauge(&self) {
+    fn init_metrics(&self) {
         let ReadPlan {
             topics, to_read, job, ..
         } = self.read_plan;
@@ -254,8 +270,7 @@ impl<'a> ReadLoop<'a> {
                 && let Some((from, piece)) = shaped.pop_front()
             {
                 if let Some(rate) = options.rate {
-                    let since = allowed_at.max(Instant::now() - MAX_TIMER_DELAY);
-                    allowed_at = since + Duration::from_secs_f64(piece.size() as f64 / rate as f64);
+                    allowed_at = next_write_time(allowed_at, piece.size(), rate);
                 }
                 let written = self.sink.push(from, piece)?;
                 self.count_written(written);
@@ -273,7 +288,7 @@ impl<'a> ReadLoop<'a> {
                 step = scan.next(), if may_read => ending = self.handle_step(step?, &scan, &mut shaped)?,
                 _ = checkpoints.tick() => {
                     self.checkpoint().await?;
-                    if ending.is_none() && self.has_new_leader().await {
+                    if ending.is_none() && self.is_offline_partition_back().await {
                         ending = Some(Ending::Changed(self.handover.clone()));
                     }
                     checkpoints.reset();
@@ -290,9 +305,9 @@ impl<'a> ReadLoop<'a> {
         shaped: &mut VecDeque<(SourcePartition, Piece)>,
     ) -> Result<Option<Ending>> {
         match step {
-            Step::FetchedBatches(load) => {
-                let from = scan.source_partition(&load.partition);
-                let pieces = self.shape(from, &load)?;
+            Step::FetchedBatches(fetched) => {
+                let from = scan.source_partition(&fetched.partition);
+                let pieces = self.shape(from, &fetched)?;
                 shaped.extend(pieces.into_iter().map(|piece| (from, piece)));
             }
             Step::Missing(gap) => self.handle_gap(&gap, scan)?,
@@ -306,30 +321,31 @@ impl<'a> ReadLoop<'a> {
         Ok(None)
     }
 
-    /// Turns a load into pieces, and updates the account of its partition.
-    fn shape(&mut self, from: SourcePartition, load: &FetchedBatches) -> Result<Vec<Piece>> {
+    /// Turns fetched batches into pieces, and updates the account of their partition.
+    fn shape(&mut self, from: SourcePartition, fetched: &FetchedBatches) -> Result<Vec<Piece>> {
         let job = &self.read_plan.job;
         let mut mask_hits = vec![false; job.options.masks.len()];
-        let pieces = self.shapers[from.topic].shape(load, &mut mask_hits)?;
+        let pieces = self.shapers[from.topic].shape(fetched, &mut mask_hits)?;
 
         let mut account = self.accounts[&from].clone();
-        account.observe(load);
+        account.observe(fetched);
 
+        // The account remembers whether schema ids were kept or translated, so that a mix of both is noticed.
         let has_translated = self
             .translator
             .is_some_and(|translator| translator.has_translated(from.topic));
         if has_translated {
             if account.ids == Some(Ids::Kept) {
-                self.report(Shortfall::MixedSchemaIds(load.partition.clone()));
+                self.report(Shortfall::MixedSchemaIds(fetched.partition.clone()));
             }
             account.ids = Some(Ids::Translated);
         } else if !job.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
             account.ids = Some(Ids::Kept);
         }
 
-        if self.may_have_missed_tombstones(from, load) {
+        if self.may_have_missed_tombstones(from, fetched) {
             account.may_lack_tombstones = true;
-            let name = &load.partition.topic;
+            let name = &fetched.partition.topic;
             self.tell_once(format!(
                 "warning: topic {name} was not read to its end within its delete.retention.ms, so compaction may \
                  have removed tombstones, and deleted keys may remain in the target; check with --verify"
@@ -340,24 +356,28 @@ impl<'a> ReadLoop<'a> {
         Ok(pieces)
     }
 
-    /// Whether compaction may have removed tombstones from a load before the copy got to it. A broker keeps a tombstone
-    /// only for `delete.retention.ms`. The partition's account must not include the load yet.
-    fn may_have_missed_tombstones(&self, from: SourcePartition, load: &FetchedBatches) -> bool {
-        let Some(tombstone_ms) = self.facts[from.topic].tombstone_ms() else {
+    /// Whether compaction may have removed tombstones from the fetched range before the copy got to it. A broker keeps
+    /// a tombstone only for `delete.retention.ms`. The partition's account must not include these batches yet.
+    fn may_have_missed_tombstones(&self, from: SourcePartition, fetched: &FetchedBatches) -> bool {
+        // Only a compacted topic has a retention time for tombstones.
+        let Some(tombstone_ms) = self.topic_details[from.topic].tombstone_ms() else {
             return false;
         };
 
         let account = &self.accounts[&from];
         let is_at_risk = match account.complete_ms.or(account.began_ms) {
-            // A tombstone matters only if an earlier record was read, which it could delete. The account then has a
-            // `mark`, which is the fingerprint of a record that was read.
-            Some(since) => now_ms() - since > tombstone_ms && account.mark.is_some(),
+            Some(since_ms) => {
+                // A tombstone matters only if an earlier record was read, which it could delete. The account's `mark`
+                // is the fingerprint of such a record.
+                let has_read_records = account.mark.is_some();
+                has_read_records && now_ms() - since_ms > tombstone_ms
+            }
             // Version 1 of the file formats stores neither times nor marks.
             None => true,
         };
 
         let is_from_cluster = self.read_plan.source.admin().is_some();
-        is_at_risk && is_from_cluster && has_holes(load)
+        is_at_risk && is_from_cluster && has_holes(fetched)
     }
 
     fn update_account(&mut self, from: SourcePartition, change: impl FnOnce(&mut Account)) -> Result {
@@ -416,7 +436,7 @@ impl<'a> ReadLoop<'a> {
         if self.read_plan.job.options.follows {
             self.watcher.tell(&gap.to_string());
         }
-        self.gaps.push(gap);
+        self.shortfalls.push(gap);
     }
 
     fn tell_once(&mut self, line: String) {
@@ -458,7 +478,7 @@ impl<'a> ReadLoop<'a> {
     /// Takes a periodic checkpoint. A copy that follows its source also copies the offsets of groups.
     async fn checkpoint(&mut self) -> Result {
         let job = &self.read_plan.job;
-        let reached_ms = if job.options.follows {
+        let complete_ms = if job.options.follows {
             job.gauge.reached_ms()
         } else {
             None
@@ -467,16 +487,17 @@ impl<'a> ReadLoop<'a> {
         for range in &self.read_plan.to_read.ranges {
             // The gauge drops a deleted topic, which then keeps the last time at which it was complete.
             if job.gauge.has_partition(&range.partition.named(&self.read_plan.topics)) {
-                self.mark_complete(range.partition, reached_ms)?;
+                self.set_complete_until(range.partition, complete_ms)?;
             }
         }
 
         let may_prune = self.reread_configs().await;
-        self.store(may_prune, false).await?;
-        job.gauge.complete(reached_ms);
+        let is_last = false;
+        self.store(may_prune, is_last).await?;
+        job.gauge.complete(complete_ms);
 
         if job.options.follows {
-            let problems = match self.move_groups().await {
+            let problems = match self.copy_group_offsets().await {
                 Ok(problems) => problems,
                 Err(e) => vec![format!("cannot copy the groups: {e}")],
             };
@@ -501,7 +522,7 @@ impl<'a> ReadLoop<'a> {
                 Kind::Backup(backup) => backup.account(range.partition.named(&read_plan.topics)).complete_ms,
             };
             if self.positions[&range.partition] >= range.offsets.end {
-                self.mark_complete(range.partition, as_of.map(|ms| ms.min(until)))?;
+                self.set_complete_until(range.partition, as_of.map(|ms| ms.min(until)))?;
             }
         }
 
@@ -509,23 +530,26 @@ impl<'a> ReadLoop<'a> {
         // stored even if closing fails.
         let closed = self.sink.close();
         let may_prune = !read_plan.job.options.follows;
-        let stored = self.store(may_prune, true).await;
+        let is_last = true;
+        let stored = self.store(may_prune, is_last).await;
         closed.and(stored)?;
 
         if is_done && self.has_groups() {
-            let problems = self.move_groups().await?;
-            self.gaps.extend(problems.into_iter().map(Shortfall::Groups));
+            let problems = self.copy_group_offsets().await?;
+            self.shortfalls.extend(problems.into_iter().map(Shortfall::Groups));
 
             // A backup has only noted the groups, and stores them with this checkpoint.
-            self.store(false, true).await?;
+            let may_prune = false;
+            self.store(may_prune, is_last).await?;
         }
         Ok(())
     }
 
     /// Records that a partition has all that the source had at the time `ms`. A backup always stores that time. A
     /// ledger needs it only for compacted topics, to notice missed tombstones.
-    fn mark_complete(&mut self, partition: SourcePartition, ms: Option<i64>) -> Result {
-        let is_needed = matches!(self.sink, Sink::Backup(_)) || self.facts[partition.topic].tombstone_ms().is_some();
+    fn set_complete_until(&mut self, partition: SourcePartition, ms: Option<i64>) -> Result {
+        let is_compacted = self.topic_details[partition.topic].tombstone_ms().is_some();
+        let is_needed = matches!(self.sink, Sink::Backup(_)) || is_compacted;
 
         // `None` is less than any `Some`, so the time never moves back, and an unknown time changes nothing.
         if is_needed && ms > self.accounts[&partition].complete_ms {
@@ -535,18 +559,22 @@ impl<'a> ReadLoop<'a> {
     }
 
     /// Whether a partition that was skipped as offline can be read now.
-    async fn has_new_leader(&self) -> bool {
+    async fn is_offline_partition_back(&self) -> bool {
         let job = &self.read_plan.job;
-        match self.read_plan.source.admin() {
-            Some(admin) if job.options.follows && !job.offline.is_empty() => {
-                survey::offline(&admin.with_timeout(PROBE_TIMEOUT), &job.offline).await != job.offline
-            }
-            _ => false,
+        let Some(admin) = self.read_plan.source.admin() else {
+            return false;
+        };
+        if !job.options.follows || job.offline.is_empty() {
+            return false;
         }
+
+        let admin = admin.with_timeout(PROBE_TIMEOUT);
+        let still_offline = survey::offline(&admin, &job.offline).await;
+        still_offline != job.offline
     }
 
     /// Refreshes the configs of a backup that follows its source. Returns false if the cleanup policies may be stale.
-    /// The backup must not prune then, because a topic may have become compacted.
+    /// The backup must not prune (delete its expired files) then, because a topic may have become compacted.
     async fn reread_configs(&mut self) -> bool {
         let Sink::Backup(writer) = &mut self.sink else {
             return true;
@@ -559,8 +587,8 @@ impl<'a> ReadLoop<'a> {
             return false;
         }
 
-        let is_current = survey::reread_configs(&admin, &mut self.topics, &mut self.facts).await;
-        writer.note_configs(&self.topics, &self.facts);
+        let is_current = survey::reread_configs(&admin, &mut self.topics, &mut self.topic_details).await;
+        writer.note_configs(&self.topics, &self.topic_details);
         self.configs_read_at = Instant::now();
         is_current
     }
@@ -599,7 +627,7 @@ impl<'a> ReadLoop<'a> {
     }
 
     /// Copies the source's latest committed offsets to the target. Returns a message for each problem.
-    async fn move_groups(&mut self) -> Result<Vec<String>> {
+    async fn copy_group_offsets(&mut self) -> Result<Vec<String>> {
         if !self.has_groups() {
             return Ok(Vec::new());
         }
@@ -610,8 +638,8 @@ impl<'a> ReadLoop<'a> {
             let admin = &admin.with_timeout(timeout);
 
             survey::read_groups(admin, &mut self.topics).await?;
-            survey::read_share_groups(admin, &self.topics, &mut self.facts).await?;
-            survey::read_offset_metadata(admin, &self.topics, &mut self.facts).await?;
+            survey::read_share_groups(admin, &self.topics, &mut self.topic_details).await?;
+            survey::read_offset_metadata(admin, &self.topics, &mut self.topic_details).await?;
             if !survey::are_unchanged(admin, &self.topics).await {
                 return Ok(vec![
                     "skipping the groups: a topic was deleted and created again".to_owned(),
@@ -620,9 +648,9 @@ impl<'a> ReadLoop<'a> {
         }
 
         let remarks = match &mut self.sink {
-            Sink::Cluster(writer) => writer.move_groups(&self.topics, &self.facts).await?,
+            Sink::Cluster(writer) => writer.move_groups(&self.topics, &self.topic_details).await?,
             Sink::Backup(writer) => {
-                writer.note_groups(&self.topics, &self.facts);
+                writer.note_groups(&self.topics, &self.topic_details);
                 return Ok(Vec::new());
             }
         };

@@ -1,10 +1,11 @@
-//! Turns the batches of a source into batches that the target accepts.
+//! Turns the batches that a copy has fetched into batches that the target accepts. This is called *shaping*.
 //!
-//! A batch passes through byte for byte whenever possible. It is rebuilt record by record only if it must change
-//! (because of a filter, a mask, a schema id or a size limit, for example), or if joining small batches is worth the
-//! work.
+//! [`Shaper::shape`] takes the [`FetchedBatches`] of one partition, and returns [`Piece`]s. A piece is one batch for
+//! the target, together with the offsets that its records have in the source.
 //!
-//! The input is a *load*: the batches that hold a range of offsets of one partition. The output is a list of `Piece`s.
+//! A batch passes through byte for byte whenever possible. It is rebuilt record by record only if it must change, or if
+//! joining small batches is worth the work. It must change if it is too large, or if one of the copy's *rules* affects
+//! a record: a time range, a filter, a `--mask` that hides a field, or the translation of schema ids.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -27,9 +28,9 @@ use crate::transfer::source::FetchedBatches;
 const RECORD_OVERHEAD: usize = 32;
 /// The size from which a batch is not worth joining.
 const LARGE_BYTES: usize = 128 << 10;
-/// If a load has more compressed batches than this, joining them is faster than sending them one by one to a distant
+/// If one fetch has more compressed batches than this, joining them is faster than sending them one by one to a distant
 /// target.
-const FEW_BATCHES: usize = 4;
+const MAX_UNJOINED_BATCHES: usize = 4;
 
 /// Maps schema ids of the source's registry to those of the target's. A map is `None` if the keys or values have no
 /// subject.
@@ -48,11 +49,11 @@ pub(crate) struct Shaper<'a> {
     /// Translates schema ids. The number is the topic's index in the inventory.
     pub translator: Option<(&'a dyn SchemaTranslator, usize)>,
     /// By partition, the offsets whose records the target has already.
-    pub present: HashMap<i32, &'a Ranges>,
+    pub already_in_target: HashMap<i32, &'a Ranges>,
     /// The size of the largest batch that the target takes.
     pub limit: usize,
     /// The size up to which records are joined.
-    pub goal: usize,
+    pub preferred_batch_bytes: usize,
     /// Whether batches keep the source's offsets, as in a backup. A broker requires consecutive offsets instead.
     pub keeps_offsets: bool,
     /// The codec for all batches. With `None`, each batch keeps its codec.
@@ -65,7 +66,7 @@ pub(crate) struct Shaper<'a> {
 #[derive(Debug, Default)]
 pub(crate) struct Piece {
     pub batch: Option<Bytes>,
-    /// The offsets that its records have in the source.
+    /// The offsets that its records have in the source, such as `[10..13, 15..16]` if 13 and 14 were dropped.
     pub runs: Vec<Range<i64>>,
     /// The next offset of the source to copy after this piece.
     pub next: i64,
@@ -78,7 +79,9 @@ impl Piece {
 
     /// The newest timestamp of its records.
     pub fn timestamp(&self) -> Option<i64> {
-        let batch = Batch::parse(self.batch.as_ref()?).ok()??;
+        let bytes = self.batch.as_ref()?;
+        let batch = Batch::parse(bytes).ok().flatten()?;
+
         let ms = batch.header.max_timestamp;
         (ms >= 0).then_some(ms)
     }
@@ -89,6 +92,8 @@ impl Piece {
     }
 
     /// Narrows the piece to a part of its batch. The producer sends a batch in parts if it has to split it.
+    ///
+    /// For example, the records `2..4` of a piece with the runs `[10..13, 15..17]` have the runs `[12..13, 15..16]`.
     pub fn part(&self, part: &Part) -> Self {
         let mut to_skip = part.records.start as i64;
         let mut to_take = part.records.len() as i64;
@@ -123,11 +128,14 @@ pub(crate) fn count(runs: &[Range<i64>]) -> i64 {
 }
 
 /// What the rules of a copy do to one record.
-enum Fate {
+enum RuleOutcome {
     Dropped,
     Kept,
     /// The new key and the new value, where they differ.
-    Changed([Option<Vec<u8>>; 2]),
+    Changed {
+        new_key: Option<Vec<u8>>,
+        new_value: Option<Vec<u8>>,
+    },
 }
 
 /// The batch that records are being appended to.
@@ -139,10 +147,10 @@ struct OpenBatch {
     timestamp: i64,
 }
 
-/// The state while one load is turned into pieces.
-struct Rebuild<'a> {
+/// The state while the batches of one fetch are turned into pieces.
+struct PieceBuilder<'a> {
     shaper: &'a Shaper<'a>,
-    load: &'a FetchedBatches,
+    fetched: &'a FetchedBatches,
     /// Whether each mask has found its field.
     mask_hits: &'a mut [bool],
     open: Option<OpenBatch>,
@@ -163,9 +171,9 @@ impl<'a> Shaper<'a> {
             },
             masks: &options.masks,
             translator: translator.map(|translator| (translator, topic)),
-            present: HashMap::new(),
+            already_in_target: HashMap::new(),
             limit: usize::MAX,
-            goal: bytes_per_100_ms.unwrap_or(BATCH_BYTES).min(BATCH_BYTES),
+            preferred_batch_bytes: bytes_per_100_ms.unwrap_or(BATCH_BYTES).min(BATCH_BYTES),
             keeps_offsets: true,
             codec: None,
             joins_compressed: false,
@@ -174,57 +182,57 @@ impl<'a> Shaper<'a> {
 
     /// Makes batches larger. A partition has at most five batches in flight, so with long round trips, the batch size
     /// limits the throughput more than the CPU does.
-    pub fn suit_distant_target(&mut self) {
+    pub fn tune_for_high_latency(&mut self) {
         self.joins_compressed = true;
 
-        // A smaller goal comes from a rate limit.
-        if self.goal == BATCH_BYTES {
-            self.goal = 2 * BATCH_BYTES;
+        // A smaller size comes from a rate limit, and must stay.
+        if self.preferred_batch_bytes == BATCH_BYTES {
+            self.preferred_batch_bytes = 2 * BATCH_BYTES;
         }
     }
 
-    /// Turns a load into at least one piece. Sets the entry in `mask_hits` of each mask that finds its field.
+    /// Turns the batches into at least one piece. Sets the entry in `mask_hits` of each mask that finds its field.
     ///
     /// Fails if a record cannot be read, filtered, masked or translated, or is too large.
-    pub fn shape(&self, load: &FetchedBatches, mask_hits: &mut [bool]) -> Result<Vec<Piece>> {
-        let mut rebuild = Rebuild {
+    pub fn shape(&self, fetched: &FetchedBatches, mask_hits: &mut [bool]) -> Result<Vec<Piece>> {
+        let mut builder = PieceBuilder {
             shaper: self,
-            load,
+            fetched,
             mask_hits,
             open: None,
             pieces: Vec::new(),
         };
-        for bytes in &load.batches {
-            rebuild.add_batch(bytes)?;
+        for bytes in &fetched.batches {
+            builder.add_batch(bytes)?;
         }
-        rebuild.close_batch()?;
+        builder.close_batch()?;
 
-        // The last piece advances the position to the end of the load, past any skipped records and transaction
-        // markers.
-        match rebuild.pieces.last_mut() {
-            Some(last) => last.next = load.offsets.end,
-            None => rebuild.pieces.push(Piece {
-                next: load.offsets.end,
+        // The last piece advances the position to the end of the fetched range, past any skipped records and
+        // transaction markers.
+        match builder.pieces.last_mut() {
+            Some(last) => last.next = fetched.offsets.end,
+            None => builder.pieces.push(Piece {
+                next: fetched.offsets.end,
                 ..Piece::default()
             }),
         }
-        Ok(rebuild.pieces)
+        Ok(builder.pieces)
     }
 
     /// Whether any rule depends on single records, so that batches have to be decompressed.
     pub fn looks_at_records(&self) -> bool {
         self.translator.is_some()
-            || !self.present.is_empty()
+            || !self.already_in_target.is_empty()
             || !self.masks.is_empty()
             || !self.selection.filters.is_empty()
             || self.times != Times::ALL
     }
 }
 
-impl Rebuild<'_> {
+impl PieceBuilder<'_> {
     fn error_at(&self, offset: i64, why: impl std::fmt::Display) -> Error {
         Error::Record {
-            partition: self.load.partition.clone(),
+            partition: self.fetched.partition.clone(),
             offset,
             why: why.to_string(),
         }
@@ -232,7 +240,7 @@ impl Rebuild<'_> {
 
     /// Passes a batch through as it is if possible, and otherwise rebuilds it.
     fn add_batch(&mut self, bytes: &Bytes) -> Result {
-        let start = self.load.offsets.start;
+        let start = self.fetched.offsets.start;
         let batch = Batch::parse(bytes).map_err(|e| self.error_at(start, e))?;
         let batch = batch.ok_or_else(|| self.error_at(start, "a batch is truncated"))?;
         let header = &batch.header;
@@ -243,7 +251,7 @@ impl Rebuild<'_> {
         let passes_through = codec == source_codec
             && !self.is_worth_joining(bytes.len(), source_codec)
             && bytes.len() <= self.shaper.limit
-            && self.is_whole_and_plain(&batch)
+            && self.is_as_produced(&batch)
             && self.keeps_all_records(&batch)?;
         if !passes_through {
             return self.append_records(&batch, codec);
@@ -260,16 +268,16 @@ impl Rebuild<'_> {
     }
 
     fn is_worth_joining(&self, size: usize, codec: Compression) -> bool {
-        let joins_compressed = self.shaper.joins_compressed && self.load.batches.len() > FEW_BATCHES;
+        let joins_compressed = self.shaper.joins_compressed && self.fetched.batches.len() > MAX_UNJOINED_BATCHES;
         size < LARGE_BYTES && (codec == Compression::None || joins_compressed)
     }
 
-    /// Whether a batch lies within the load, and looks as a producer has sent it: compaction has left no holes and no
-    /// delete horizon, and the broker has not replaced its timestamps.
-    fn is_whole_and_plain(&self, batch: &Batch<'_>) -> bool {
+    /// Whether a batch lies within the fetched range, and looks as a producer has sent it: compaction has left no holes
+    /// and no delete horizon, and the broker has not replaced its timestamps.
+    fn is_as_produced(&self, batch: &Batch<'_>) -> bool {
         let header = &batch.header;
-        header.base_offset >= self.load.offsets.start
-            && header.next_offset() <= self.load.offsets.end
+        header.base_offset >= self.fetched.offsets.start
+            && header.next_offset() <= self.fetched.offsets.end
             && header.record_count == header.last_offset_delta + 1
             && header.timestamp_type() == TimestampType::CreateTime
             && header.delete_horizon_ms().is_none()
@@ -285,7 +293,7 @@ impl Rebuild<'_> {
         let mut records = batch.records().map_err(|e| self.error_at(base_offset, e))?;
         while let Some(record) = records.next() {
             let record = record.map_err(|e| self.error_at(base_offset, e))?;
-            if !matches!(self.fate(&record)?, Fate::Kept) {
+            if !matches!(self.apply_rules(&record)?, RuleOutcome::Kept) {
                 return Ok(false);
             }
         }
@@ -299,10 +307,10 @@ impl Rebuild<'_> {
 
         while let Some(record) = records.next() {
             let record = record.map_err(|e| self.error_at(base_offset, e))?;
-            match self.fate(&record)? {
-                Fate::Dropped => {}
-                Fate::Kept => self.append(&record, codec)?,
-                Fate::Changed([new_key, new_value]) => {
+            match self.apply_rules(&record)? {
+                RuleOutcome::Dropped => {}
+                RuleOutcome::Kept => self.append(&record, codec)?,
+                RuleOutcome::Changed { new_key, new_value } => {
                     let key = new_key.as_deref().or(record.key);
                     let value = new_value.as_deref().or(record.value);
                     self.append(&Record { key, value, ..record }, codec)?;
@@ -312,28 +320,25 @@ impl Rebuild<'_> {
         Ok(())
     }
 
-    fn fate(&mut self, record: &Record<'_>) -> Result<Fate> {
-        let is_selected = self.load.offsets.contains(&record.offset)
+    fn apply_rules(&mut self, record: &Record<'_>) -> Result<RuleOutcome> {
+        let is_selected = self.fetched.offsets.contains(&record.offset)
             && self.shaper.times.contains(record.timestamp)
             && !self.is_in_target(record.offset)
             && self.matches_filters(record)?;
         if !is_selected {
-            return Ok(Fate::Dropped);
+            return Ok(RuleOutcome::Dropped);
         }
 
-        let mut changed = [None, None];
-        for (side, changed) in Side::BOTH.into_iter().zip(&mut changed) {
-            *changed = self.rewrite(record, side)?;
+        let new_key = self.rewrite(record, Side::Key)?;
+        let new_value = self.rewrite(record, Side::Value)?;
+        if new_key.is_none() && new_value.is_none() {
+            return Ok(RuleOutcome::Kept);
         }
-
-        match changed {
-            [None, None] => Ok(Fate::Kept),
-            changed => Ok(Fate::Changed(changed)),
-        }
+        Ok(RuleOutcome::Changed { new_key, new_value })
     }
 
     fn is_in_target(&self, offset: i64) -> bool {
-        let present = self.shaper.present.get(&self.load.partition.partition);
+        let present = self.shaper.already_in_target.get(&self.fetched.partition.partition);
         present.is_some_and(|present| present.contains(offset))
     }
 
@@ -377,7 +382,7 @@ impl Rebuild<'_> {
             return Ok(true);
         }
 
-        let matches = records::Record::of(&self.load.partition, record, |record| {
+        let matches = records::Record::of(&self.fetched.partition, record, |record| {
             selection.evaluate(&record.received)
         });
         match matches {
@@ -400,7 +405,7 @@ impl Rebuild<'_> {
             self.shaper.keeps_offsets && record.timestamp.saturating_sub(open.timestamp) > FILE_MS;
 
         // An eighth of the limit is kept free, which is more than any codec adds to data that it cannot compress.
-        let room = self.shaper.goal.min(self.shaper.limit / 8 * 7);
+        let room = self.shaper.preferred_batch_bytes.min(self.shaper.limit / 8 * 7);
         // A mask may have made the key or the value larger than the record was in the source.
         let payload = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
         let size = payload.max(record.size_in_bytes) + RECORD_OVERHEAD;
@@ -451,7 +456,7 @@ impl Rebuild<'_> {
             return Ok(());
         };
         let batch = builder.build();
-        let next = runs.last().map_or(self.load.offsets.start, |run| run.end);
+        let next = runs.last().map_or(self.fetched.offsets.start, |run| run.end);
 
         let limit = self.shaper.limit;
         if batch.len() > limit {

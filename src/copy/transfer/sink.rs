@@ -1,4 +1,8 @@
 //! One interface for writing to a cluster or to a backup, and the small types that describe the progress of a copy.
+//!
+//! The read loop pushes [`Piece`]s into a [`Sink`]. A piece is a batch for the target, with the offsets that its
+//! records have in the source. An [`Account`] is what the next run must know about a partition, such as the offsets
+//! that were lost. The *inventory* is the list of the topics to copy.
 
 use std::ops::Range;
 

@@ -2,6 +2,9 @@
 //!
 //! A [`Source`] lists and describes its topics, and opens a [`Scan`] over ranges of offsets. The scan yields [`Step`]s:
 //! mostly [`FetchedBatches`], and otherwise news about missing records or changed topics.
+//!
+//! The *inventory* is the list of the topics to copy, which [`Source::survey`] returns. The rest of a copy identifies a
+//! topic by its index in that list.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
@@ -227,14 +230,13 @@ impl Source {
     /// topic.
     #[cfg(feature = "schemas")]
     pub(crate) fn catalog(&self, topic: &Topic) -> (String, crate::catalog::Catalog) {
-        let (name, facts) = match &self.0 {
+        let (original_name, details) = match &self.0 {
             Kind::Cluster(_) => (None, TopicDetails::default()),
             Kind::Backup(backup) => (backup.original_name(&topic.name), backup.facts(&topic.name)),
         };
-        (
-            name.unwrap_or(&topic.name).to_owned(),
-            crate::catalog::Catalog::of(topic, &facts),
-        )
+
+        let name = original_name.unwrap_or(&topic.name).to_owned();
+        (name, crate::catalog::Catalog::of(topic, &details))
     }
 
     /// Lists the topics, without Kafka's internal ones.
@@ -314,9 +316,15 @@ impl Source {
             (Start::First, _) => Ok(HashMap::new()),
             (Start::Offset(offset), _) => Ok(partitions.map(|partition| (partition, offset)).collect()),
             (Start::Time(ms), Kind::Cluster(cluster)) => cluster::survey::offsets_at(&cluster.admin, topics, ms).await,
-            (Start::Time(ms), Kind::Backup(backup)) => Ok(partitions
-                .filter_map(|partition| Some((partition.clone(), backup.offset_at(partition, ms)?)))
-                .collect()),
+            (Start::Time(ms), Kind::Backup(backup)) => {
+                let mut starts = HashMap::new();
+                for partition in partitions {
+                    if let Some(offset) = backup.offset_at(partition.clone(), ms) {
+                        starts.insert(partition, offset);
+                    }
+                }
+                Ok(starts)
+            }
             (Start::Last(count), Kind::Cluster(cluster)) => cluster.starts_of_last(topics, count, selection).await,
             (Start::Last(_), Kind::Backup(_)) => Err(refused("for a backup, --last takes a duration such as 10m")),
         }
