@@ -1,7 +1,10 @@
-//! The [`DesiredState`] is everything that the files declare, independent of their format.
+//! The [`DesiredState`] is everything that the files of `kt apply` declare, independent of their format.
 //!
-//! A resource that is missing from the files is not necessarily meant to be deleted. `Reach` records which files were
-//! not understood, and for which users and topics the files are complete.
+//! The readers in `files` fill it in, and `drift` compares it with a cluster. Most definitions come with their
+//! [`Place`], which is a file and a line, so that a [`Fault`] (an error in the files) can point to it.
+//!
+//! A resource that is missing from the files is not necessarily meant to be deleted. `Reach` records how complete the
+//! files are: which of them `kt` did not understand, and for which users and topics they list everything.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -74,21 +77,22 @@ impl Kind {
     }
 }
 
-/// A file that `kt` did not understand, and that may define resources. Resources of these kinds must not be removed.
+/// A file or a document that `kt` did not understand, and that may define resources. Resources of these kinds must not
+/// be removed.
 #[derive(Clone, Debug)]
-pub(super) struct Doubt {
+pub(super) struct UnreadInput {
     pub place: Place,
     pub kinds: BTreeSet<Kind>,
     /// Whether the file certainly defines such resources.
-    pub is_sure: bool,
+    pub is_certain: bool,
     /// What the problem is, and what the user can do.
     pub advice: String,
 }
 
-impl fmt::Display for Doubt {
+impl fmt::Display for UnreadInput {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kinds = self.kinds.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(", ");
-        let defines = if self.is_sure { "defines" } else { "may define" };
+        let defines = if self.is_certain { "defines" } else { "may define" };
         write!(f, "{}: it {defines} {kinds}, but {}", self.place, self.advice)
     }
 }
@@ -97,15 +101,15 @@ impl fmt::Display for Doubt {
 #[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct Reach {
-    pub(super) doubts: Vec<Doubt>,
+    pub(super) unread_inputs: Vec<UnreadInput>,
     /// The kinds for which there is any Strimzi or Jikkou document, even one that only marks a resource as unmanaged.
     pub(super) kinds: BTreeSet<Kind>,
     /// The users whose ACLs the files list completely.
-    pub(super) whole_users: BTreeSet<String>,
+    pub(super) users_with_complete_acls: BTreeSet<String>,
     /// The users from Strimzi documents. The files list their quotas and passwords completely, too.
     pub(super) strimzi_users: BTreeSet<String>,
     /// The topics that keep the configs which their files omit.
-    pub(super) partial_topics: BTreeSet<String>,
+    pub(super) topics_with_partial_configs: BTreeSet<String>,
     pub(super) unmanaged_quotas: BTreeSet<QuotaEntity>,
     pub(super) unmanaged_subjects: BTreeSet<String>,
     /// The numbered versions of schemas, by subject and by the number that references in the files use. The newest of
@@ -153,7 +157,7 @@ pub struct Subject {
 }
 
 /// Adds a definition, and fails if another place has defined the same key. `what` names it in the fault.
-pub(super) fn define<K: Ord, V>(
+pub(super) fn define_once<K: Ord, V>(
     definitions: &mut BTreeMap<K, (Place, V)>,
     what: &str,
     key: K,
@@ -180,13 +184,13 @@ impl DesiredState {
             && self.acls.is_empty()
             && self.matching_acls.is_empty()
             && self.quotas.is_empty()
-            && self.reach.whole_users.is_empty()
+            && self.reach.users_with_complete_acls.is_empty()
             && self.credentials.is_empty()
             && self.subjects.is_empty()
     }
 
     /// Whether any file has a document of this kind.
-    pub(super) fn speaks_of(&self, kind: Kind) -> bool {
+    pub(super) fn has_documents_for(&self, kind: Kind) -> bool {
         let defined = match kind {
             Kind::Topics => self.topics.len(),
             Kind::Users => self.acls.len() + self.matching_acls.len() + self.quotas.len() + self.credentials.len(),
@@ -199,8 +203,9 @@ impl DesiredState {
     /// The files that define something which `kt` cannot compare with a cluster, in a sentence each.
     #[doc(hidden)]
     pub fn unread(&self) -> Vec<String> {
-        let sure = self.reach.doubts.iter().filter(|doubt| doubt.is_sure);
-        sure.map(|doubt| format!("kt has not understood {}", doubt.place))
+        let certain = self.reach.unread_inputs.iter().filter(|input| input.is_certain);
+        certain
+            .map(|input| format!("kt has not understood {}", input.place))
             .collect()
     }
 

@@ -1,7 +1,7 @@
 //! Exports the topics and users of a cluster as Strimzi resources.
 //!
 //! What Strimzi cannot express, such as SCRAM-SHA-256 or client quotas, is exported as Jikkou resources. What neither
-//! can express becomes a note.
+//! can express becomes a note. The resources are built as JSON values, and [`yaml`] prints them for `kt export`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use kt_formats::boxed;
 use serde_json::{Map, Value, json};
 
 use super::desired_state::QUOTAS;
-use super::{Scope, or_none};
+use super::{Scope, empty_if_unsupported};
 use crate::plan::acls::all_acls;
 use crate::plan::quotas::all_quotas;
 use crate::plan::scram::all_credentials;
@@ -69,9 +69,11 @@ pub async fn export(admin: &Admin, scope: &Scope, everything: bool, cluster: &st
 
     for (name, definition) in names.iter().zip(definitions(admin, &names).await) {
         let Some(definition) = definition? else { continue };
-        let resource = resource_name(name);
-        let spec = topic_spec(name, &resource, definition, &mut export.notes);
-        export.topics.push(strimzi("KafkaTopic", &resource, cluster, spec));
+        let resource_name = kubernetes_name(name);
+        let spec = topic_spec(name, &resource_name, definition, &mut export.notes);
+        export
+            .topics
+            .push(strimzi_resource("KafkaTopic", &resource_name, cluster, spec));
     }
     if scope.users.is_none() {
         return Ok(export);
@@ -79,9 +81,9 @@ pub async fn export(admin: &Admin, scope: &Scope, everything: bool, cluster: &st
 
     let (acls, quotas, credentials) = tokio::join!(all_acls(admin), all_quotas(admin), all_credentials(admin));
     let mut users = UserSpecs::new();
-    export.add_credentials(or_none(credentials)?, scope, &mut users);
-    export.add_acls(or_none(acls)?, scope, &mut users);
-    export.add_quotas(or_none(quotas)?, scope, everything, &mut users);
+    export.add_credentials(empty_if_unsupported(credentials)?, scope, &mut users);
+    export.add_acls(empty_if_unsupported(acls)?, scope, &mut users);
+    export.add_quotas(empty_if_unsupported(quotas)?, scope, everything, &mut users);
 
     for (user, spec) in users {
         export.users.push(strimzi_user(&user, spec, cluster));
@@ -113,7 +115,7 @@ impl Export {
                     }
                     ScramMechanism::Sha256 => {
                         let spec = json!({"authentications": [authentication]});
-                        self.others.push(jikkou("KafkaUser", &user, spec));
+                        self.others.push(jikkou_resource("KafkaUser", &user, spec));
                     }
                 }
             }
@@ -130,8 +132,9 @@ impl Export {
 
         for (principal, acls) in by_principal {
             let user = principal.strip_prefix("User:");
-            let (for_strimzi, for_jikkou): (Vec<_>, Vec<_>) =
-                acls.into_iter().partition(|acl| user.is_some() && is_in_strimzi(acl));
+            let (for_strimzi, for_jikkou): (Vec<_>, Vec<_>) = acls
+                .into_iter()
+                .partition(|acl| user.is_some() && can_strimzi_express(acl));
 
             if let Some(user) = user
                 && !for_strimzi.is_empty()
@@ -143,7 +146,7 @@ impl Export {
             if !for_jikkou.is_empty() {
                 let spec = json!({"acls": rules(for_jikkou, jikkou_rule)});
                 self.others
-                    .push(jikkou("KafkaPrincipalAuthorization", &principal, spec));
+                    .push(jikkou_resource("KafkaPrincipalAuthorization", &principal, spec));
             }
         }
     }
@@ -156,15 +159,24 @@ impl Export {
         users: &mut UserSpecs,
     ) {
         for (entity, values) in quotas {
-            match entity.name("user").flatten() {
-                Some(user) if !scope.has_user(user) => {}
-                // Strimzi can express only the quota of a user alone, without a client id.
-                Some(user) if entity.0.len() == 1 => {
+            // A quota for a client id, or for the default user, belongs to no user.
+            let user = entity.name("user").flatten();
+            let is_selected = match user {
+                Some(user) => scope.has_user(user),
+                None => everything,
+            };
+            if !is_selected {
+                continue;
+            }
+
+            // Strimzi can express only the quota of a user alone, without a client id.
+            let has_one_part = entity.0.len() == 1;
+            match user {
+                Some(user) if has_one_part => {
                     let fields = quota_fields(&entity, &values, &QUOTAS, &mut self.notes);
                     let spec = users.entry(user.to_owned()).or_default();
                     spec.insert("quotas".into(), fields);
                 }
-                None if !everything => {}
                 _ => self.others.extend(jikkou_quota(&entity, &values, &mut self.notes)),
             }
         }
@@ -174,28 +186,28 @@ impl Export {
 /// Strimzi derives the principal `CN=NAME` from a TLS user called `NAME`, so such a principal becomes a TLS user.
 fn strimzi_user(user: &str, mut spec: Map<String, Value>, cluster: &str) -> Value {
     if let Some(name) = user.strip_prefix("CN=")
-        && resource_name(name) == name
+        && kubernetes_name(name) == name
         && !spec.contains_key("authentication")
     {
         spec.shift_insert(0, "authentication".into(), json!({"type": "tls-external"}));
-        return strimzi("KafkaUser", name, cluster, spec.into());
+        return strimzi_resource("KafkaUser", name, cluster, spec.into());
     }
-    strimzi("KafkaUser", user, cluster, spec.into())
+    strimzi_resource("KafkaUser", user, cluster, spec.into())
 }
 
-fn strimzi(kind: &str, name: &str, cluster: &str, spec: Value) -> Value {
+fn strimzi_resource(kind: &str, name: &str, cluster: &str, spec: Value) -> Value {
     let metadata = json!({"name": name, "labels": {"strimzi.io/cluster": cluster}});
     json!({"apiVersion": STRIMZI, "kind": kind, "metadata": metadata, "spec": spec})
 }
 
-fn jikkou(kind: &str, name: &str, spec: Value) -> Value {
+fn jikkou_resource(kind: &str, name: &str, spec: Value) -> Value {
     json!({"apiVersion": JIKKOU, "kind": kind, "metadata": {"name": name}, "spec": spec})
 }
 
-/// Returns the `spec` of a `KafkaTopic`. `resource` is the topic's name in Kubernetes.
-fn topic_spec(name: &str, resource: &str, mut definition: Definition, notes: &mut Vec<String>) -> Value {
+/// Returns the `spec` of a `KafkaTopic`. `resource_name` is the topic's name in Kubernetes.
+fn topic_spec(name: &str, resource_name: &str, mut definition: Definition, notes: &mut Vec<String>) -> Value {
     let mut spec = Map::new();
-    if resource != name {
+    if resource_name != name {
         spec.insert("topicName".into(), name.into());
     }
     spec.insert("partitions".into(), definition.partition_count().into());
@@ -222,7 +234,7 @@ fn topic_spec(name: &str, resource: &str, mut definition: Definition, notes: &mu
 
 /// Returns the name itself if Kubernetes allows it. Otherwise returns a sanitized name, with a checksum to keep it
 /// unique.
-fn resource_name(name: &str) -> String {
+fn kubernetes_name(name: &str) -> String {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     let is_label = |label: &str| {
         label.starts_with(is_plain) && label.ends_with(is_plain) && label.chars().all(|c| is_plain(c) || c == '-')
@@ -230,6 +242,7 @@ fn resource_name(name: &str) -> String {
     if name.split('.').all(is_label) {
         return name.to_owned();
     }
+
     let plain: String = name
         .to_lowercase()
         .chars()
@@ -242,7 +255,7 @@ fn resource_name(name: &str) -> String {
 }
 
 /// Whether Strimzi can express an ACL's resource type and operation.
-fn is_in_strimzi(acl: &AclBinding) -> bool {
+fn can_strimzi_express(acl: &AclBinding) -> bool {
     use AclResourceType as R;
     let has_type = matches!(
         acl.pattern.resource_type,
@@ -299,6 +312,7 @@ fn jikkou_rule(rule: Rule) -> Value {
 
 /// Fields that have Strimzi's default value are omitted.
 fn strimzi_rule(rule: Rule) -> Value {
+    // Strimzi writes resource types in camel case, as in `transactionalId`.
     let kind = pascal_case(rule.pattern.resource_type.name());
     let mut resource = json!({"type": format!("{}{}", kind[..1].to_lowercase(), &kind[1..])});
     if rule.pattern.resource_type != AclResourceType::Cluster {
@@ -319,29 +333,32 @@ fn strimzi_rule(rule: Rule) -> Value {
     rendered
 }
 
-/// Renders the quotas that a format has `fields` for, and adds a note for each other quota.
+/// Renders the quotas that a format has `fields` for, and adds a note for each other quota. Each of `fields` is a
+/// name in the format with its key in Kafka, such as `("producerByteRate", "producer_byte_rate")`.
 fn quota_fields(
     entity: &QuotaEntity,
     values: &[(String, f64)],
     fields: &[(&str, &str)],
     notes: &mut Vec<String>,
 ) -> Value {
-    for (key, _) in values
-        .iter()
-        .filter(|(key, _)| !fields.iter().any(|(_, known)| known == key))
-    {
-        let thing = Resource::Quota {
-            entity: entity.clone(),
-            key: key.clone(),
-        };
-        notes.push(format!("{thing} is omitted, because no format has it"));
+    for (key, _) in values {
+        let has_field = fields.iter().any(|(_, kafka_key)| kafka_key == key);
+        if !has_field {
+            let quota = Resource::Quota {
+                entity: entity.clone(),
+                key: key.clone(),
+            };
+            notes.push(format!("{quota} is omitted, because no format has it"));
+        }
     }
 
-    let field = |(field, key): &(&str, &str)| {
-        let (_, value) = values.iter().find(|(name, _)| name == key)?;
-        Some(((*field).to_owned(), crate::plan::quotas::number(*value)))
-    };
-    Map::from_iter(fields.iter().filter_map(field)).into()
+    let mut rendered = Map::new();
+    for (field, kafka_key) in fields {
+        if let Some((_, value)) = values.iter().find(|(key, _)| key == kafka_key) {
+            rendered.insert((*field).to_owned(), crate::plan::quotas::number(*value));
+        }
+    }
+    rendered.into()
 }
 
 fn jikkou_quota(entity: &QuotaEntity, values: &[(String, f64)], notes: &mut Vec<String>) -> Option<Value> {

@@ -3,7 +3,8 @@
 //! - A resource may only seem to be missing, because a file was not understood or the path was wrong.
 //! - Pruning the credentials or ACLs with which `kt` connects would lock it out.
 //!
-//! A user overrides most guards by spelling out a resource's exact name in the scope of `--prune`.
+//! The *scope* of `--prune` is a regular expression for each kind of resource, such as `--topics 'orders-.*'`. A user
+//! overrides most guards by *spelling out* a resource's exact name in it, as in `--topics 'orders-eu|orders-us'`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +21,7 @@ use crate::plan::{ConnectorPart, Edit, Resource, State};
 #[derive(Default)]
 pub struct Guards {
     /// The names that the scopes of `--prune` spell out.
-    named: BTreeSet<(Kind, String)>,
+    exact_names: BTreeSet<(Kind, String)>,
     /// Selects the topic configs that are never changed (`--keep-config`).
     pub kept_configs: Option<Names>,
     /// The user as whom `kt` authenticates, if the client's properties reveal it.
@@ -77,17 +78,20 @@ impl Guards {
     /// Records the exact names that a scope's regular expression spells out: two in `a|b\.c`, and none in `a.*`.
     pub fn add_scope(&mut self, kind: Kind, regex: &str) {
         let regex = regex.trim_start_matches('^').trim_end_matches('$');
+
+        // One group around the whole expression, as in `(a|b)` or `(?:a|b)`, is removed.
         let inner = regex.strip_prefix('(').and_then(|rest| rest.strip_suffix(')'));
         let regex = inner.map_or(regex, |inner| inner.trim_start_matches("?:"));
 
         // Alternatives with wildcards are recorded too. That is harmless: they match only a name with the same text.
-        let plain = |part: &str| part.replace("[.]", ".").replace('\\', "");
-        self.named.extend(regex.split('|').map(|part| (kind, plain(part))));
+        let unescape = |part: &str| part.replace("[.]", ".").replace('\\', "");
+        self.exact_names
+            .extend(regex.split('|').map(|part| (kind, unescape(part))));
     }
 
     /// Whether a scope spells out this exact name.
-    pub(super) fn names(&self, kind: Kind, name: &str) -> bool {
-        self.named.contains(&(kind, name.to_owned()))
+    pub(super) fn is_spelled_out(&self, kind: Kind, name: &str) -> bool {
+        self.exact_names.contains(&(kind, name.to_owned()))
     }
 
     pub(super) fn keeps_config(&self, key: &str) -> bool {
@@ -96,7 +100,7 @@ impl Guards {
 
     /// Whether a user must not be pruned, because `kt` authenticates as that user and no scope spells out the name.
     pub(super) fn spares_user(&self, user: &str) -> bool {
-        self.login.as_deref() == Some(user) && !self.names(Kind::Users, user)
+        self.login.as_deref() == Some(user) && !self.is_spelled_out(Kind::Users, user)
     }
 
     /// Whether an ACL must not be pruned, because `kt` may need it to change ACLs, and so to undo a mistake.
@@ -110,29 +114,38 @@ impl Guards {
         // `spares_user` covers the user that `kt` is known to be. An ACL may also apply to `kt` if it is for all users,
         // if `kt` does not know its own user, or if it names something other than a user, such as a group.
         let may_apply_to_kt = user == "*" || self.login.is_none() || !entry.principal.starts_with("User:");
-        lets_alter && may_apply_to_kt && !self.names(Kind::Users, user)
+        lets_alter && may_apply_to_kt && !self.is_spelled_out(Kind::Users, user)
     }
 
-    /// Returns faults for removals that may only be due to a file that was not understood, or to a wrong path.
+    /// Returns faults for removals that may only be due to a file that was not understood, or to a wrong path. `edits`
+    /// are the planned changes, each with the state of a resource before and after.
     pub fn objections(&self, desired: &DesiredState, edits: &[Edit]) -> Vec<Fault> {
         let mut removed: BTreeMap<Kind, Vec<&Resource>> = BTreeMap::new();
         let is_removal = |edit: &&Edit| edit.after == State::Absent && edit.is_change();
-        for Edit { thing, .. } in edits.iter().filter(is_removal) {
+        for Edit { thing: resource, .. } in edits.iter().filter(is_removal) {
             // The deletion of a topic has a second edit for its records, which would list the topic twice.
-            if !matches!(thing, Resource::Records { .. }) {
-                removed.entry(Kind::of(thing)).or_default().push(thing);
+            if !matches!(resource, Resource::Records { .. }) {
+                removed.entry(Kind::of(resource)).or_default().push(resource);
             }
         }
 
         let mut faults = Vec::new();
         for (kind, resources) in removed {
-            let doubts = desired.reach.doubts.iter().filter(|doubt| doubt.kinds.contains(&kind));
-            let files: BTreeSet<_> = doubts.map(|doubt| doubt.place.file.display().to_string()).collect();
+            // These files were not understood, and may define resources of this kind.
+            let unread_inputs = desired
+                .reach
+                .unread_inputs
+                .iter()
+                .filter(|input| input.kinds.contains(&kind));
+            let files: BTreeSet<_> = unread_inputs
+                .map(|input| input.place.file.display().to_string())
+                .collect();
             let files: Vec<_> = files.into_iter().collect();
 
             // These are the resources that a scope selects only by a pattern, and not by their exact names.
-            let mut unnamed = resources.clone();
-            unnamed.retain(|resource| pruned_name(resource).is_some_and(|name| !self.names(kind, name)));
+            let mut selected_by_pattern = resources.clone();
+            selected_by_pattern
+                .retain(|resource| pruned_name(resource).is_some_and(|name| !self.is_spelled_out(kind, name)));
 
             let option = kind.name();
             if !files.is_empty() {
@@ -141,11 +154,11 @@ impl Guards {
                     brief(&files),
                     brief(&resources)
                 )));
-            } else if !desired.speaks_of(kind) && !unnamed.is_empty() {
+            } else if !desired.has_documents_for(kind) && !selected_by_pattern.is_empty() {
                 faults.push(Fault(format!(
                     "the files define no {option}, so --prune would delete all in its scope: {}; check the path, or \
                      spell out their names, as in --{option} 'a|b'",
-                    brief(&unnamed)
+                    brief(&selected_by_pattern)
                 )));
             }
         }
@@ -162,7 +175,7 @@ mod tests {
         let named = |regex: &str, name: &str| {
             let mut guards = Guards::default();
             guards.add_scope(Kind::Topics, regex);
-            guards.names(Kind::Topics, name) && !guards.names(Kind::Users, name)
+            guards.is_spelled_out(Kind::Topics, name) && !guards.is_spelled_out(Kind::Users, name)
         };
         for regex in ["a.b", r"a\.b", "a[.]b", "x-.*|a.b", "^(?:a.b|c)$"] {
             assert!(named(regex, "a.b"), "{regex}");

@@ -124,7 +124,7 @@ fn user_name(principal: &str) -> &str {
 
 /// Treats a missing feature as an empty list. A cluster without an authorizer has no ACLs, and an old cluster cannot
 /// describe quotas or passwords.
-fn or_none<T: Default>(response: Result<T, ApiError>) -> Result<T, ApiError> {
+fn empty_if_unsupported<T: Default>(response: Result<T, ApiError>) -> Result<T, ApiError> {
     match response {
         Err(e) if matches!(e.code, ErrorCode::SECURITY_DISABLED | ErrorCode::UNSUPPORTED_VERSION) => Ok(T::default()),
         response => response,

@@ -1,4 +1,9 @@
-//! Compares a cluster with the desired state, and returns the plans that make it match.
+//! Compares a cluster with the files of `kt apply`. Their difference is the [`Drift`].
+//!
+//! The drift has the *plans*, which are the lists of changes that make the cluster match, and the replication factors
+//! that must change, which takes a reassignment. It also has three kinds of messages: `faults` stop the apply,
+//! `remains` say why the cluster will not match even afterwards, and `notes` only inform. To *prune* means to delete
+//! the resources that the files lack, and `Guards` keep it from deleting what is evidently still needed.
 //!
 //! This file runs the comparisons in the order in which their plans must be applied. `topics` compares topics, and
 //! `users` compares quotas, passwords and ACLs.
@@ -22,7 +27,7 @@ use crate::reassign::survey;
 
 #[derive(Debug, Default)]
 pub struct Drift {
-    /// The plans, whose present has been read.
+    /// The plans. Each has already read the current state of what it changes.
     pub plans: Plans,
     /// The replication factors that rise, by topic. These moves come before the plans, which may raise
     /// `min.insync.replicas`.
@@ -92,25 +97,26 @@ pub async fn find_guarded(
         }
     }
 
+    let list_internal = true;
     let existing: BTreeSet<String> = admin
-        .list_topics(true)
+        .list_topics(list_internal)
         .await?
         .into_iter()
         .map(|topic| topic.name)
         .collect();
 
-    finder.topics(&existing).await?;
-    finder.quotas().await?;
+    finder.compare_topics(&existing).await?;
+    finder.compare_quotas().await?;
     let pruned = finder.pruned_topics(&existing).await?;
     finder.drift.plans.push(pruned.iter().cloned().map(DeleteTopic));
 
     // Credentials and ACLs come last, because they may take away the access that the other changes need.
-    finder.credentials().await?;
-    finder
-        .acls(existing.difference(&pruned).chain(desired.topics.keys()).collect())
-        .await?;
+    finder.compare_credentials().await?;
+    let future_topics: BTreeSet<&String> = existing.difference(&pruned).chain(desired.topics.keys()).collect();
+    finder.compare_acls(future_topics).await?;
     finder.note_spared_users();
 
+    // The plans read the current state, so that the guards can see what they would remove.
     let mut drift = finder.drift;
     drift.plans.read(admin).await;
     drift.growth.read(admin).await;

@@ -1,7 +1,11 @@
-//! Compares the topics of a cluster with the files.
+//! Compares the topics of a cluster with the files of `kt apply`, and adds the differences to the `Finder`'s `drift`.
 //!
-//! It also finds the problems that the cluster's own validation would miss, such as colliding names, or a replication
-//! factor below `min.insync.replicas`.
+//! Most differences become changes in `drift.plans`. A different replication factor needs a reassignment instead, so it
+//! goes into `drift.rising` or `drift.falling`. Messages go into `drift.faults` if they stop the apply, into
+//! `drift.remains` if the cluster will still differ afterwards, and otherwise into `drift.notes`.
+//!
+//! This file also finds the problems that the cluster's own validation would miss, such as colliding names, or a
+//! replication factor below `min.insync.replicas`.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -17,9 +21,16 @@ use crate::plan::topics::{AddPartitions, Definition, definitions};
 use crate::plan::{managed_configs, throttles};
 use crate::reassign::survey::{MIN_ISR, too_few_replicas};
 
+/// A topic that may end up with fewer replicas than its `min.insync.replicas`.
+struct MinIsrCheck {
+    /// The replication factor that the topic will have.
+    factor: usize,
+    change: AlterConfigs,
+}
+
 impl Finder<'_> {
     /// Adds the plans that create topics, change their configs and add partitions.
-    pub(super) async fn topics(&mut self, existing: &BTreeSet<String>) -> Result<(), ApiError> {
+    pub(super) async fn compare_topics(&mut self, existing: &BTreeSet<String>) -> Result<(), ApiError> {
         let desired_topics = &self.desired.topics;
         let names: Vec<_> = desired_topics
             .keys()
@@ -35,7 +46,11 @@ impl Finder<'_> {
 
         for (name, (place, desired)) in desired_topics {
             // A topic is new if the cluster did not list it, or if it has been deleted since.
-            let Some(current) = in_cluster.remove(name).transpose()?.flatten() else {
+            let current = match in_cluster.remove(name) {
+                Some(described) => described?,
+                None => None,
+            };
+            let Some(current) = current else {
                 new_topics.push(desired.new_topic(name));
                 self.check_new_topic(name, place, desired);
                 continue;
@@ -49,7 +64,13 @@ impl Finder<'_> {
             if let Some(factor) = factor
                 && (sets_min_isr || self.drift.falling.contains_key(name))
             {
-                min_isr_checks.insert(name.clone(), (factor, change.clone()));
+                min_isr_checks.insert(
+                    name.clone(),
+                    MinIsrCheck {
+                        factor,
+                        change: change.clone(),
+                    },
+                );
             }
             if !change.ops.is_empty() {
                 config_changes.push(change);
@@ -131,15 +152,15 @@ impl Finder<'_> {
             return lowest_factor;
         };
 
-        if lowest_factor.is_none() {
+        let Some(lowest_factor) = lowest_factor else {
             let note = "the cluster does not report the replicas of topics, so their number is not compared".to_owned();
             if !self.drift.notes.contains(&note) {
                 self.drift.notes.push(note);
             }
             return None;
-        }
+        };
 
-        if lowest_factor < Some(factor) {
+        if lowest_factor < factor {
             self.drift.rising.insert(name.to_owned(), factor);
         } else if current.replicas.iter().any(|replicas| replicas.len() > factor) {
             self.drift.falling.insert(name.to_owned(), factor);
@@ -151,23 +172,34 @@ impl Finder<'_> {
     /// default, except for replication throttles, which belong to whoever is moving partitions.
     fn config_changes(&mut self, name: &str, desired: &Definition, current: &Definition) -> AlterConfigs {
         let mut change = AlterConfigs::new(ConfigResource::new(ResourceType::Topic, name));
-        for (key, value) in desired.configs.iter().filter(|(key, _)| !self.guards.keeps_config(key)) {
-            if !current
-                .configs
-                .get(key)
-                .is_some_and(|current| mean_the_same(current, value))
-            {
+        for (key, value) in &desired.configs {
+            if self.guards.keeps_config(key) {
+                continue;
+            }
+
+            let current_value = current.configs.get(key);
+            let is_up_to_date = current_value.is_some_and(|current_value| mean_the_same(current_value, value));
+            if !is_up_to_date {
                 change = change.set(key, value);
             }
         }
 
-        let is_unlisted = |key: &&String| {
-            !desired.configs.contains_key(*key) && !throttles::is_mark(key) && !self.guards.keeps_config(key)
-        };
-        let unlisted: Vec<_> = current.configs.keys().filter(is_unlisted).collect();
-        if !self.desired.reach.partial_topics.contains(name) {
-            return unlisted.into_iter().fold(change, |change, key| change.delete(key));
+        let mut unlisted = Vec::new();
+        for key in current.configs.keys() {
+            let is_throttle = throttles::is_mark(key);
+            if !desired.configs.contains_key(key) && !is_throttle && !self.guards.keeps_config(key) {
+                unlisted.push(key);
+            }
         }
+
+        let keeps_unlisted = self.desired.reach.topics_with_partial_configs.contains(name);
+        if !keeps_unlisted {
+            for key in unlisted {
+                change = change.delete(key);
+            }
+            return change;
+        }
+
         if !unlisted.is_empty() {
             let keys = list("config", &unlisted);
             self.drift.notes.push(format!(
@@ -199,7 +231,8 @@ impl Finder<'_> {
         let mut seen: HashMap<String, &String> = HashMap::new();
         for name in new {
             if let Some(other) = seen.insert(name.replace('.', "_"), name) {
-                let [place, elsewhere] = [name, other].map(|topic| &self.desired.topics[topic].0);
+                let (place, _) = &self.desired.topics[name];
+                let (elsewhere, _) = &self.desired.topics[other];
                 self.drift.faults.push(place.fault(format!(
                     "topic {name} collides with {other} in {elsewhere}, \
                      because Kafka treats '.' and '_' as the same; rename one"
@@ -208,21 +241,20 @@ impl Finder<'_> {
         }
     }
 
-    /// Records a fault for each topic that would have fewer replicas than its `min.insync.replicas`. `changed` has the
-    /// future replication factor and the config change of each topic.
-    async fn check_min_isr(&mut self, changed: BTreeMap<String, (usize, AlterConfigs)>) -> Result<(), ApiError> {
-        if changed.is_empty() {
+    /// Records a fault for each topic that would have fewer replicas than its `min.insync.replicas`.
+    async fn check_min_isr(&mut self, checks: BTreeMap<String, MinIsrCheck>) -> Result<(), ApiError> {
+        if checks.is_empty() {
             return Ok(());
         }
 
-        let resources: Vec<_> = changed.values().map(|(_, change)| change.resource.clone()).collect();
+        let resources: Vec<_> = checks.values().map(|check| check.change.resource.clone()).collect();
         let options = DescribeConfigsOptions {
             include_synonyms: true,
             ..DescribeConfigsOptions::default()
         };
         for (resource, entries) in self.admin.describe_configs(&resources, options).await {
             let name = &resource.name;
-            let (factor, change) = &changed[name];
+            let MinIsrCheck { factor, change } = &checks[name];
             let entry = entries?.into_iter().find(|entry| entry.name == MIN_ISR);
             let min_isr = match change.ops.iter().find(|op| op.name == MIN_ISR) {
                 Some(op) if op.value.is_some() => op.value.clone(),
@@ -232,8 +264,10 @@ impl Finder<'_> {
             };
 
             let min_isr = min_isr.and_then(|value| value.trim().parse::<usize>().ok());
-            if let Some(min_isr) = min_isr.filter(|min_isr| min_isr > factor) {
-                let place = &self.desired.topics[name].0;
+            if let Some(min_isr) = min_isr
+                && min_isr > *factor
+            {
+                let (place, _) = &self.desired.topics[name];
                 self.drift
                     .faults
                     .push(place.fault(too_few_replicas(name, *factor, min_isr)));
@@ -242,8 +276,8 @@ impl Finder<'_> {
         Ok(())
     }
 
-    /// Returns the topics in the prune scope that the files lack. The state topics of Kafka Connect and Kafka Streams
-    /// are spared, unless the scope spells out their names.
+    /// Returns the topics that `--prune` deletes: those that `--topics` selects, and that the files lack. The state
+    /// topics of Kafka Connect and Kafka Streams are spared, unless `--topics` has their exact names.
     pub(super) async fn pruned_topics(&mut self, existing: &BTreeSet<String>) -> Result<BTreeSet<String>, ApiError> {
         let desired = self.desired;
         let is_lacking =
@@ -251,13 +285,13 @@ impl Finder<'_> {
         let in_scope = existing.iter().filter(|name| self.options.prune.has_topic(name));
         let mut pruned: BTreeSet<String> = in_scope.filter(is_lacking).cloned().collect();
 
-        let unnamed: Vec<_> = pruned
+        let selected_by_pattern: Vec<_> = pruned
             .iter()
-            .filter(|name| !self.guards.names(Kind::Topics, name))
+            .filter(|name| !self.guards.is_spelled_out(Kind::Topics, name))
             .cloned()
             .collect();
         let mut by_owner: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-        for (name, owner) in state_topics::among(self.admin, &unnamed).await? {
+        for (name, owner) in state_topics::among(self.admin, &selected_by_pattern).await? {
             pruned.remove(&name);
             by_owner.entry(owner).or_default().push(name);
         }

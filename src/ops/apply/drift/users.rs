@@ -1,6 +1,13 @@
-//! Compares the quotas, SCRAM passwords and ACLs of a cluster with the files.
+//! Compares the quotas, SCRAM passwords and ACLs of a cluster with the files of `kt apply`.
+//!
+//! What the files define is added or changed. What they lack is normally deleted only if the user is *pruned*, that is,
+//! selected by `--prune --users REGEX`. Even then, `kt` *spares* the password and the ACLs with which it connects
+//! itself.
+//!
+//! The changes go into `drift.plans`. Messages go into `drift.faults` if they stop the apply, into `drift.remains` if
+//! the cluster will still differ from the files afterwards, and otherwise into `drift.notes`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::ApiError;
 use kt_client::admin::{
@@ -11,11 +18,14 @@ use kt_client::wording::{brief, list};
 
 use super::Finder;
 use crate::apply::desired_state::QUOTAS;
+use crate::apply::empty_if_unsupported;
 use crate::apply::guards::user_of;
-use crate::apply::or_none;
 use crate::plan::acls::{AddAcls, RemoveAcls, all_acls};
 use crate::plan::quotas::all_quotas;
 use crate::plan::scram::{AlterCredentials, all_credentials};
+
+/// The mechanisms for which each user has a password in the cluster, each with its number of iterations.
+type StoredCredentials = BTreeMap<String, Vec<(ScramMechanism, i32)>>;
 
 impl Finder<'_> {
     /// Whether a user's credentials, quotas and ACLs that the files lack are deleted. Records a user whom a guard
@@ -41,7 +51,7 @@ impl Finder<'_> {
 
     /// Reads the cluster's quotas, passwords or ACLs with `read`, if the files or the prune scope need them. If the
     /// files only imply that there are none, a missing permission is reported instead of failing.
-    async fn present<T: Default>(
+    async fn read_if_needed<T: Default>(
         &mut self,
         what: &str,
         need: Need,
@@ -49,8 +59,8 @@ impl Finder<'_> {
     ) -> Result<T, ApiError> {
         match need {
             Need::Defined => read.await,
-            _ if self.options.prune.users.is_some() => or_none(read.await),
-            Need::Implied => match or_none(read.await) {
+            _ if self.options.prune.users.is_some() => empty_if_unsupported(read.await),
+            Need::Implied => match empty_if_unsupported(read.await) {
                 Err(e) if e.is_authorization() => {
                     self.drift.remains.push(format!(
                         "this user is not allowed to check whether users have {what} that the files lack"
@@ -63,27 +73,35 @@ impl Finder<'_> {
         }
     }
 
-    pub(super) async fn quotas(&mut self) -> Result<(), ApiError> {
+    pub(super) async fn compare_quotas(&mut self) -> Result<(), ApiError> {
         let desired = self.desired;
         let reach = &desired.reach;
         let need = Need::of(!desired.quotas.is_empty(), !reach.strimzi_users.is_empty());
-        let present = self.present("quotas", need, all_quotas(self.admin)).await?;
+        let in_cluster = self.read_if_needed("quotas", need, all_quotas(self.admin)).await?;
 
         let mut changes = Vec::new();
         for (entity, (_, quotas)) in &desired.quotas {
+            let current_quotas = in_cluster.get(entity).map(Vec::as_slice).unwrap_or_default();
+
             // A quota that the cluster lacks, or that the files remove, has the value `None`.
-            let current = |key: &String| Some(present.get(entity)?.iter().find(|(name, _)| name == key)?.1);
-            let ops = quotas.iter().filter(|(key, value)| current(key) != **value);
+            let mut ops = Vec::new();
+            for (key, desired_value) in quotas {
+                let current = current_quotas.iter().find(|(name, _)| name == key);
+                let current_value = current.map(|(_, value)| *value);
+                if current_value != *desired_value {
+                    ops.push((key.clone(), *desired_value));
+                }
+            }
             changes.push(QuotaAlteration {
                 entity: entity.clone(),
-                ops: ops.map(|(key, value)| (key.clone(), *value)).collect(),
+                ops,
             });
         }
 
         // The remaining quotas are those of entities that the files do not mention.
         let is_lacking =
             |entity: &QuotaEntity| !desired.quotas.contains_key(entity) && !reach.unmanaged_quotas.contains(entity);
-        for (entity, mut quotas) in present.into_iter().filter(|(entity, _)| is_lacking(entity)) {
+        for (entity, mut quotas) in in_cluster.into_iter().filter(|(entity, _)| is_lacking(entity)) {
             let Some(user) = entity.name("user").flatten() else {
                 continue;
             };
@@ -105,21 +123,28 @@ impl Finder<'_> {
         Ok(())
     }
 
-    pub(super) async fn credentials(&mut self) -> Result<(), ApiError> {
+    pub(super) async fn compare_credentials(&mut self) -> Result<(), ApiError> {
         let desired = self.desired;
         let need = Need::of(!desired.credentials.is_empty(), !desired.reach.strimzi_users.is_empty());
-        let present = self.present("passwords", need, all_credentials(self.admin)).await?;
+        let in_cluster = self
+            .read_if_needed("passwords", need, all_credentials(self.admin))
+            .await?;
 
-        // Kafka accepts only one alteration per user in a request, so each alteration is a change of its own.
-        let change = |alteration: ScramAlteration| AlterCredentials {
-            user: alteration.user().to_owned(),
-            alterations: vec![alteration],
-        };
+        let mut changes = self.passwords_to_set(&in_cluster);
+        changes.extend(self.passwords_to_delete(&in_cluster));
+        self.drift.plans.push(changes);
+        Ok(())
+    }
+
+    /// Returns the changes that set the passwords which the files define.
+    fn passwords_to_set(&mut self, in_cluster: &StoredCredentials) -> Vec<AlterCredentials> {
+        let desired = self.desired;
+
         let mut changes = Vec::new();
         for ((user, _), (place, credential)) in &desired.credentials {
             let mechanism = credential.mechanism;
             let iterations = credential.iterations;
-            let has_password = present
+            let has_password = in_cluster
                 .get(user)
                 .is_some_and(|stored| stored.iter().any(|(existing, _)| *existing == mechanism));
             match credential.password.clone() {
@@ -130,42 +155,49 @@ impl Finder<'_> {
                         .faults
                         .push(place.fault(format!("the password of user {user} is empty")));
                 }
-                Ok(password) => changes.push(change(ScramAlteration::Upsert {
+                Ok(password) => changes.push(single_alteration(ScramAlteration::Upsert {
                     user: user.clone(),
                     mechanism,
                     iterations,
                     password,
                     salt: None,
                 })),
-                Err(how) if has_password => self
+                Err(advice) if has_password => self
                     .drift
                     .notes
-                    .push(format!("{place}: user {user} keeps its password; {how}")),
-                Err(how) => self
+                    .push(format!("{place}: user {user} keeps its password; {advice}")),
+                Err(advice) => self
                     .drift
                     .faults
-                    .push(place.fault(format!("user {user} needs a password; {how}"))),
+                    .push(place.fault(format!("user {user} needs a password; {advice}"))),
             }
         }
+        changes
+    }
 
-        for (user, stored) in &present {
+    /// Returns the changes that delete the passwords of pruned users, if the files lack them.
+    fn passwords_to_delete(&mut self, in_cluster: &StoredCredentials) -> Vec<AlterCredentials> {
+        let desired = self.desired;
+
+        let mut changes = Vec::new();
+        for (user, stored) in in_cluster {
             for &(mechanism, _) in stored {
                 if desired.credentials.contains_key(&(user.clone(), mechanism.name())) {
                     continue;
                 }
                 if self.prunes_user(user) {
                     let user = user.clone();
-                    changes.push(change(ScramAlteration::Delete { user, mechanism }));
+                    changes.push(single_alteration(ScramAlteration::Delete { user, mechanism }));
                 } else if mechanism == ScramMechanism::Sha512 && desired.reach.strimzi_users.contains(user) {
-                    let how = "--prune --users REGEX removes it";
+                    // A Strimzi file can express this mechanism, so by omitting it, it says that there is no password.
+                    let advice = "--prune --users REGEX removes it";
                     self.drift
                         .remains
-                        .push(format!("user {user} has a password that its file lacks; {how}"));
+                        .push(format!("user {user} has a password that its file lacks; {advice}"));
                 }
             }
         }
-        self.drift.plans.push(changes);
-        Ok(())
+        changes
     }
 
     /// Returns the ACLs in the files. Jikkou's patterns are expanded against `topics`, the topics that will exist.
@@ -173,16 +205,16 @@ impl Finder<'_> {
         let mut desired: BTreeSet<AclBinding> = self.desired.acls.keys().cloned().collect();
         for (place, regex, entry) in &self.desired.matching_acls {
             for topic in topics {
-                let pattern = || ResourcePattern {
-                    resource_type: AclResourceType::Topic,
-                    name: (*topic).clone(),
-                    pattern_type: PatternType::Literal,
-                };
                 match regex.is_match(topic.as_str()) {
                     Ok(false) => {}
                     Ok(true) => {
+                        let pattern = ResourcePattern {
+                            resource_type: AclResourceType::Topic,
+                            name: (*topic).clone(),
+                            pattern_type: PatternType::Literal,
+                        };
                         desired.insert(AclBinding {
-                            pattern: pattern(),
+                            pattern,
                             entry: entry.clone(),
                         });
                     }
@@ -193,20 +225,19 @@ impl Finder<'_> {
         desired
     }
 
-    pub(super) async fn acls(&mut self, topics: BTreeSet<&String>) -> Result<(), ApiError> {
+    pub(super) async fn compare_acls(&mut self, topics: BTreeSet<&String>) -> Result<(), ApiError> {
         let desired = self.desired_acls(&topics);
-        // These are the users whose ACLs the files list completely.
-        let whole_users = &self.desired.reach.whole_users;
-        let need = Need::of(!desired.is_empty(), !whole_users.is_empty());
-        let present = self.present("ACLs", need, all_acls(self.admin)).await?;
-        let named: BTreeSet<&str> = desired.iter().map(user_of).collect();
+        let users_with_complete_acls = &self.desired.reach.users_with_complete_acls;
+        let need = Need::of(!desired.is_empty(), !users_with_complete_acls.is_empty());
+        let in_cluster = self.read_if_needed("ACLs", need, all_acls(self.admin)).await?;
+        let users_in_files: BTreeSet<&str> = desired.iter().map(user_of).collect();
 
         let mut pruned = Vec::new();
         // The users who keep ACLs that the files lack, split by whether the files claim to list all their ACLs.
         let mut partly_listed_users = BTreeSet::new();
         let mut fully_listed_users = BTreeSet::new();
 
-        for acl in present.difference(&desired) {
+        for acl in in_cluster.difference(&desired) {
             let user = user_of(acl);
             if self.prunes_user(user) {
                 if !self.guards.spares_acl(acl) {
@@ -216,9 +247,9 @@ impl Finder<'_> {
                 self.spared_users.insert(user.to_owned());
             }
 
-            if whole_users.contains(user) {
+            if users_with_complete_acls.contains(user) {
                 fully_listed_users.insert(user);
-            } else if named.contains(user) {
+            } else if users_in_files.contains(user) {
                 partly_listed_users.insert(user);
             }
         }
@@ -229,9 +260,17 @@ impl Finder<'_> {
 
         self.drift
             .plans
-            .push(AddAcls::all(desired.difference(&present).cloned()));
+            .push(AddAcls::all(desired.difference(&in_cluster).cloned()));
         self.drift.plans.push(RemoveAcls::exactly(pruned));
         Ok(())
+    }
+}
+
+/// Kafka accepts only one alteration per user in a request, so each alteration is a change of its own.
+fn single_alteration(alteration: ScramAlteration) -> AlterCredentials {
+    AlterCredentials {
+        user: alteration.user().to_owned(),
+        alterations: vec![alteration],
     }
 }
 

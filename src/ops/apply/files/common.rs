@@ -1,4 +1,8 @@
-//! The parts that the readers of all formats share: names, configs, quotas, passwords and ACL rules.
+//! The parts that the readers of Strimzi's, Jikkou's and topicctl's files share: names, configs, quotas, passwords and
+//! ACL rules.
+//!
+//! Each function takes a [`Node`], which is a YAML value with its file and line, and fails with a [`Fault`] that points
+//! there. A *placeholder* is a value that a tool should have filled in, such as `${NAME}`.
 
 use std::collections::BTreeMap;
 
@@ -8,20 +12,20 @@ use kt_client::admin::{
 };
 
 use super::super::Fault;
-use super::super::desired_state::{DesiredState, Quotas, define};
-use super::placeholders::{self, Placeholder, Text};
+use super::super::desired_state::{DesiredState, Quotas, define_once};
+use super::placeholders::{self, Placeholder, ValueKind};
 use super::yaml::Node;
 use crate::plan::topics::Definition;
 use crate::plan::{Resource, quotas};
 
 /// The keys of a Kubernetes resource.
-pub const RESOURCE: &[&str] = &["apiVersion", "kind", "metadata", "spec", "status"];
+pub const RESOURCE_KEYS: &[&str] = &["apiVersion", "kind", "metadata", "spec", "status"];
 
 pub fn add_topic(name: Node<'_>, definition: Definition, desired: &mut DesiredState) -> Result<(), Fault> {
-    let topic = filled_in(name)?;
+    let topic = text_without_placeholder(name)?;
 
     kt_formats::topic_name::validate(topic).map_err(|why| name.fault(why))?;
-    define(
+    define_once(
         &mut desired.topics,
         &format!("topic {topic}"),
         topic.to_owned(),
@@ -36,9 +40,9 @@ pub fn configs(node: Node<'_>) -> Result<BTreeMap<String, String>, Fault> {
     for entry in node.entries()? {
         // Floats and lists are not checked for placeholders.
         if entry.text().is_ok() {
-            filled_in(entry)?;
+            text_without_placeholder(entry)?;
         }
-        configs.insert(entry.name().to_owned(), entry.setting()?);
+        configs.insert(entry.name().to_owned(), entry.config_value()?);
     }
     Ok(configs)
 }
@@ -51,23 +55,24 @@ pub fn add_quotas(
     desired: &mut DesiredState,
 ) -> Result<(), Fault> {
     let field_names: Vec<_> = fields.iter().map(|(field, _)| *field).collect();
-    node.only(&field_names)?;
+    node.allow_only_keys(&field_names)?;
 
     // A quota that the file omits keeps `None`, and so is removed from the cluster.
     let mut values: Quotas = fields.iter().map(|(_, key)| ((*key).to_owned(), None)).collect();
     for entry in node.entries()? {
         if let Some((_, key)) = fields.iter().find(|(field, _)| *field == entry.name()) {
-            values.insert((*key).to_owned(), entry.number(0.0)?);
+            values.insert((*key).to_owned(), entry.number_at_least(0.0)?);
         }
     }
 
+    // `owner` describes the entity in words. It does not depend on the key of the quota.
     let entity = quotas::sorted(entity);
     let owner = Resource::Quota {
         entity: entity.clone(),
         key: String::new(),
     }
     .owner();
-    define(
+    define_once(
         &mut desired.quotas,
         &format!("the quota of {owner}"),
         entity,
@@ -77,16 +82,16 @@ pub fn add_quotas(
 }
 
 /// Returns the text of a node, and fails if it is a placeholder.
-pub fn filled_in(node: Node<'_>) -> Result<&str, Fault> {
+pub fn text_without_placeholder(node: Node<'_>) -> Result<&str, Fault> {
     let text = node.text()?;
-    match placeholders::find(text, Text::Name) {
+    match placeholders::find(text, ValueKind::Name) {
         Some(placeholder) => Err(placeholder.fault(&node.place(), node.name())),
         None => Ok(text),
     }
 }
 
 /// Returns the password. If the text is a placeholder, returns advice on how to fill it in.
-pub fn password(text: &str, place: impl std::fmt::Display, kind: Text) -> Result<String, String> {
+pub fn password(text: &str, place: impl std::fmt::Display, kind: ValueKind) -> Result<String, String> {
     match placeholders::find(text, kind) {
         Some(Placeholder { what, example }) => Err(format!("the one in {place} is {what}, as with {example}")),
         None => Ok(text.to_owned()),
@@ -95,7 +100,7 @@ pub fn password(text: &str, place: impl std::fmt::Display, kind: Text) -> Result
 
 /// Returns a name. Fails if it is empty or a placeholder, or has curly quotes or invisible characters.
 pub fn name(node: Node<'_>) -> Result<&str, Fault> {
-    match filled_in(node)? {
+    match text_without_placeholder(node)? {
         "" => Err(node.fault(format!("{} is empty", node.name()))),
         text if text.contains(kt_formats::text::CURLY_QUOTES) || text.contains(kt_formats::text::is_invisible) => {
             Err(node.fault(format!("{} has curly quotes or an invisible character", node.name())))
@@ -135,26 +140,31 @@ impl Rule<'_> {
         }
 
         let permissions = [("allow", AclPermission::Allow), ("deny", AclPermission::Deny)];
-        let permission = self
-            .permission
-            .given()
-            .map_or(Ok(AclPermission::Allow), |node| node.choice(&permissions))?;
+        let permission = match self.permission.if_present() {
+            Some(node) => node.one_of(&permissions)?,
+            None => AclPermission::Allow,
+        };
+
         // The first two operations are `Unknown` and `Any`, which no ACL can have.
         let operations: Vec<_> = AclOperation::ALL[2..]
             .iter()
             .map(|operation| (operation.name(), *operation))
             .collect();
-        let host = self.host.given().map_or(Ok("*"), name)?;
+        let host = match self.host.if_present() {
+            Some(node) => name(node)?,
+            None => "*",
+        };
 
-        let entry = |node: &Node<'_>| {
-            Ok(AccessControlEntry {
+        let mut entries = Vec::new();
+        for node in &self.operations {
+            entries.push(AccessControlEntry {
                 principal: principal.to_owned(),
                 host: host.to_owned(),
-                operation: node.choice(&operations)?,
+                operation: node.one_of(&operations)?,
                 permission,
-            })
-        };
-        self.operations.iter().map(entry).collect()
+            });
+        }
+        Ok(entries)
     }
 
     pub fn resource_type(&self) -> Result<AclResourceType, Fault> {
@@ -163,17 +173,18 @@ impl Rule<'_> {
             .iter()
             .map(|kind| (kind.name(), *kind))
             .collect();
-        self.resource_type.choice(&types)
+        self.resource_type.one_of(&types)
     }
 
+    /// Adds the rule's ACLs for `principal` to the desired state.
     pub fn add(&self, principal: &str, desired: &mut DesiredState) -> Result<(), Fault> {
         let resource_type = self.resource_type()?;
         let resource_name = match resource_type {
             AclResourceType::Cluster => "kafka-cluster",
             _ => name(self.name)?,
         };
-        let pattern_type = match self.pattern_type.given() {
-            Some(node) => node.choice(&PATTERN_TYPES)?,
+        let pattern_type = match self.pattern_type.if_present() {
+            Some(node) => node.one_of(&PATTERN_TYPES)?,
             None => PatternType::Literal,
         };
         let pattern = ResourcePattern {

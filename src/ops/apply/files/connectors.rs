@@ -1,14 +1,17 @@
 //! Reads connectors in three formats: Strimzi's `KafkaConnector`, the JSON of the REST API, and the properties of a
 //! standalone worker.
+//!
+//! `kt apply` calls [`read`] for each document, and commands for a single connector call [`one_connector`]. All formats
+//! become a [`Spec`]: the connector's config, and its *target* state, which is running, paused or stopped.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::super::desired_state::{DesiredState, define};
+use super::super::desired_state::{DesiredState, define_once};
 use super::super::{Fault, Place};
-use super::common::{self, RESOURCE};
+use super::common::{self, RESOURCE_KEYS};
 use super::load::{File, parse, parse_json};
-use super::placeholders::{self, Text};
+use super::placeholders::{self, ValueKind};
 use super::yaml::Node;
 use super::{Document, Reading, flatten};
 use crate::connect::{Config, Definition, Spec, Target};
@@ -20,51 +23,61 @@ const CLASS: &str = "connector.class";
 
 /// Whether a document is a request to create a connector, or only its config.
 pub fn is_rest(node: Node<'_>) -> bool {
-    let has = |key| node.get(key).given().is_some();
-    !has("apiVersion") && (has(CLASS) || node.get("config").is_map())
+    let is_kubernetes_resource = node.get("apiVersion").is_present();
+    let is_request = node.get("config").is_map();
+    let is_bare_config = node.get(CLASS).is_present();
+    !is_kubernetes_resource && (is_request || is_bare_config)
 }
 
 /// Like [`is_rest`], but stricter. Use it among unrelated files, many of which have a key `config`.
 pub fn is_connector(node: Node<'_>) -> bool {
-    let has = |key| node.get(key).given().is_some() || node.get("config").get(key).given().is_some();
+    let has = |key| node.get(key).is_present() || node.get("config").get(key).is_present();
     is_rest(node) && [CLASS, "tasks.max"].into_iter().any(has)
 }
 
-fn config(node: Node<'_>) -> Result<Config, Fault> {
-    let entry = |entry: Node<'_>| {
-        let (key, value) = (entry.name(), entry.java_setting()?);
-        match placeholders::find(&value, Text::ConnectorSetting) {
-            Some(placeholder) => Err(placeholder.fault(&entry.place(), key)),
-            None => Ok((key.to_owned(), value)),
+/// Reads a connector's config. Fails if a value is a placeholder that a tool should have filled in, such as
+/// `${DB_URL}`.
+fn read_config(node: Node<'_>) -> Result<Config, Fault> {
+    let mut config = Config::default();
+
+    for entry in node.entries()? {
+        let key = entry.name();
+        let value = entry.connector_config_value()?;
+        if let Some(placeholder) = placeholders::find(&value, ValueKind::ConnectorSetting) {
+            return Err(placeholder.fault(&entry.place(), key));
         }
-    };
-    node.entries()?.into_iter().map(entry).collect()
+        config.insert(key.to_owned(), value);
+    }
+    Ok(config)
 }
 
 /// Reads a connector's document. Returns its name, if it has one, and its spec.
-fn spec(document: Document<'_>) -> Result<(Option<String>, Spec), Fault> {
+fn read_spec(document: Document<'_>) -> Result<(Option<String>, Spec), Fault> {
     let node = document.node;
     let (name, mut definition) = if document.kind == STRIMZI {
         (document.name(), strimzi_definition(node)?)
     } else if node.get("config").is_map() {
         // A request to create a connector. `tasks` and `type` are allowed because a worker's response has them.
-        node.only(&["name", "config", "initial_state", "tasks", "type"])?;
-        let name = node.get("name").given().unwrap_or(node.get("config").get("name"));
+        node.allow_only_keys(&["name", "config", "initial_state", "tasks", "type"])?;
+        let name = node.get("name").if_present().unwrap_or(node.get("config").get("name"));
         let definition = Definition {
-            config: config(node.get("config"))?,
-            target: target(node.get("initial_state"))?.unwrap_or_default(),
+            config: read_config(node.get("config"))?,
+            target: read_target_state(node.get("initial_state"))?.unwrap_or_default(),
         };
         (name, definition)
     } else {
         // A bare config.
         let definition = Definition {
-            config: config(node)?,
+            config: read_config(node)?,
             target: Target::default(),
         };
         (node.get("name"), definition)
     };
 
-    let name = name.given().map(common::name).transpose()?.map(str::trim);
+    let name = match name.if_present() {
+        Some(name_node) => Some(common::name(name_node)?.trim()),
+        None => None,
+    };
     let name_in_config = definition.config.remove("name");
     if let (Some(name), Some(other)) = (name, name_in_config)
         && name != other.trim()
@@ -74,6 +87,7 @@ fn spec(document: Document<'_>) -> Result<(Option<String>, Spec), Fault> {
         )));
     }
 
+    // Only Strimzi's format declares the state that an existing connector must have.
     let spec = Spec {
         definition,
         sets_target: document.kind == STRIMZI,
@@ -93,18 +107,21 @@ fn strimzi_definition(node: Node<'_>) -> Result<Definition, Fault> {
         "listOffsets",
         "alterOffsets",
     ];
-    let spec = node.only(RESOURCE)?.get("spec").only(&keys)?;
+    let spec = node
+        .allow_only_keys(RESOURCE_KEYS)?
+        .get("spec")
+        .allow_only_keys(&keys)?;
 
-    let mut config = config(spec.get("config"))?;
+    let mut config = read_config(spec.get("config"))?;
     config.insert(CLASS.to_owned(), common::name(spec.get("class"))?.to_owned());
-    if let Some(max_tasks) = spec.get("tasksMax").number::<i32>(1)? {
+    if let Some(max_tasks) = spec.get("tasksMax").number_at_least::<i32>(1)? {
         config.insert("tasks.max".to_owned(), max_tasks.to_string());
     }
     if let Some(version) = spec.get("version").optional_text()? {
         config.insert("connector.plugin.version".to_owned(), version.to_owned());
     }
 
-    let target = match target(spec.get("state"))? {
+    let target = match read_target_state(spec.get("state"))? {
         Some(target) => target,
         None if spec.get("pause").is_true() => Target::Paused,
         None => Target::default(),
@@ -112,12 +129,12 @@ fn strimzi_definition(node: Node<'_>) -> Result<Definition, Fault> {
     Ok(Definition { config, target })
 }
 
-fn target(node: Node<'_>) -> Result<Option<Target>, Fault> {
-    node.given().map(|node| node.choice(&Target::NAMES)).transpose()
+fn read_target_state(node: Node<'_>) -> Result<Option<Target>, Fault> {
+    node.if_present().map(|node| node.one_of(&Target::NAMES)).transpose()
 }
 
 pub fn read(document: Document<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
-    let (name, spec) = spec(document)?;
+    let (name, spec) = read_spec(document)?;
     let name = name.ok_or_else(|| document.node.fault("the connector has no name"))?;
     if document.annotation("strimzi.io/pause-reconciliation").is_true() {
         desired.unmanaged_connectors.insert(name);
@@ -126,11 +143,11 @@ pub fn read(document: Document<'_>, desired: &mut DesiredState) -> Result<(), Fa
 
     for key in ["autoRestart", "listOffsets", "alterOffsets"] {
         let note = format!("skipped, because it needs Strimzi's operator: {key}");
-        if document.node.get("spec").get(key).given().is_some() && !desired.notes.contains(&note) {
+        if document.node.get("spec").get(key).is_present() && !desired.notes.contains(&note) {
             desired.notes.push(note);
         }
     }
-    define(
+    define_once(
         &mut desired.connectors,
         &format!("connector {name}"),
         name,
@@ -144,21 +161,23 @@ pub fn read(document: Document<'_>, desired: &mut DesiredState) -> Result<(), Fa
 /// A connector's label names only its Connect cluster. So if the files are for several Kafka clusters, even a single
 /// Connect cluster must be chosen explicitly: nothing says to which Kafka cluster it belongs.
 pub fn choose_cluster(documents: &mut Vec<Document<'_>>, reading: &Reading) -> Result<(), Fault> {
-    let named: BTreeSet<_> = documents
+    let connect_clusters: BTreeSet<_> = documents
         .iter()
         .filter_map(|document| document.connect_cluster())
         .collect();
     let kafka_clusters: BTreeSet<_> = documents.iter().filter_map(|document| document.cluster()).collect();
-    let names = named.iter().copied().collect::<Vec<_>>().join(", ");
+    let names = connect_clusters.iter().copied().collect::<Vec<_>>().join(", ");
+    let is_ambiguous = connect_clusters.len() > 1 || (connect_clusters.len() == 1 && kafka_clusters.len() > 1);
+
     match reading.connect_cluster.as_deref() {
-        Some(name) if !named.contains(name) => Err(Fault(format!(
+        Some(name) if !connect_clusters.contains(name) => Err(Fault(format!(
             "no file is for Connect cluster '{name}'; they name: {names}"
         ))),
         Some(name) => {
             documents.retain(|document| document.connect_cluster().is_none_or(|cluster| cluster == name));
             Ok(())
         }
-        None if named.len() > 1 || (named.len() == 1 && kafka_clusters.len() > 1) => Err(Fault(format!(
+        None if is_ambiguous => Err(Fault(format!(
             "the files are for several clusters; choose the connectors ({names}) with --connect-cluster"
         ))),
         None => Ok(()),
@@ -195,7 +214,7 @@ fn from_properties(path: &Path, text: &str) -> Result<(Option<String>, Spec), Fa
     let mut config: Config = properties.into_iter().collect();
 
     for (key, value) in &config {
-        if let Some(placeholder) = placeholders::find(value, Text::ConnectorSetting) {
+        if let Some(placeholder) = placeholders::find(value, ValueKind::ConnectorSetting) {
             return Err(placeholder.fault(&whole_file, key));
         }
     }
@@ -227,7 +246,7 @@ fn only_connector((file, roots): File) -> Result<(Option<String>, Spec), Fault> 
     };
 
     let mut documents = Vec::new();
-    for root in roots.iter().filter_map(|root| Node::root(&file, root).given()) {
+    for root in roots.iter().filter_map(|root| Node::root(&file, root).if_present()) {
         if is_rest(root) {
             documents.push(Document {
                 group: "",
@@ -235,13 +254,13 @@ fn only_connector((file, roots): File) -> Result<(Option<String>, Spec), Fault> 
                 node: root,
                 inherited: None,
             });
-        } else if root.get("apiVersion").given().is_some() {
+        } else if root.get("apiVersion").is_present() {
             flatten(root, None, &mut documents)?;
         }
     }
     documents.retain(|document| [STRIMZI, REST].contains(&document.kind));
     match documents[..] {
-        [document] => document.check_rendered().and_then(|()| spec(document)),
+        [document] => document.check_rendered().and_then(|()| read_spec(document)),
         [] => Err(whole_file.fault(format!("it has no connector: a config with {CLASS}, or a {STRIMZI}"))),
         _ => Err(whole_file.fault("it has several connectors; use 'kt apply'")),
     }

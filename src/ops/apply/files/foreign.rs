@@ -1,7 +1,9 @@
-//! Guesses whether a file or a document that `kt` cannot read may define Kafka resources.
+//! Guesses whether a file or a document that `kt apply` cannot read may define Kafka resources, as a Helm chart, a
+//! Terraform file or another operator's resource might.
 //!
-//! If it may, the result is a [`Doubt`], which keeps `kt apply` from deleting resources of those kinds. Otherwise the
-//! file is about something else, and is ignored.
+//! If it may, the result is an [`UnreadInput`], which keeps `kt apply` from deleting resources of those kinds.
+//! Otherwise the file is about something else, and is ignored. A [`Kind`] is topics, users, subjects or connectors,
+//! whereas a document's `kind` is Kubernetes' field, such as `KafkaTopic`.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -9,10 +11,11 @@ use std::sync::LazyLock;
 use fancy_regex::Regex;
 
 use super::super::Place;
-use super::super::desired_state::{Doubt, Kind};
+use super::super::desired_state::{Kind, UnreadInput};
 use super::Document;
 use super::yaml::Node;
 
+/// The end of most advice, because a file that is not among the given paths is not looked at.
 pub const NAME_THE_FILES: &str = "or name only the files to apply";
 
 /// Returns what a Strimzi or Jikkou kind, such as `KafkaTopic`, defines.
@@ -32,30 +35,43 @@ static DECLARED: LazyLock<Option<Regex>> =
 
 /// The words after `kind:` in any text.
 pub fn declared_kinds(text: &str) -> Vec<&str> {
-    let matches = DECLARED.iter().flat_map(|regex| regex.captures_iter(text));
-    matches.filter_map(|found| Some(found.ok()?.get(1)?.as_str())).collect()
+    let Some(regex) = &*DECLARED else { return Vec::new() };
+
+    let mut kinds = Vec::new();
+    for captures in regex.captures_iter(text).flatten() {
+        if let Some(kind) = captures.get(1) {
+            kinds.push(kind.as_str());
+        }
+    }
+    kinds
 }
 
 /// Guesses what a text defines, without parsing it.
 pub fn kinds_in_text(text: &str) -> BTreeSet<Kind> {
     let mut kinds: BTreeSet<_> = declared_kinds(text).into_iter().filter_map(kind_of).collect();
-    let is_topicctl = text.contains("meta:") || text.contains("\"meta\"");
 
-    // Each row has a text to search for, a condition under which it counts, and what the file then defines. The
-    // `kafka_` rows find the resources of any Terraform provider, such as `resource "aiven_kafka_topic"`.
-    let marks = [
-        ("replicationFactor", is_topicctl, Kind::Topics),
-        ("patternType", is_topicctl, Kind::Users),
-        ("kafka_topic\"", text.contains("resource"), Kind::Topics),
-        ("kafka_acl\"", text.contains("resource"), Kind::Users),
-        ("kafka_quota\"", text.contains("resource"), Kind::Users),
-        ("kafka_user", text.contains("resource \""), Kind::Users),
-        ("connector.class", true, Kind::Connectors),
-    ];
-    let found = marks
-        .into_iter()
-        .filter(|(mark, applies, _)| *applies && text.contains(mark));
-    kinds.extend(found.map(|(.., kind)| kind));
+    let is_topicctl = text.contains("meta:") || text.contains("\"meta\"");
+    if is_topicctl && text.contains("replicationFactor") {
+        kinds.insert(Kind::Topics);
+    }
+    if is_topicctl && text.contains("patternType") {
+        kinds.insert(Kind::Users);
+    }
+
+    // These find the resources of any Terraform provider, such as `resource "aiven_kafka_topic"`.
+    let may_be_terraform = text.contains("resource");
+    if may_be_terraform && text.contains("kafka_topic\"") {
+        kinds.insert(Kind::Topics);
+    }
+    let has_acl_or_quota = text.contains("kafka_acl\"") || text.contains("kafka_quota\"");
+    let has_user = text.contains("resource \"") && text.contains("kafka_user");
+    if may_be_terraform && (has_acl_or_quota || has_user) {
+        kinds.insert(Kind::Users);
+    }
+
+    if text.contains("connector.class") {
+        kinds.insert(Kind::Connectors);
+    }
     kinds
 }
 
@@ -86,29 +102,27 @@ fn kinds_by_keys(nodes: &[Node<'_>]) -> BTreeSet<Kind> {
         .iter()
         .any(|node| is_kafka(node.name()) || node.text().is_ok_and(is_kafka));
 
-    // A definition is a map. A list of plain names only says which topics an application uses.
-    let holds_definitions = |node: &&Node<'_>| {
-        let inner = node.entries().or_else(|_| node.items()).unwrap_or_default();
-        node.name().ends_with('s') && inner.iter().any(|item| item.is_map())
-    };
-    let hinted = nodes
-        .iter()
-        .filter(holds_definitions)
-        .filter_map(|node| kind_by_word(node.name()));
-    hinted.filter(|kind| is_about_kafka || *kind == Kind::Topics).collect()
+    let mut kinds = BTreeSet::new();
+    for node in nodes {
+        // A definition is a map. A list of plain names only says which topics an application uses.
+        let children = node.entries().or_else(|_| node.items()).unwrap_or_default();
+        let is_plural = node.name().ends_with('s');
+        let holds_definitions = is_plural && children.iter().any(|child| child.is_map());
+
+        // Keys such as `users` and `schemas` are common elsewhere, so they count only in a file that mentions Kafka.
+        if holds_definitions
+            && let Some(kind) = kind_by_word(node.name())
+            && (is_about_kafka || kind == Kind::Topics)
+        {
+            kinds.insert(kind);
+        }
+    }
+    kinds
 }
 
-/// Returns the doubt about a document that no reader accepts, if it may define Kafka resources.
-pub fn doubt(document: Document<'_>) -> Option<Doubt> {
+/// Checks a document that no reader accepts. Returns `None` if it does not seem to define Kafka resources.
+pub fn inspect_document(document: Document<'_>) -> Option<UnreadInput> {
     let nodes = document.node.descendants();
-    let doubt = |kinds: BTreeSet<Kind>, is_sure: bool, advice: String| Doubt {
-        place: document.node.place(),
-        kinds,
-        is_sure,
-        advice,
-    };
-    let unknown_format =
-        || format!("kt does not read its format; write them as Strimzi's or Jikkou's, {NAME_THE_FILES}");
 
     let nested = nested_kinds(&nodes);
     if !nested.is_empty() {
@@ -116,27 +130,50 @@ pub fn doubt(document: Document<'_>) -> Option<Doubt> {
             "Template" => "kt does not fill in templates; use 'oc process -f FILE | kt apply -'".to_owned(),
             _ => format!("inside of something that kt does not read; give them a file of their own, {NAME_THE_FILES}"),
         };
-        return Some(doubt(nested, true, advice));
+        return Some(UnreadInput {
+            place: document.node.place(),
+            kinds: nested,
+            is_certain: true,
+            advice,
+        });
     }
 
     let is_of_other_operator = ["kafka", "redpanda", "confluent", "aiven"]
         .iter()
         .any(|word| document.group.contains(word));
     if is_of_other_operator && let Some(kind) = kind_by_word(document.kind) {
-        return Some(doubt([kind].into(), true, unknown_format()));
+        return Some(UnreadInput {
+            place: document.node.place(),
+            kinds: BTreeSet::from([kind]),
+            is_certain: true,
+            advice: unknown_format_advice(),
+        });
     }
 
     // The values of a chart may define anything. A schema or an API description has similar keys, but defines nothing.
-    let has_values = ["HelmRelease", "Application", "ApplicationSet", super::UNKNOWN].contains(&document.kind);
+    let may_have_helm_values =
+        ["HelmRelease", "Application", "ApplicationSet", super::UNKNOWN].contains(&document.kind);
     let is_schema = ["$schema", "type", "openapi", "asyncapi"]
         .iter()
-        .any(|key| document.node.get(key).given().is_some());
-    if !has_values || is_schema {
+        .any(|key| document.node.get(key).is_present());
+    if !may_have_helm_values || is_schema {
         return None;
     }
 
     let hinted = kinds_by_keys(&nodes);
-    (!hinted.is_empty()).then(|| doubt(hinted, false, unknown_format()))
+    if hinted.is_empty() {
+        return None;
+    }
+    Some(UnreadInput {
+        place: document.node.place(),
+        kinds: hinted,
+        is_certain: false,
+        advice: unknown_format_advice(),
+    })
+}
+
+fn unknown_format_advice() -> String {
+    format!("kt does not read its format; write them as Strimzi's or Jikkou's, {NAME_THE_FILES}")
 }
 
 /// Finds resources and connector configs that are nested in a document, either as YAML or as embedded text.
@@ -148,7 +185,7 @@ fn nested_kinds(nodes: &[Node<'_>]) -> BTreeSet<Kind> {
         if is_resource && let Ok(kind) = node.get("kind").text() {
             kinds.extend(kind_of(kind));
         }
-        if node.get("connector.class").given().is_some() {
+        if node.get("connector.class").is_present() {
             kinds.insert(Kind::Connectors);
         }
         if let Ok(text) = node.text()
@@ -160,12 +197,12 @@ fn nested_kinds(nodes: &[Node<'_>]) -> BTreeSet<Kind> {
     kinds
 }
 
-/// The doubt about a file that may define anything.
-pub fn total_doubt(place: Place, advice: String) -> Doubt {
-    Doubt {
+/// Describes an input that may define resources of any kind.
+pub fn may_define_anything(place: Place, advice: String) -> UnreadInput {
+    UnreadInput {
         place,
         kinds: Kind::ALL.into(),
-        is_sure: false,
+        is_certain: false,
         advice,
     }
 }

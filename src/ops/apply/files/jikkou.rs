@@ -1,15 +1,18 @@
-//! Reads Jikkou's resources: topics, ACLs, quotas, users and schema subjects.
+//! Reads Jikkou's resources into the [`DesiredState`] of `kt apply`: topics, ACLs, quotas, users and schema subjects.
+//!
+//! [`read`] is called for each document. A [`Node`] is a YAML value with its file and line, and a [`Fault`] is an error
+//! that points there. `desired.reach` records how complete the files are, which decides what `--prune` may delete.
 
 use std::path::Path;
 
 use kt_client::admin::{AclResourceType, QuotaEntity, ScramMechanism};
 
-use super::super::desired_state::{Credential, DesiredState, QUOTAS, Subject, VERSION_ANNOTATION, define};
+use super::super::desired_state::{Credential, DesiredState, QUOTAS, Subject, VERSION_ANNOTATION, define_once};
 use super::super::{Fault, user_name};
-use super::common::{self, RESOURCE, Rule};
-use super::placeholders::Text;
+use super::common::{self, RESOURCE_KEYS, Rule};
+use super::placeholders::ValueKind;
 use super::yaml::{Node, hint};
-use super::{Document, Named};
+use super::{Document, ReferencedDocuments};
 use crate::plan::quotas;
 use crate::plan::topics::Definition;
 
@@ -25,8 +28,12 @@ const KINDS: [&str; 5] = [
 const MIN_ITERATIONS: i32 = 4096;
 const DEFAULT_ITERATIONS: i32 = 8192;
 
-pub fn read<'a>(document: Document<'a>, named: &Named<'a>, desired: &mut DesiredState) -> Result<(), Fault> {
-    let spec = document.node.only(RESOURCE)?.get("spec");
+pub fn read<'a>(
+    document: Document<'a>,
+    referenced: &ReferencedDocuments<'a>,
+    desired: &mut DesiredState,
+) -> Result<(), Fault> {
+    let spec = document.node.allow_only_keys(RESOURCE_KEYS)?.get("spec");
     let kind = document.kind;
     if document.annotation("jikkou.io/ignore").is_true() {
         return mark_unmanaged(document, spec, desired);
@@ -41,12 +48,14 @@ pub fn read<'a>(document: Document<'a>, named: &Named<'a>, desired: &mut Desired
     }
 
     match kind {
-        "KafkaTopic" => topic(document.name(), spec, named, desired)?,
-        "KafkaPrincipalAuthorization" => authorization(common::principal(document.name())?, spec, named, desired)?,
+        "KafkaTopic" => read_topic(document.name(), spec, referenced, desired)?,
+        "KafkaPrincipalAuthorization" => {
+            read_authorization(common::principal(document.name())?, spec, referenced, desired)?
+        }
         // Jikkou lacks the last of `QUOTAS`, which is `controller_mutation_rate`.
-        "KafkaClientQuota" => common::add_quotas(spec.get("configs"), &QUOTAS[..3], entity(spec)?, desired)?,
-        "KafkaUser" => user(common::name(document.name())?, spec, desired)?,
-        "SchemaRegistrySubject" => subject(document, spec, desired)?,
+        "KafkaClientQuota" => common::add_quotas(spec.get("configs"), &QUOTAS[..3], read_entity(spec)?, desired)?,
+        "KafkaUser" => read_user(common::name(document.name())?, spec, desired)?,
+        "SchemaRegistrySubject" => read_subject(document, spec, desired)?,
         _ => {
             return Err(document
                 .node
@@ -70,7 +79,10 @@ fn mark_unmanaged(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredS
             desired.unmanaged_users.insert(user.to_owned());
         }
         "KafkaClientQuota" => {
-            desired.reach.unmanaged_quotas.insert(quotas::sorted(entity(spec)?));
+            desired
+                .reach
+                .unmanaged_quotas
+                .insert(quotas::sorted(read_entity(spec)?));
         }
         "SchemaRegistrySubject" => {
             desired.reach.unmanaged_subjects.insert(name.text()?.to_owned());
@@ -81,53 +93,60 @@ fn mark_unmanaged(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredS
 }
 
 /// Returns the document of this kind that `name` refers to.
-fn referred<'a>(kind: &'a str, name: Node<'a>, named: &Named<'a>) -> Result<Node<'a>, Fault> {
+fn find_referenced<'a>(kind: &'a str, name: Node<'a>, referenced: &ReferencedDocuments<'a>) -> Result<Node<'a>, Fault> {
     let text = name.text()?;
-    named
+    referenced
         .get(kind, text)?
         .ok_or_else(|| name.fault(format!("no file has a {kind} '{text}'")))
 }
 
-fn topic<'a>(name: Node<'a>, spec: Node<'a>, named: &Named<'a>, desired: &mut DesiredState) -> Result<(), Fault> {
-    spec.only(&["partitions", "replicas", "configs", "configMapRefs"])?;
+fn read_topic<'a>(
+    name: Node<'a>,
+    spec: Node<'a>,
+    referenced: &ReferencedDocuments<'a>,
+    desired: &mut DesiredState,
+) -> Result<(), Fault> {
+    spec.allow_only_keys(&["partitions", "replicas", "configs", "configMapRefs"])?;
     let mut configs = common::configs(spec.get("configs"))?;
     // As in Jikkou, the values of ConfigMaps override the topic's own configs.
     for map in spec.get("configMapRefs").items()? {
-        configs.extend(common::configs(referred("ConfigMap", map, named)?.get("data"))?);
+        configs.extend(common::configs(
+            find_referenced("ConfigMap", map, referenced)?.get("data"),
+        )?);
     }
 
-    // The argument of `number` is the lowest value allowed. In a file, -1 leaves the number to the broker.
+    // In a file, -1 leaves the number to the broker.
     let definition = Definition {
-        partitions: spec.get("partitions").number(-1)?.filter(|count| *count != -1),
-        replication_factor: spec.get("replicas").number(-1)?.filter(|count| *count != -1),
+        partitions: spec.get("partitions").number_at_least(-1)?.filter(|count| *count != -1),
+        replication_factor: spec.get("replicas").number_at_least(-1)?.filter(|count| *count != -1),
         replicas: Vec::new(),
         configs,
     };
     common::add_topic(name, definition, desired)
 }
 
-fn authorization<'a>(
+fn read_authorization<'a>(
     principal: &str,
     spec: Node<'a>,
-    named: &Named<'a>,
+    referenced: &ReferencedDocuments<'a>,
     desired: &mut DesiredState,
 ) -> Result<(), Fault> {
-    desired.reach.whole_users.insert(user_name(principal).to_owned());
+    desired
+        .reach
+        .users_with_complete_acls
+        .insert(user_name(principal).to_owned());
 
-    let mut acls = spec.only(&["acls", "roles"])?.get("acls").items()?;
+    let mut acls = spec.allow_only_keys(&["acls", "roles"])?.get("acls").items()?;
     for role in spec.get("roles").items()? {
-        acls.extend(
-            referred("KafkaPrincipalRole", role, named)?
-                .get("spec")
-                .only(&["acls"])?
-                .get("acls")
-                .items()?,
-        );
+        let role_spec = find_referenced("KafkaPrincipalRole", role, referenced)?.get("spec");
+        acls.extend(role_spec.allow_only_keys(&["acls"])?.get("acls").items()?);
     }
 
     for acl in acls {
-        acl.only(&["resource", "type", "operations", "host"])?;
-        let resource = acl.get("resource").only(&["type", "pattern", "patternType"])?;
+        acl.allow_only_keys(&["resource", "type", "operations", "host"])?;
+        let resource = acl
+            .get("resource")
+            .allow_only_keys(&["type", "pattern", "patternType"])?;
         let rule = Rule {
             resource_type: resource.get("type"),
             name: resource.get("pattern"),
@@ -158,7 +177,7 @@ fn add_matching_acls(rule: &Rule<'_>, principal: &str, desired: &mut DesiredStat
             .fault("MATCH is only for topics; use LITERAL or PREFIXED"));
     }
 
-    let regex = fancy_regex::Regex::new(&format!("^(?:{})$", common::filled_in(rule.name)?));
+    let regex = fancy_regex::Regex::new(&format!("^(?:{})$", common::text_without_placeholder(rule.name)?));
     let regex = regex.map_err(|e| rule.name.fault(format!("it is not a regular expression: {e}")))?;
     for entry in rule.entries(principal)? {
         desired.matching_acls.push((rule.name.place(), regex.clone(), entry));
@@ -167,11 +186,11 @@ fn add_matching_acls(rule: &Rule<'_>, principal: &str, desired: &mut DesiredStat
 }
 
 /// Reads the entity that a quota applies to.
-fn entity(spec: Node<'_>) -> Result<QuotaEntity, Fault> {
+fn read_entity(spec: Node<'_>) -> Result<QuotaEntity, Fault> {
     let names = spec
-        .only(&["type", "entity", "configs"])?
+        .allow_only_keys(&["type", "entity", "configs"])?
         .get("entity")
-        .only(&["user", "clientId"])?;
+        .allow_only_keys(&["user", "clientId"])?;
 
     // Each part of an entity is Kafka's entity type, and the field that has its name. `None` is the default entity.
     let user = ("user", Some("user"));
@@ -186,30 +205,38 @@ fn entity(spec: Node<'_>) -> Result<QuotaEntity, Fault> {
     ];
 
     let mut entity = QuotaEntity::default();
-    for (kind, field) in spec.get("type").choice(&types)? {
+    for (kind, field) in spec.get("type").one_of(&types)? {
         let name = field.map(|field| common::name(names.get(field))).transpose()?;
         entity.0.push(((*kind).to_owned(), name.map(str::to_owned)));
     }
     Ok(entity)
 }
 
-fn user(name: &str, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
-    for authentication in spec.only(&["authentications"])?.get("authentications").items()? {
-        authentication.only(&["type", "password", "iterations", "salt"])?;
-        let mechanism = authentication
-            .get("type")
-            .choice(&[ScramMechanism::Sha256, ScramMechanism::Sha512].map(|mechanism| (mechanism.name(), mechanism)))?;
+fn read_user(name: &str, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
+    for authentication in spec
+        .allow_only_keys(&["authentications"])?
+        .get("authentications")
+        .items()?
+    {
+        authentication.allow_only_keys(&["type", "password", "iterations", "salt"])?;
+
+        let mechanisms =
+            [ScramMechanism::Sha256, ScramMechanism::Sha512].map(|mechanism| (mechanism.name(), mechanism));
+        let mechanism = authentication.get("type").one_of(&mechanisms)?;
+
+        // A missing password is not a fault yet. Its error is advice, which is shown only if the password has to be
+        // set.
         let password = match authentication.get("password").optional_text()? {
-            Some(text) => common::password(text, authentication.get("password").place(), Text::Password),
+            Some(text) => common::password(text, authentication.get("password").place(), ValueKind::Password),
             None => Err("kt does not generate passwords, so give it as 'password'".to_owned()),
         };
-        let iterations = authentication.get("iterations").number(MIN_ITERATIONS)?;
+        let iterations = authentication.get("iterations").number_at_least(MIN_ITERATIONS)?;
         let credential = Credential {
             mechanism,
             iterations: iterations.unwrap_or(DEFAULT_ITERATIONS),
             password,
         };
-        define(
+        define_once(
             &mut desired.credentials,
             &format!("user {name}"),
             (name.to_owned(), mechanism.name()),
@@ -230,16 +257,16 @@ const COMPATIBILITY_LEVELS: [&str; 7] = [
     "FULL_TRANSITIVE",
 ];
 
-fn subject(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
-    spec.only(&["schemaType", "schema", "compatibilityLevel", "references"])?;
+fn read_subject(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
+    spec.allow_only_keys(&["schemaType", "schema", "compatibilityLevel", "references"])?;
     let subject = Subject {
         kind: keyword(spec.get("schemaType"), &["AVRO", "JSON", "PROTOBUF"])?.unwrap_or_else(|| "AVRO".to_owned()),
-        text: schema(spec.get("schema"))?,
+        text: read_schema(spec.get("schema"))?,
         references: spec
             .get("references")
             .items()?
             .into_iter()
-            .map(schema_reference)
+            .map(read_schema_reference)
             .collect::<Result<_, Fault>>()?,
         compatibility: keyword(spec.get("compatibilityLevel"), &COMPATIBILITY_LEVELS)?,
         normalize: document
@@ -251,12 +278,14 @@ fn subject(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredState) -
     let what = format!("subject {name}");
     let place = document.name().place();
 
-    // A subject may have several numbered versions. All go into `versions`, and the newest also into `subjects`.
-    if let Some(version) = document.annotation(VERSION_ANNOTATION).number(1)? {
+    // A subject may have several numbered versions, in any order. All go into `versions`. `subjects` gets only the
+    // newest, so a version either replaces the newest one so far, or is not added there.
+    if let Some(version) = document.annotation(VERSION_ANNOTATION).number_at_least(1)? {
         let versions = &mut desired.reach.versions;
         let of_subject = (name.to_owned(), 0)..=(name.to_owned(), i64::MAX);
-        let newest = versions.range(of_subject).next_back().map(|((_, newest), _)| *newest);
-        define(
+        let last_entry = versions.range(of_subject).next_back();
+        let newest = last_entry.map(|((_subject, number), _)| *number);
+        define_once(
             versions,
             &format!("version {version} of {what}"),
             (name.to_owned(), version),
@@ -272,20 +301,23 @@ fn subject(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredState) -
             None => {}
         }
     }
-    define(&mut desired.subjects, &what, name.to_owned(), place, subject)
+    define_once(&mut desired.subjects, &what, name.to_owned(), place, subject)
 }
 
 /// Returns the keyword that a node names, in its canonical spelling. `None` if the value is missing.
 fn keyword(node: Node<'_>, keywords: &[&'static str]) -> Result<Option<String>, Fault> {
-    let Some(node) = node.given() else { return Ok(None) };
+    let Some(node) = node.if_present() else { return Ok(None) };
 
     let choices: Vec<_> = keywords.iter().map(|keyword| (*keyword, *keyword)).collect();
-    Ok(Some(node.choice(&choices)?.to_owned()))
+    Ok(Some(node.one_of(&choices)?.to_owned()))
 }
 
 /// Reads the name, subject and version of a reference to another schema.
-fn schema_reference(node: Node<'_>) -> Result<(String, String, i64), Fault> {
-    let version = node.only(&["name", "subject", "version"])?.get("version").number(1)?;
+fn read_schema_reference(node: Node<'_>) -> Result<(String, String, i64), Fault> {
+    let version = node
+        .allow_only_keys(&["name", "subject", "version"])?
+        .get("version")
+        .number_at_least(1)?;
     let version = version.ok_or_else(|| node.fault("version is missing"))?;
 
     let name = node.get("name").text()?;
@@ -295,11 +327,11 @@ fn schema_reference(node: Node<'_>) -> Result<(String, String, i64), Fault> {
 
 /// Returns the text of a schema, which is inline or in the file that `$ref` names. That path is tried relative to the
 /// resource's file first, and then relative to the working directory.
-fn schema(node: Node<'_>) -> Result<String, Fault> {
+fn read_schema(node: Node<'_>) -> Result<String, Fault> {
     if !node.is_map() {
         return node.text().map(str::to_owned);
     }
-    let reference = node.only(&["$ref"])?.get("$ref");
+    let reference = node.allow_only_keys(&["$ref"])?.get("$ref");
     let given = Path::new(reference.text()?);
     let beside = node
         .place()

@@ -1,8 +1,10 @@
-//! Checks whether a kustomization makes it unsafe to apply the files as they are.
+//! Checks whether a `kustomization.yaml` makes it unsafe for `kt apply` to use the files as they are.
 //!
-//! `kt` does not run Kustomize. A kustomization that patches or renames Kafka resources is therefore a fault, and one
-//! that adds resources which `kt` has not read is a doubt. A fault stops the apply, and a doubt prevents deletions.
-//! Any other kustomization is harmless.
+//! `kt` does not run Kustomize, so [`check`] distinguishes three cases:
+//!
+//! - A kustomization patches or renames Kafka resources. That is a [`Fault`], which stops the apply.
+//! - It adds resources that `kt` has not read. That is recorded as an `UnreadInput`, which prevents deletions.
+//! - Any other kustomization is harmless.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -53,30 +55,31 @@ fn may_patch_kafka(patch: Node<'_>, dir: &Path) -> bool {
         kinds.extend(declared_kinds(&content).into_iter().map(str::to_owned));
     }
 
+    // The target of a patch may be a regular expression, such as `Kafka.*`.
     let is_pattern = |kind: &str| !kind.chars().all(char::is_alphanumeric);
     kinds.is_empty() || kinds.iter().any(|kind| kind_of(kind).is_some() || is_pattern(kind))
 }
 
 /// Returns the first key of a kustomization that may change the resources which `kt` reads.
 fn modifying_key<'a>(node: Node<'a>, dir: &Path) -> Option<Node<'a>> {
-    let rename = RENAMES
-        .iter()
-        .map(|key| node.get(key))
-        .find(|value| has_content(*value));
-    let hits = |patches: &Node<'_>| {
-        patches
-            .items()
-            .unwrap_or_default()
-            .iter()
-            .any(|patch| may_patch_kafka(*patch, dir))
-    };
+    for key in RENAMES {
+        if has_content(node.get(key)) {
+            return Some(node.get(key));
+        }
+    }
+
+    for key in PATCHES {
+        let patches = node.get(key).items().unwrap_or_default();
+        if patches.iter().any(|patch| may_patch_kafka(*patch, dir)) {
+            return Some(node.get(key));
+        }
+    }
+
+    // Strimzi's annotations can mark a resource as unmanaged.
     let annotations = node.get("commonAnnotations").entries().unwrap_or_default();
-    let annotation = annotations
+    annotations
         .into_iter()
-        .find(|annotation| annotation.name().starts_with("strimzi.io/"));
-    rename
-        .or_else(|| PATCHES.iter().map(|key| node.get(key)).find(hits))
-        .or(annotation)
+        .find(|annotation| annotation.name().starts_with("strimzi.io/"))
 }
 
 /// Returns the entries of a kustomization's resources, each with its path. The path is `None` if it is not a local file
@@ -91,8 +94,8 @@ fn resources(kustomization: Document<'_>) -> Vec<(Node<'_>, Option<PathBuf>)> {
     items.map(|item| (item, path(item))).collect()
 }
 
-/// Returns a fault for each kustomization that changes resources which `kt` has read. Adds doubts and notes to
-/// `desired`. `files` are all files that were read.
+/// Returns a fault for each kustomization that changes resources which `kt` has read. Adds unread inputs and notes
+/// to `desired`. `files` are all files that were read.
 pub fn check(documents: &[Document<'_>], files: &[&Path], desired: &mut DesiredState) -> Vec<Fault> {
     let kustomizations: Vec<Document<'_>> = documents
         .iter()
@@ -120,30 +123,10 @@ pub fn check(documents: &[Document<'_>], files: &[&Path], desired: &mut DesiredS
             .parent()
             .filter(|dir| !dir.as_os_str().is_empty())
             .unwrap_or(Path::new("."));
-        let render = format!("use 'kubectl kustomize {} | kt apply -'", dir.display());
+        let render_advice = format!("use 'kubectl kustomize {} | kt apply -'", dir.display());
 
-        let mut listed = Vec::new();
-        for (item, path) in resources(*kustomization) {
-            let was_read = path
-                .as_ref()
-                .is_some_and(|path| read_files.iter().any(|file| file.starts_with(path)));
-            if !was_read {
-                let advice = format!("kt has not read this resource of the kustomization; {render}");
-                desired.reach.doubts.push(foreign::total_doubt(item.place(), advice));
-            }
-            listed.extend(path);
-        }
+        let listed = check_resources(*kustomization, &read_files, &render_advice, desired);
         listed_anywhere.extend(listed.iter().cloned());
-
-        for generator in GENERATORS.map(|key| node.get(key)) {
-            if has_content(generator) {
-                let advice = format!("kt does not run the {} of a kustomization; {render}", generator.name());
-                desired
-                    .reach
-                    .doubts
-                    .push(foreign::total_doubt(generator.place(), advice));
-            }
-        }
 
         let included = with_nested_resources(listed, &kustomizations);
         if let Some(key) = modifying_key(node, dir)
@@ -151,11 +134,12 @@ pub fn check(documents: &[Document<'_>], files: &[&Path], desired: &mut DesiredS
         {
             let name = key.name();
             faults.push(key.fault(format!(
-                "{name} changes what the files mean, and kt does not follow it; {render}"
+                "{name} changes what the files mean, and kt does not follow it; {render_advice}"
             )));
         }
     }
 
+    // Kustomize would ignore a file in its directory that it does not list, but `kt` applies it.
     let dirs: Vec<_> = kustomizations
         .iter()
         .filter_map(|kustomization| Some(file_of(kustomization).parent()?.to_owned()))
@@ -169,6 +153,38 @@ pub fn check(documents: &[Document<'_>], files: &[&Path], desired: &mut DesiredS
         }
     }
     faults
+}
+
+/// Records the resources and generators of a kustomization that `kt` has not read. Returns the local paths that it
+/// lists. `render_advice` says how to run Kustomize.
+fn check_resources(
+    kustomization: Document<'_>,
+    read_files: &BTreeSet<PathBuf>,
+    render_advice: &str,
+    desired: &mut DesiredState,
+) -> Vec<PathBuf> {
+    let unread_inputs = &mut desired.reach.unread_inputs;
+
+    let mut listed = Vec::new();
+    for (item, path) in resources(kustomization) {
+        let was_read = path
+            .as_ref()
+            .is_some_and(|path| read_files.iter().any(|file| file.starts_with(path)));
+        if !was_read {
+            let advice = format!("kt has not read this resource of the kustomization; {render_advice}");
+            unread_inputs.push(foreign::may_define_anything(item.place(), advice));
+        }
+        listed.extend(path);
+    }
+
+    for key in GENERATORS {
+        let generator = kustomization.node.get(key);
+        if has_content(generator) {
+            let advice = format!("kt does not run the {key} of a kustomization; {render_advice}");
+            unread_inputs.push(foreign::may_define_anything(generator.place(), advice));
+        }
+    }
+    listed
 }
 
 /// Adds the resources of the kustomizations within `paths`, transitively.

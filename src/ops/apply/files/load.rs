@@ -1,7 +1,12 @@
-//! Finds the files below the given paths, and parses the YAML and JSON files among them.
+//! Finds the files below the paths given to `kt apply`, and parses the YAML and JSON files among them.
 //!
-//! A file that cannot be parsed is a fault if it evidently defines resources, and a doubt if it may. Files of other
-//! formats are only scanned for signs of definitions.
+//! Start at [`Loaded::of`]. What becomes of a file that cannot be parsed depends on its text:
+//!
+//! - If it evidently defines Kafka resources, it is a [`Fault`], which stops the apply.
+//! - If it may define some, it is an [`UnreadInput`], which keeps `kt apply` from deleting resources.
+//! - Otherwise it is ignored, unless there is nothing else to apply.
+//!
+//! Files of other formats, such as Terraform's, are only scanned for signs of definitions.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -10,16 +15,19 @@ use std::sync::Arc;
 use kt_formats::text;
 use serde_saphyr::Spanned;
 
-use super::super::desired_state::Doubt;
+use super::super::desired_state::UnreadInput;
 use super::super::{Fault, Place, saved};
 use super::foreign::{self, NAME_THE_FILES};
 use super::kustomize;
 use super::yaml::{self, Yaml};
 
+/// A parsed file: its path, and its YAML documents.
 pub type File = (Arc<Path>, Vec<Spanned<Yaml>>);
 
 /// Stands for standard input among the paths.
 pub const STDIN: &str = "-";
+/// The extensions of the files that are parsed. JSON is a subset of YAML.
+const YAML_EXTENSIONS: [&str; 3] = ["yaml", "yml", "json"];
 /// The extensions of files that may quote a definition without being one.
 const PROSE: [&str; 13] = [
     "md", "markdown", "txt", "adoc", "rst", "html", "log", "bak", "orig", "rej", "swp", "patch", "diff",
@@ -31,7 +39,7 @@ const MAX_OTHER_BYTES: usize = 4 << 20;
 pub struct Loaded {
     pub files: Vec<File>,
     pub faults: Vec<Fault>,
-    pub doubts: Vec<Doubt>,
+    pub unread_inputs: Vec<UnreadInput>,
     /// The faults of files that seem unrelated to Kafka. They are reported only if nothing else could be read.
     pub unparsed: Vec<Fault>,
 }
@@ -74,10 +82,10 @@ fn walk(path: &Path) -> Result<Vec<walkdir::DirEntry>, Fault> {
             let why = e.io_error().map_or_else(|| e.to_string(), ToString::to_string);
             Fault(format!("{}: {why}", e.path().unwrap_or(path).display()))
         })?;
-        if is_empty_directory(&entry)
-            || entry.file_type().is_file()
-            || (entry.depth() == 0 && !entry.file_type().is_dir())
-        {
+
+        // A path that the user has named may also be a pipe, as with `kt apply <(helm template .)`.
+        let is_named_directly = entry.depth() == 0 && !entry.file_type().is_dir();
+        if is_empty_directory(&entry) || entry.file_type().is_file() || is_named_directly {
             files.push(entry);
         }
     }
@@ -86,7 +94,7 @@ fn walk(path: &Path) -> Result<Vec<walkdir::DirEntry>, Fault> {
 
 /// A file that the user has named directly is parsed whatever its extension.
 fn should_parse(entry: &walkdir::DirEntry) -> bool {
-    let is_yaml = ["yaml", "yml", "json"].contains(&extension(entry.path()).as_str());
+    let is_yaml = YAML_EXTENSIONS.contains(&extension(entry.path()).as_str());
     entry.depth() == 0 || is_yaml || kustomize::is_file(entry.path())
 }
 
@@ -129,7 +137,7 @@ impl Loaded {
         Ok(loaded)
     }
 
-    /// Returns the texts of the files to parse at or below `path`, and records doubts about the other files.
+    /// Returns the texts of the files to parse at or below `path`, and records others that may define resources.
     /// `seen` has the canonical paths of the files so far, so that each file is read only once.
     fn read_path(&mut self, path: &Path, seen: &mut BTreeSet<PathBuf>) -> Result<Vec<(PathBuf, String)>, Fault> {
         let (empty_directories, files): (Vec<_>, Vec<_>) =
@@ -137,8 +145,10 @@ impl Loaded {
         for directory in empty_directories {
             let advice = "it is an empty directory, like a git submodule that is not checked out; \
                           run 'git submodule update --init', or remove it";
-            self.doubts
-                .push(foreign::total_doubt(whole_file(directory.path()), advice.to_owned()));
+            self.unread_inputs.push(foreign::may_define_anything(
+                whole_file(directory.path()),
+                advice.to_owned(),
+            ));
         }
 
         let (to_parse, others): (Vec<_>, Vec<_>) = files.into_iter().partition(should_parse);
@@ -159,12 +169,12 @@ impl Loaded {
             }
         }
         for path in others.into_iter().map(walkdir::DirEntry::into_path).filter(&mut is_new) {
-            self.doubts.extend(doubt_other(&path));
+            self.unread_inputs.extend(inspect_other_format(&path));
         }
         Ok(texts)
     }
 
-    /// Parses a file, and records it as a parsed file, a fault or a doubt.
+    /// Parses a file, and records it as a parsed file, a fault or an unread input.
     fn add(&mut self, path: &Path, text: &str) {
         if saved::is_plan(text) {
             self.unparsed
@@ -174,13 +184,14 @@ impl Loaded {
         if text.is_empty() {
             let advice =
                 "it is empty, which may mean that the tool that wrote it failed; write a comment in it, or remove it";
-            self.doubts
-                .push(foreign::total_doubt(whole_file(path), advice.to_owned()));
+            self.unread_inputs
+                .push(foreign::may_define_anything(whole_file(path), advice.to_owned()));
         }
         if path.file_name().is_some_and(|name| name == "Chart.yaml") {
             let dir = path.parent().unwrap_or(path).display();
             let advice = format!("kt does not render Helm charts; use 'helm template {dir} | kt apply -'");
-            self.doubts.push(foreign::total_doubt(whole_file(path), advice));
+            self.unread_inputs
+                .push(foreign::may_define_anything(whole_file(path), advice));
         }
 
         let fault = match parse(path, text) {
@@ -193,35 +204,39 @@ impl Loaded {
             return self.faults.push(fault);
         }
         let lower = text.to_lowercase();
-        let may_be_meant = ["kafka", "topic", "jikkou", "include"]
+        let may_be_about_kafka = ["kafka", "topic", "jikkou", "include"]
             .iter()
             .any(|word| lower.contains(word));
-        if may_be_meant && foreign::declared_kinds(text).is_empty() {
+
+        // A file that declares a `kind` is some other Kubernetes resource, because Kafka's kinds were handled above.
+        if may_be_about_kafka && foreign::declared_kinds(text).is_empty() {
             let advice = format!("kt cannot parse it; fix or render it, {NAME_THE_FILES}");
-            self.doubts.push(foreign::total_doubt(whole_file(path), advice));
+            self.unread_inputs
+                .push(foreign::may_define_anything(whole_file(path), advice));
         }
         self.unparsed.push(fault);
     }
 }
 
-/// The doubt about a file of another format, such as a template, Jsonnet, Terraform, or a connector's properties.
-fn doubt_other(path: &Path) -> Option<Doubt> {
+/// Checks whether a file of another format may define resources, as a template, Jsonnet, Terraform, or a connector's
+/// properties might.
+fn inspect_other_format(path: &Path) -> Option<UnreadInput> {
     let extension = extension(path);
     if PROSE.contains(&extension.as_str()) || extension.ends_with('~') {
         return None;
     }
 
+    // For example, `users.yaml.gpg` has the inner extension `yaml`.
     let inner_extension = self::extension(Path::new(path.file_stem()?));
-    if ["enc", "gpg", "age", "asc"].contains(&extension.as_str())
-        && ["yaml", "yml", "json"].contains(&inner_extension.as_str())
-    {
+    let is_encrypted = ["enc", "gpg", "age", "asc"].contains(&extension.as_str());
+    if is_encrypted && YAML_EXTENSIONS.contains(&inner_extension.as_str()) {
         let advice = format!("it is encrypted; decrypt it and remove it, {NAME_THE_FILES}");
-        return Some(foreign::total_doubt(whole_file(path), advice));
+        return Some(foreign::may_define_anything(whole_file(path), advice));
     }
 
     let bytes = match text::read_bytes(path, MAX_OTHER_BYTES) {
         Err(e) if e.kind() == std::io::ErrorKind::PermissionDenied => {
-            return Some(foreign::total_doubt(
+            return Some(foreign::may_define_anything(
                 whole_file(path),
                 format!("it cannot be read: {e}"),
             ));
@@ -230,10 +245,10 @@ fn doubt_other(path: &Path) -> Option<Doubt> {
     };
     let text = text::decode(&bytes).ok().filter(|text| !saved::is_plan(text))?;
     let kinds = foreign::kinds_in_text(&text);
-    (!kinds.is_empty()).then(|| Doubt {
+    (!kinds.is_empty()).then(|| UnreadInput {
         place: whole_file(path),
         kinds,
-        is_sure: false,
+        is_certain: false,
         advice: format!("kt reads only .yaml, .yml and .json files; render it and use 'kt apply -', {NAME_THE_FILES}"),
     })
 }
@@ -280,31 +295,40 @@ pub fn parse(path: &Path, text: &str) -> Result<File, Fault> {
     let file: Arc<Path> = path.into();
     // Jikkou's files refer to their own directory like this. kt resolves relative paths there first.
     let text = text.replace("{{ resource.directoryPath }}", ".");
-    let first_line_that = |has: &dyn Fn(&str) -> bool| {
-        let mut lines = (1..).zip(text.lines());
-        let (line, _) = lines.find(|(_, content)| !content.trim_start().starts_with('#') && has(content))?;
-        Some(Place {
-            file: file.clone(),
-            line,
-        })
-    };
 
-    // YAML treats non-ASCII whitespace as a part of a key or value, not as indentation.
-    let is_oddly_indented = |content: &str| {
-        let is_indentation = |c: &char| c.is_whitespace() || *c == '-' || text::is_invisible(*c);
-        content.chars().take_while(is_indentation).any(|c| !c.is_ascii())
-    };
-    let odd = "it is indented with a no-break space or an invisible character; use plain spaces";
-    if let Some(place) = first_line_that(&is_oddly_indented) {
-        return Err(place.fault(odd));
+    if let Some(place) = find_line(&file, &text, has_non_ascii_indentation) {
+        return Err(place.fault("it is indented with a no-break space or an invisible character; use plain spaces"));
     }
 
+    let fault = match yaml::parse(&file, &text) {
+        Ok(documents) => return Ok((file, documents)),
+        Err(fault) => fault,
+    };
+
+    // If the file is a template, saying so helps more than the parser's error.
     let is_jikkou = text.contains("jikkou.io");
-    match yaml::parse(&file, &text) {
-        Ok(documents) => Ok((file, documents)),
-        Err(fault) => {
-            let template = first_line_that(&|content| has_template(content, is_jikkou));
-            Err(template.as_ref().map_or(fault, template_fault))
+    match find_line(&file, &text, |line| has_template(line, is_jikkou)) {
+        Some(place) => Err(template_fault(&place)),
+        None => Err(fault),
+    }
+}
+
+/// Returns the place of the first line that is not a comment, and for which `matches` is true.
+fn find_line(file: &Arc<Path>, text: &str, matches: impl Fn(&str) -> bool) -> Option<Place> {
+    for (number, line) in (1..).zip(text.lines()) {
+        let is_comment = line.trim_start().starts_with('#');
+        if !is_comment && matches(line) {
+            return Some(Place {
+                file: file.clone(),
+                line: number,
+            });
         }
     }
+    None
+}
+
+/// YAML treats non-ASCII whitespace as a part of a key or value, not as indentation.
+fn has_non_ascii_indentation(line: &str) -> bool {
+    let is_indentation = |c: &char| c.is_whitespace() || *c == '-' || text::is_invisible(*c);
+    line.chars().take_while(is_indentation).any(|c| !c.is_ascii())
 }

@@ -1,12 +1,13 @@
-//! Reads the files of `kt apply` into one [`DesiredState`].
+//! Reads the files of `kt apply` into one [`DesiredState`]. They may be in the formats of Strimzi, Jikkou, topicctl and
+//! Kafka Connect's REST API, and may be mixed with unrelated files. A [`Fault`] is an error in them.
 //!
-//! **A file that is not understood does not count as empty.** If it may define resources, it is recorded as a doubt,
-//! and nothing of those kinds is then deleted. Read the modules in this order:
+//! **A file that is not understood does not count as empty.** If it may define resources, it is recorded as an
+//! `UnreadInput`, and nothing of those kinds is then deleted. Read the modules in this order:
 //!
 //! 1. `load` finds and parses the files, and `yaml` is the parsed tree, in which each value knows its line.
 //! 2. This file splits lists into documents, selects one cluster, and passes each document to the reader of its format.
 //! 3. `strimzi`, `jikkou`, `topicctl` and `connectors` are the readers. They share `common` and `placeholders`.
-//! 4. `foreign` and `kustomize` decide whether something that no reader accepts is a doubt.
+//! 4. `foreign` and `kustomize` decide whether something that no reader accepts may define resources.
 
 mod common;
 mod connectors;
@@ -38,7 +39,7 @@ const TOPICCTL: &str = "";
 const UNKNOWN: &str = "unknown";
 const KUSTOMIZATION: &str = "Kustomization";
 /// The kinds of documents that are only read when another document refers to them.
-const REFERRED: [&str; 3] = ["Secret", "ConfigMap", "KafkaPrincipalRole"];
+const REFERENCED_KINDS: [&str; 3] = ["Secret", "ConfigMap", "KafkaPrincipalRole"];
 
 /// How the files are read.
 #[derive(Clone, Debug, Default)]
@@ -71,7 +72,7 @@ impl<'a> Document<'a> {
     fn annotation(self, key: &'a str) -> Node<'a> {
         let annotation = self.node.get("metadata").get("annotations").get(key);
         match self.inherited {
-            Some(inherited) if annotation.given().is_none() => inherited.get(key),
+            Some(inherited) if annotation.is_missing() => inherited.get(key),
             _ => annotation,
         }
     }
@@ -143,26 +144,35 @@ impl<'a> Document<'a> {
     }
 }
 
-/// The documents that others refer to, by kind and name.
+/// The documents that others refer to by name, such as the `Secret` with a user's password.
 #[derive(Default)]
-struct Named<'a>(BTreeMap<(&'a str, &'a str), Vec<Node<'a>>>);
+struct ReferencedDocuments<'a> {
+    by_kind_and_name: BTreeMap<(&'a str, &'a str), Vec<Node<'a>>>,
+}
 
-impl<'a> Named<'a> {
+impl<'a> ReferencedDocuments<'a> {
     fn among(documents: &[Document<'a>]) -> Self {
-        let mut named = Self::default();
-        for document in documents.iter().filter(|document| REFERRED.contains(&document.kind)) {
+        let mut by_kind_and_name: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for document in documents
+            .iter()
+            .filter(|document| REFERENCED_KINDS.contains(&document.kind))
+        {
             if let Ok(name) = document.name().text() {
-                named.0.entry((document.kind, name)).or_default().push(document.node);
+                by_kind_and_name
+                    .entry((document.kind, name))
+                    .or_default()
+                    .push(document.node);
             }
         }
-        named
+        Self { by_kind_and_name }
     }
 
     /// Looks up a document. Duplicate names are a fault only here, when a document refers to them.
     fn get(&self, kind: &'a str, name: &'a str) -> Result<Option<Node<'a>>, Fault> {
-        match self.0.get(&(kind, name)).map(Vec::as_slice) {
+        match self.by_kind_and_name.get(&(kind, name)).map(Vec::as_slice) {
+            None | Some([]) => Ok(None),
+            Some([only]) => Ok(Some(*only)),
             Some([first, second, ..]) => Err(second.fault(format!("this {kind} is also in {}", first.place()))),
-            found => Ok(found.and_then(|found| found.first().copied())),
         }
     }
 }
@@ -175,19 +185,19 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<DesiredState, Vec<Fa
     let Loaded {
         files,
         mut faults,
-        doubts,
-        mut unparsed,
+        unread_inputs,
+        unparsed,
     } = Loaded::of(paths).map_err(|fault| vec![fault])?;
 
     let mut documents = Vec::new();
     for (file, roots) in &files {
-        for root in roots.iter().filter_map(|root| Node::root(file, root).given()) {
+        for root in roots.iter().filter_map(|root| Node::root(file, root).if_present()) {
             faults.extend(flatten(root, None, &mut documents).err());
         }
     }
 
     let mut desired = DesiredState::default();
-    desired.reach.doubts = doubts;
+    desired.reach.unread_inputs = unread_inputs;
 
     let file_paths: Vec<&Path> = files.iter().map(|(file, _)| &**file).collect();
     faults.extend(kustomize::check(&documents, &file_paths, &mut desired));
@@ -199,17 +209,34 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<DesiredState, Vec<Fa
     faults.extend(connectors::choose_cluster(&mut documents, reading).err());
     faults.extend(choose_cluster(&mut documents, reading.cluster.as_deref()).err());
 
-    let named = Named::among(&documents);
+    read_documents(documents, reading, unparsed, &mut desired, &mut faults);
+    desired
+        .notes
+        .extend(desired.reach.unread_inputs.iter().map(ToString::to_string));
+    if faults.is_empty() { Ok(desired) } else { Err(faults) }
+}
+
+/// Passes each document to the reader of its format, which adds its resources to `desired`.
+///
+/// `unparsed` has the faults of files that seem unrelated to Kafka. They count only if no document is recognized.
+fn read_documents(
+    documents: Vec<Document<'_>>,
+    reading: &Reading,
+    mut unparsed: Vec<Fault>,
+    desired: &mut DesiredState,
+    faults: &mut Vec<Fault>,
+) {
+    let referenced = ReferencedDocuments::among(&documents);
     let mut clusters = topicctl::Clusters::among(&documents);
     let mut skipped_kinds = BTreeSet::new();
     let mut has_known_document = false;
 
     for document in documents {
         let Some(format) = Format::of(document) else {
-            desired.reach.doubts.extend(foreign::doubt(document));
+            desired.reach.unread_inputs.extend(foreign::inspect_document(document));
             match document.kind {
                 UNKNOWN => unparsed.push(document.node.fault(NEEDS_KIND)),
-                kind if REFERRED.contains(&kind) => {}
+                kind if REFERENCED_KINDS.contains(&kind) => {}
                 kind => {
                     skipped_kinds.insert(kind);
                 }
@@ -219,22 +246,27 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<DesiredState, Vec<Fa
 
         has_known_document = true;
         desired.reach.kinds.extend(foreign::kind_of(document.kind));
-        let read = document.check_rendered().and_then(|()| match format {
-            Format::Topicctl => topicctl::read(document.node, &mut clusters, &mut desired),
-            Format::Connector => connectors::read(document, &mut desired),
-            Format::Strimzi => strimzi::read(document, &named, reading, &mut desired),
-            Format::Jikkou => jikkou::read(document, &named, &mut desired),
+        if let Err(fault) = document.check_rendered() {
+            faults.push(fault);
+            continue;
+        }
+
+        let result = match format {
+            Format::Topicctl => topicctl::read(document.node, &mut clusters, desired),
+            Format::Connector => connectors::read(document, desired),
+            Format::Strimzi => strimzi::read(document, &referenced, reading, desired),
+            Format::Jikkou => jikkou::read(document, &referenced, desired),
             Format::OtherTool => Err(document.node.get("apiVersion").fault(format!(
                 "kt reads the {} of kafka.strimzi.io and kafka.jikkou.io, not that of '{}'",
                 document.kind, document.group
             ))),
-        });
-        faults.extend(read.err());
+        };
+        faults.extend(result.err());
     }
 
     if !has_known_document && faults.is_empty() {
         // No document was recognized, so the user must have meant the files that were not understood.
-        faults.extend(desired.reach.doubts.iter().map(|doubt| Fault(doubt.to_string())));
+        faults.extend(desired.reach.unread_inputs.iter().map(|input| Fault(input.to_string())));
         faults.extend(unparsed);
     }
     if !skipped_kinds.is_empty() {
@@ -243,10 +275,6 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<DesiredState, Vec<Fa
             .notes
             .push(format!("skipped, because kt does not apply them: {kinds}"));
     }
-    desired
-        .notes
-        .extend(desired.reach.doubts.iter().map(ToString::to_string));
-    if faults.is_empty() { Ok(desired) } else { Err(faults) }
 }
 
 #[derive(Clone, Copy)]
@@ -263,7 +291,7 @@ impl Format {
     fn of(document: Document<'_>) -> Option<Self> {
         match (document.group, document.kind) {
             (_, TOPICCTL) => Some(Self::Topicctl),
-            (_, kind) if REFERRED.contains(&kind) => None,
+            (_, kind) if REFERENCED_KINDS.contains(&kind) => None,
             ("kafka.strimzi.io", connectors::STRIMZI) | ("", connectors::REST) => Some(Self::Connector),
             ("kafka.strimzi.io", kind) if !strimzi::OTHER_KINDS.contains(&kind) => Some(Self::Strimzi),
             (group, _) if group.ends_with("jikkou.io") => Some(Self::Jikkou),
@@ -278,21 +306,16 @@ const NEEDS_KIND: &str = "it needs apiVersion and kind, as for Strimzi and Jikko
 /// Determines the group and kind of a node, and adds it to `documents`. For a list, adds its items instead. `list` is
 /// the list that contains `node`. An item may omit its group and kind: in a `KafkaTopicList`, it is a `KafkaTopic`.
 fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, documents: &mut Vec<Document<'a>>) -> Result<(), Fault> {
-    let version = node.get("apiVersion").text().ok();
-    let group = version.map(|version| version.split_once('/').map_or("", |(group, _)| group));
-    let group = group.or(list.map(|list| list.group));
-    let item_kind = list.and_then(|list| list.kind.strip_suffix("List"));
-    let kind = node
-        .get("kind")
-        .text()
-        .ok()
-        .or(item_kind)
-        .filter(|kind| !kind.is_empty());
+    let group = declared_group(node, list);
+    let kind = declared_kind(node, list);
 
-    let is_our_group = group.is_some_and(|group| group == "kafka.strimzi.io" || group.ends_with("jikkou.io"));
-    let is_ours = is_our_group || kind.and_then(foreign::kind_of).is_some();
-    let is_topicctl =
-        node.get("meta").is_map() && (node.get("spec").is_map() || node.get("meta").get("cluster").given().is_some());
+    let has_known_group = group.is_some_and(|group| group == "kafka.strimzi.io" || group.ends_with("jikkou.io"));
+    let has_known_kind = kind.and_then(foreign::kind_of).is_some();
+    let is_kafka_resource = has_known_group || has_known_kind;
+
+    let meta = node.get("meta");
+    let is_topicctl = meta.is_map() && (node.get("spec").is_map() || meta.get("cluster").is_present());
+    let looks_like_topic = node.get("spec").get("partitions").is_present();
 
     // The first three formats need no `apiVersion` and `kind`, and are recognized by their file name or their keys.
     let (group, kind) = match (group, kind) {
@@ -300,7 +323,7 @@ fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, documents: &mut Vec<D
         _ if list.is_none() && is_topicctl => ("", TOPICCTL),
         _ if list.is_none() && connectors::is_connector(node) => ("", connectors::REST),
         (Some(group), Some(kind)) => (group, kind),
-        _ if is_ours || node.get("spec").get("partitions").given().is_some() => return Err(node.fault(NEEDS_KIND)),
+        _ if is_kafka_resource || looks_like_topic => return Err(node.fault(NEEDS_KIND)),
         _ => ("", UNKNOWN),
     };
 
@@ -312,9 +335,9 @@ fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, documents: &mut Vec<D
         inherited: jikkou_list.map(|list| list.node.get("metadata").get("annotations")),
     };
 
-    let is_list = kind.ends_with("List") && (is_ours || kind == "List" || node.get("items").is_list());
+    let is_list = kind.ends_with("List") && (is_kafka_resource || kind == "List" || node.get("items").is_list());
     if !is_list {
-        if is_ours {
+        if is_kafka_resource {
             // This fails unless the document is a map.
             node.entries()?;
         }
@@ -323,7 +346,7 @@ fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, documents: &mut Vec<D
     }
 
     let items = node
-        .only(&["apiVersion", "kind", "metadata", "items"])?
+        .allow_only_keys(&["apiVersion", "kind", "metadata", "items"])?
         .get("items")
         .items()?;
     items
@@ -331,25 +354,44 @@ fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, documents: &mut Vec<D
         .try_for_each(|item| flatten(item, Some(document), documents))
 }
 
+/// Returns the API group of a node, such as `kafka.strimzi.io` for `apiVersion: kafka.strimzi.io/v1`, or else its
+/// list's.
+fn declared_group<'a>(node: Node<'a>, list: Option<Document<'a>>) -> Option<&'a str> {
+    let Ok(api_version) = node.get("apiVersion").text() else {
+        return list.map(|list| list.group);
+    };
+
+    // Kubernetes' own kinds have only a version, such as `v1`.
+    let (group, _version) = api_version.split_once('/').unwrap_or_default();
+    Some(group)
+}
+
+/// Returns the kind of a node, or else the kind that the name of its list implies.
+fn declared_kind<'a>(node: Node<'a>, list: Option<Document<'a>>) -> Option<&'a str> {
+    let kind = match node.get("kind").text() {
+        Ok(kind) => kind,
+        Err(_) => list?.kind.strip_suffix("List")?,
+    };
+    if kind.is_empty() { None } else { Some(kind) }
+}
+
 /// Keeps the documents of the `chosen` cluster, and those that name none. Fails if the files are for several clusters
 /// and none is chosen, because they must not all be applied to one.
 fn choose_cluster(documents: &mut Vec<Document<'_>>, chosen: Option<&str>) -> Result<(), Fault> {
-    let named: BTreeSet<&str> = documents.iter().filter_map(|document| document.cluster()).collect();
-    let names = named.iter().copied().collect::<Vec<_>>().join(", ");
+    let clusters: BTreeSet<&str> = documents.iter().filter_map(|document| document.cluster()).collect();
+    let names = clusters.iter().copied().collect::<Vec<_>>().join(", ");
+
     match chosen {
-        Some(name) if !named.contains(name) => {
+        Some(name) if !clusters.contains(name) => {
             Err(Fault(format!("no file is for cluster '{name}'; they name: {names}")))
         }
-        None if named.len() > 1 => Err(Fault(format!(
-            "the files are for several clusters ({names}); choose one with --cluster"
-        ))),
-        _ => {
-            documents.retain(|document| {
-                chosen
-                    .zip(document.cluster())
-                    .is_none_or(|(chosen, cluster)| chosen == cluster)
-            });
+        Some(name) => {
+            documents.retain(|document| document.cluster().is_none_or(|cluster| cluster == name));
             Ok(())
         }
+        None if clusters.len() > 1 => Err(Fault(format!(
+            "the files are for several clusters ({names}); choose one with --cluster"
+        ))),
+        None => Ok(()),
     }
 }

@@ -10,7 +10,7 @@ use super::super::{Fault, Place};
 
 /// The kind of value that is checked. Each variant is checked for all patterns of the earlier ones, and some more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Text {
+pub enum ValueKind {
     /// A password from a file of its own, as Kubernetes mounts it.
     MountedSecret,
     /// A value in a connector's config, where `${file:...}` and `${topic}` are legitimate.
@@ -20,13 +20,13 @@ pub enum Text {
 }
 
 /// One syntax of placeholders.
-struct Form {
+struct Syntax {
     pattern: Regex,
-    /// The pattern applies to this kind of value, and to the later variants.
-    from: Text,
+    /// The pattern applies to this kind of value, and to all kinds that are declared after it.
+    applies_from: ValueKind,
     remedy: Remedy,
-    /// Whether a message may quote the match. It does so only for a [`Text::Name`], because other values may be secret.
-    is_shown: bool,
+    /// Whether a message may quote the match. It does so only for a name, because other values may be secret.
+    may_quote: bool,
 }
 
 /// What a kind of placeholder is, and a command that replaces it.
@@ -65,7 +65,7 @@ impl Placeholder {
     }
 }
 
-static FORMS: LazyLock<Vec<Form>> = LazyLock::new(|| {
+static SYNTAXES: LazyLock<Vec<Syntax>> = LazyLock::new(|| {
     // For example `ENC[AES256_GCM,...]` or `$ANSIBLE_VAULT;...`.
     let ciphertext =
         r"ENC\[[A-Z][A-Za-z0-9_]*,|^ENC\(.*\)$|^\$ANSIBLE_VAULT;|^\{cipher\}|^-----BEGIN (PGP MESSAGE|AGE ENC)";
@@ -78,39 +78,45 @@ static FORMS: LazyLock<Vec<Form>> = LazyLock::new(|| {
     // `<password>`, `__PASSWORD__` or `%PASSWORD%`.
     let dummy_password = r"^<[\w .|-]+>$|^__[A-Z][A-Z0-9_]*__$|^%[A-Z_]+%$";
 
-    let forms = [
-        (ciphertext, Text::MountedSecret, ENCRYPTED, false),
-        (vault_reference, Text::MountedSecret, VAULT, false),
-        (env_variable, Text::ConnectorSetting, VARIABLE, true),
-        (any_variable, Text::Name, VARIABLE, true),
-        (dummy_password, Text::Password, VARIABLE, false),
+    // Each row has the fields of a `Syntax`: pattern, applies_from, remedy, may_quote.
+    let rows = [
+        (ciphertext, ValueKind::MountedSecret, ENCRYPTED, false),
+        (vault_reference, ValueKind::MountedSecret, VAULT, false),
+        (env_variable, ValueKind::ConnectorSetting, VARIABLE, true),
+        (any_variable, ValueKind::Name, VARIABLE, true),
+        (dummy_password, ValueKind::Password, VARIABLE, false),
     ];
-    let form = |(pattern, from, remedy, is_shown)| {
-        let pattern = Regex::new(pattern).ok()?;
-        Some(Form {
-            pattern,
-            from,
-            remedy,
-            is_shown,
-        })
-    };
-    forms.into_iter().filter_map(form).collect()
+
+    let mut syntaxes = Vec::new();
+    for (pattern, applies_from, remedy, may_quote) in rows {
+        if let Ok(pattern) = Regex::new(pattern) {
+            syntaxes.push(Syntax {
+                pattern,
+                applies_from,
+                remedy,
+                may_quote,
+            });
+        }
+    }
+    syntaxes
 });
 
 /// Returns the placeholder in a text, or `None` if the text is a real value.
-pub fn find(text: &str, kind: Text) -> Option<Placeholder> {
-    let found = |form: &Form| {
-        let found = form.pattern.find(text.trim()).ok()??;
-        let Remedy { what, example } = form.remedy;
+pub fn find(text: &str, kind: ValueKind) -> Option<Placeholder> {
+    for syntax in SYNTAXES.iter().filter(|syntax| kind >= syntax.applies_from) {
+        let Ok(Some(found)) = syntax.pattern.find(text.trim()) else {
+            continue;
+        };
+        let Remedy { what, example } = syntax.remedy;
 
-        let what = if form.is_shown && kind == Text::Name {
+        let what = if syntax.may_quote && kind == ValueKind::Name {
             format!("{}, {what}", found.as_str().escape_debug())
         } else {
             what.to_owned()
         };
-        Some(Placeholder { what, example })
-    };
-    FORMS.iter().filter(|form| kind >= form.from).find_map(found)
+        return Some(Placeholder { what, example });
+    }
+    None
 }
 
 #[cfg(test)]
@@ -135,10 +141,10 @@ mod tests {
             "#{Password}#",
             "__PASSWORD__",
         ] {
-            assert!(find(text, Text::Password).is_some(), "{text}");
+            assert!(find(text, ValueKind::Password).is_some(), "{text}");
         }
         for text in ["hunter2", "pa$$word", "$2a$10$N9qo", "a<b>c", "{x}", "ENCODE[1]"] {
-            assert_eq!(find(text, Text::Password), None, "{text}");
+            assert_eq!(find(text, ValueKind::Password), None, "{text}");
         }
     }
 
@@ -150,9 +156,9 @@ mod tests {
             "copy_${topic}",
             "{{topic}}-{{partition}}",
         ] {
-            assert_eq!(find(text, Text::ConnectorSetting), None, "{text}");
+            assert_eq!(find(text, ValueKind::ConnectorSetting), None, "{text}");
         }
-        assert!(find("jdbc:db://${DB_HOST}/shop", Text::ConnectorSetting).is_some());
-        assert_eq!(find("${PASSWORD}", Text::MountedSecret), None);
+        assert!(find("jdbc:db://${DB_HOST}/shop", ValueKind::ConnectorSetting).is_some());
+        assert_eq!(find("${PASSWORD}", ValueKind::MountedSecret), None);
     }
 }

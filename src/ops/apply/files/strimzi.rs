@@ -1,4 +1,8 @@
-//! Reads Strimzi's `KafkaTopic` and `KafkaUser` resources.
+//! Reads Strimzi's `KafkaTopic` and `KafkaUser` resources into the [`DesiredState`] of `kt apply`.
+//!
+//! [`read`] is called for each document. A [`Node`] is a YAML value with its file and line, and a [`Fault`] is an error
+//! that points there. An *unmanaged* resource is neither changed nor deleted. A *placeholder* is a value that a tool
+//! should have filled in, such as `${PASSWORD}`.
 
 use std::path::Path;
 
@@ -6,11 +10,11 @@ use base64::Engine;
 use kt_client::admin::{QuotaEntity, ScramMechanism};
 
 use super::super::Fault;
-use super::super::desired_state::{Credential, DesiredState, QUOTAS, define};
-use super::common::{self, RESOURCE, Rule};
-use super::placeholders::Text;
+use super::super::desired_state::{Credential, DesiredState, QUOTAS, define_once};
+use super::common::{self, RESOURCE_KEYS, Rule};
+use super::placeholders::ValueKind;
 use super::yaml::Node;
-use super::{Document, Named, Reading};
+use super::{Document, Reading, ReferencedDocuments};
 use crate::plan::topics::Definition;
 
 /// Strimzi's other kinds. They describe what runs in Kubernetes, so `kt` skips them.
@@ -24,13 +28,18 @@ pub const OTHER_KINDS: [&str; 7] = [
     "KafkaRebalance",
 ];
 
+const SCRAM_ITERATIONS: i32 = 4096;
+
+/// A password, or else advice on how to supply it. The advice matters only if the password has to be set.
+type PasswordOrAdvice = Result<String, String>;
+
 pub fn read<'a>(
     document: Document<'a>,
-    named: &Named<'a>,
+    referenced: &ReferencedDocuments<'a>,
     reading: &Reading,
     desired: &mut DesiredState,
 ) -> Result<(), Fault> {
-    let node = document.node.only(RESOURCE)?;
+    let node = document.node.allow_only_keys(RESOURCE_KEYS)?;
     let is_unmanaged = document
         .annotation("strimzi.io/managed")
         .text()
@@ -38,26 +47,28 @@ pub fn read<'a>(
         || document.annotation("strimzi.io/pause-reconciliation").is_true();
 
     // An item of a list may omit its kind.
-    let is_topic = match node.get("kind").given() {
-        Some(kind) => kind.choice(&[("KafkaTopic", true), ("KafkaUser", false)])?,
+    let is_topic = match node.get("kind").if_present() {
+        Some(kind) => kind.one_of(&[("KafkaTopic", true), ("KafkaUser", false)])?,
         None => document.kind == "KafkaTopic",
     };
     if !is_topic {
-        return user(document, is_unmanaged, named, reading, desired);
+        return read_user(document, is_unmanaged, referenced, reading, desired);
     }
 
     let spec = node
         .get("spec")
-        .only(&["topicName", "partitions", "replicas", "config"])?;
-    let name = spec.get("topicName").given().unwrap_or(document.name());
+        .allow_only_keys(&["topicName", "partitions", "replicas", "config"])?;
+    let name = spec.get("topicName").if_present().unwrap_or(document.name());
     if is_unmanaged {
-        desired.unmanaged_topics.insert(common::filled_in(name)?.to_owned());
+        desired
+            .unmanaged_topics
+            .insert(common::text_without_placeholder(name)?.to_owned());
         return Ok(());
     }
 
     let definition = Definition {
-        partitions: spec.get("partitions").number(1)?,
-        replication_factor: spec.get("replicas").number(1)?,
+        partitions: spec.get("partitions").number_at_least(1)?,
+        replication_factor: spec.get("replicas").number_at_least(1)?,
         replicas: Vec::new(),
         configs: common::configs(spec.get("config"))?,
     };
@@ -70,29 +81,29 @@ enum Authentication {
     Scram,
 }
 
-fn user<'a>(
+fn read_user<'a>(
     document: Document<'a>,
     is_unmanaged: bool,
-    named: &Named<'a>,
+    referenced: &ReferencedDocuments<'a>,
     reading: &Reading,
     desired: &mut DesiredState,
 ) -> Result<(), Fault> {
     let spec = document
         .node
         .get("spec")
-        .only(&["authentication", "authorization", "quotas", "template"])?;
-    let authentication = spec
-        .get("authentication")
-        .only(&["type", "password", "validityDays", "renewalDays"])?;
+        .allow_only_keys(&["authentication", "authorization", "quotas", "template"])?;
+    let authentication =
+        spec.get("authentication")
+            .allow_only_keys(&["type", "password", "validityDays", "renewalDays"])?;
     let methods = [
         ("tls", Authentication::Tls),
         ("tls-external", Authentication::Tls),
         ("scram-sha-512", Authentication::Scram),
     ];
-    let method = authentication
-        .given()
-        .map(|node| node.get("type").choice(&methods))
-        .transpose()?;
+    let method = match authentication.if_present() {
+        Some(node) => Some(node.get("type").one_of(&methods)?),
+        None => None,
+    };
 
     // The principal of a TLS user is the subject of its certificate.
     let name = common::name(document.name())?;
@@ -105,19 +116,21 @@ fn user<'a>(
         desired.unmanaged_users.insert(user);
         return Ok(());
     }
-    desired.reach.whole_users.insert(user.clone());
+
+    // A `KafkaUser` is complete: the user should have no ACLs, quotas or password other than those that it lists.
+    desired.reach.users_with_complete_acls.insert(user.clone());
     desired.reach.strimzi_users.insert(user.clone());
 
     if method == Some(Authentication::Scram) {
         let mechanism = ScramMechanism::Sha512;
-        let password = password(name, authentication.get("password"), named, reading)?;
+        let password = find_password(name, authentication.get("password"), referenced, reading)?;
         let key = (user.clone(), mechanism.name());
         let credential = Credential {
             mechanism,
-            iterations: 4096,
+            iterations: SCRAM_ITERATIONS,
             password,
         };
-        define(
+        define_once(
             &mut desired.credentials,
             &format!("user {user}"),
             key,
@@ -126,7 +139,7 @@ fn user<'a>(
         )?;
     }
 
-    if let Some(quotas) = spec.get("quotas").given() {
+    if let Some(quotas) = spec.get("quotas").if_present() {
         common::add_quotas(
             quotas,
             &QUOTAS,
@@ -139,25 +152,26 @@ fn user<'a>(
 }
 
 fn add_acls(authorization: Node<'_>, user: &str, desired: &mut DesiredState) -> Result<(), Fault> {
-    authorization.only(&["type", "acls"])?;
-    if let Some(authorization_type) = authorization.get("type").given() {
-        authorization_type.choice(&[("simple", ())])?;
+    authorization.allow_only_keys(&["type", "acls"])?;
+    if let Some(authorization_type) = authorization.get("type").if_present() {
+        // This fails for any type but `simple`.
+        authorization_type.one_of(&[("simple", ())])?;
     }
     for acl in authorization.get("acls").items()? {
-        acl.only(&["resource", "operation", "operations", "host", "type"])?;
-        let resource = acl.get("resource").only(&["type", "name", "patternType"])?;
+        acl.allow_only_keys(&["resource", "operation", "operations", "host", "type"])?;
+        let resource = acl.get("resource").allow_only_keys(&["type", "name", "patternType"])?;
+
+        // Older versions of Strimzi have a single `operation`.
+        let mut operations = acl.get("operations").items()?;
+        operations.extend(acl.get("operation").if_present());
+
         let rule = Rule {
             resource_type: resource.get("type"),
             name: resource.get("name"),
             pattern_type: resource.get("patternType"),
             host: acl.get("host"),
             permission: acl.get("type"),
-            operations: acl
-                .get("operations")
-                .items()?
-                .into_iter()
-                .chain(acl.get("operation").given())
-                .collect(),
+            operations,
         };
         rule.add(&format!("User:{user}"), desired)?;
     }
@@ -166,26 +180,24 @@ fn add_acls(authorization: Node<'_>, user: &str, desired: &mut DesiredState) -> 
 
 /// Finds a user's password: in a `Secret` among the files, or else in the directory of mounted secrets. Without a
 /// `secretKeyRef`, the secret has the user's name, like the secrets that Strimzi generates.
-///
-/// The inner error is advice on how to supply the password. It matters only if the password has to be set.
-fn password<'a>(
+fn find_password<'a>(
     user: &'a str,
     node: Node<'a>,
-    named: &Named<'a>,
+    referenced: &ReferencedDocuments<'a>,
     reading: &Reading,
-) -> Result<Result<String, String>, Fault> {
+) -> Result<PasswordOrAdvice, Fault> {
     let reference = node
-        .only(&["valueFrom"])?
+        .allow_only_keys(&["valueFrom"])?
         .get("valueFrom")
-        .only(&["secretKeyRef"])?
+        .allow_only_keys(&["secretKeyRef"])?
         .get("secretKeyRef");
-    let (secret, key) = match node.given() {
+    let (secret, key) = match node.if_present() {
         Some(_) => (reference.get("name").text()?, reference.get("key").text()?),
         None => (user, "password"),
     };
 
-    let in_files = match named.get("Secret", secret)? {
-        Some(found) => in_secret(found, key)?,
+    let in_files = match referenced.get("Secret", secret)? {
+        Some(found) => password_in_secret(found, key)?,
         None => None,
     };
     if let Some(Ok(password)) = in_files {
@@ -210,29 +222,35 @@ fn password<'a>(
     )))
 }
 
-fn mounted_password(file: &Path) -> Result<String, String> {
+fn mounted_password(file: &Path) -> PasswordOrAdvice {
     let text = kt_formats::text::read_settings(file).map_err(|e| format!("{}: {e}", file.display()))?;
 
     let password = text.strip_suffix('\n').unwrap_or(&text);
-    common::password(password, file.display(), Text::MountedSecret)
+    common::password(password, file.display(), ValueKind::MountedSecret)
 }
 
-/// Reads a password from a `Secret`. Returns `None` if the key is missing, and an inner error for a placeholder.
-fn in_secret<'a>(secret: Node<'a>, key: &'a str) -> Result<Option<Result<String, String>>, Fault> {
-    if let Some(plain) = secret.get("stringData").get(key).given() {
-        return Ok(Some(common::password(plain.text()?, plain.place(), Text::Password)));
+/// Reads a password from a `Secret`. Returns `None` if the key is missing, and advice for a placeholder.
+fn password_in_secret<'a>(secret: Node<'a>, key: &'a str) -> Result<Option<PasswordOrAdvice>, Fault> {
+    if let Some(plain) = secret.get("stringData").get(key).if_present() {
+        return Ok(Some(common::password(
+            plain.text()?,
+            plain.place(),
+            ValueKind::Password,
+        )));
     }
 
-    let Some(encoded) = secret.get("data").get(key).given() else {
+    let Some(encoded) = secret.get("data").get(key).if_present() else {
         return Ok(None);
     };
-    if let Err(what) = common::password(encoded.text()?, encoded.place(), Text::Password) {
+
+    // A placeholder may stand in place of the base64 text, or be encoded in it.
+    if let Err(what) = common::password(encoded.text()?, encoded.place(), ValueKind::Password) {
         return Ok(Some(Err(what)));
     }
 
     let bytes = base64::engine::general_purpose::STANDARD.decode(encoded.text()?.trim());
     match bytes.ok().and_then(|bytes| String::from_utf8(bytes).ok()) {
-        Some(text) => Ok(Some(common::password(&text, encoded.place(), Text::Password))),
+        Some(text) => Ok(Some(common::password(&text, encoded.place(), ValueKind::Password))),
         None => Err(encoded.fault(format!("{key} is not text in base64; plain text belongs in stringData"))),
     }
 }

@@ -1,47 +1,20 @@
+//! Tests that the files of `kt apply` are read correctly. Each test writes files to a temporary directory, reads them,
+//! and compares a description of the result: one line for each resource and note, or else one for each fault.
+
 use super::*;
 use crate::plan::Resource;
 
-/// What is wanted, a line each, or the faults.
+/// Writes `files` to a directory, and reads it. Returns a line for each resource and note, or else for each fault.
 fn lines_of(files: &[(&str, &[u8])], reading: &Reading) -> Vec<String> {
     let dir = tempfile::tempdir().unwrap();
     for (name, bytes) in files {
         std::fs::create_dir_all(dir.path().join(name).parent().unwrap()).unwrap();
         std::fs::write(dir.path().join(name), bytes).unwrap();
     }
-    let lines = match read(&[dir.path().to_owned()], reading) {
-        Err(faults) => Vec::from_iter(faults.into_iter().map(|fault| fault.0)),
-        Ok(wanted) => {
-            let topics = wanted
-                .topics
-                .iter()
-                .map(|(name, (_, topic))| format!("{name} {}", topic.state()));
-            let acls = wanted
-                .acls
-                .keys()
-                .map(|acl| Resource::Acl { acl: acl.clone() }.to_string());
-            let quotas = wanted.quotas.iter().flat_map(|(entity, (_, all))| {
-                all.iter().filter_map(|(key, value)| {
-                    Some(format!(
-                        "{} {}",
-                        Resource::Quota {
-                            entity: entity.clone(),
-                            key: key.clone()
-                        },
-                        (*value)?
-                    ))
-                })
-            });
-            let users = wanted
-                .credentials
-                .iter()
-                .map(|((user, mechanism), (_, c))| format!("{user} {mechanism} {:?}", c.password.as_ref().ok()));
-            topics
-                .chain(acls)
-                .chain(quotas)
-                .chain(users)
-                .chain(wanted.notes.iter().cloned())
-                .collect()
-        }
+
+    let lines: Vec<String> = match read(&[dir.path().to_owned()], reading) {
+        Ok(desired) => describe(&desired),
+        Err(faults) => faults.iter().map(ToString::to_string).collect(),
     };
     lines
         .iter()
@@ -49,6 +22,34 @@ fn lines_of(files: &[(&str, &[u8])], reading: &Reading) -> Vec<String> {
         .collect()
 }
 
+fn describe(desired: &DesiredState) -> Vec<String> {
+    let mut lines = Vec::new();
+
+    for (name, (_, topic)) in &desired.topics {
+        lines.push(format!("{name} {}", topic.state()));
+    }
+    for acl in desired.acls.keys() {
+        lines.push(Resource::Acl { acl: acl.clone() }.to_string());
+    }
+    for (entity, (_, quotas)) in &desired.quotas {
+        for (key, value) in quotas {
+            let Some(value) = value else { continue };
+            let quota = Resource::Quota {
+                entity: entity.clone(),
+                key: key.clone(),
+            };
+            lines.push(format!("{quota} {value}"));
+        }
+    }
+    for ((user, mechanism), (_, credential)) in &desired.credentials {
+        lines.push(format!("{user} {mechanism} {:?}", credential.password.as_ref().ok()));
+    }
+
+    lines.extend(desired.notes.iter().cloned());
+    lines
+}
+
+/// Like [`lines_of`], for a single file `f.yaml`.
 fn lines(text: &str) -> Vec<String> {
     lines_of(&[("f.yaml", text.as_bytes())], &Reading::default())
 }
@@ -106,8 +107,10 @@ fn strimzis_files_are_read_however_they_were_saved() {
         "skipped, because kt does not apply them: Kafka",
     ];
     assert_eq!(lines(STRIMZI), expected);
+
+    // Windows adds a byte order mark and CRLF, and may use UTF-16. Hidden and unrelated files are ignored.
     let windows = format!("\u{feff}{}", STRIMZI.replace('\n', "\r\n"));
-    let utf16 = Vec::from_iter(windows.encode_utf16().flat_map(u16::to_le_bytes));
+    let utf16: Vec<u8> = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
     for bytes in [windows.as_bytes(), &utf16] {
         assert_eq!(
             lines_of(
@@ -167,11 +170,14 @@ fn topicctls_files_must_belong_to_their_cluster() {
             cluster: chosen.map(str::to_owned),
             ..Reading::default()
         };
-        lines_of(&Vec::from_iter(files.chain([("cluster.yaml", &cluster[..])])), &reading)
+        let files: Vec<_> = files.chain([("cluster.yaml", &cluster[..])]).collect();
+        lines_of(&files, &reading)
     };
+
     let expected = [r#"t {"partitions":1,"replication_factor":1,"configs":{"retention.ms":"120000"}}"#];
     assert_eq!(read(&[topic("prod", "eu")], None), expected);
     assert!(read(&[topic("prod", "us")], None)[0].starts_with("topics/a.yaml, line 1: region is 'us', but 'eu' in"));
+
     let both = [topic("prod", "eu"), topic("test", "eu")];
     assert!(read(&both, None)[0].contains("several clusters (prod, test)"));
     assert_eq!(read(&both, Some("prod")), expected);
@@ -179,6 +185,7 @@ fn topicctls_files_must_belong_to_their_cluster() {
 
 #[test]
 fn faults_name_their_line() {
+    // Each case replaces one piece of the valid file.
     for (old, new, fault) in [
         (
             "partitions: 3",
@@ -227,9 +234,9 @@ fn faults_name_their_line() {
 
 const TOPIC: &str = "{apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: t}}";
 
-/// The lines for a directory with a topic and these files, without that of the topic.
+/// Reads `files` together with a valid topic file. Returns the notes or the faults that `files` have caused.
 fn beside_a_topic(files: &[(&str, &str)]) -> String {
-    let mut all = Vec::from_iter(files.iter().map(|(name, text)| (*name, text.as_bytes())));
+    let mut all: Vec<_> = files.iter().map(|(name, text)| (*name, text.as_bytes())).collect();
     all.push(("t.yaml", TOPIC.as_bytes()));
     let mut lines = lines_of(&all, &Reading::default());
     lines.retain(|line| line != "t {}" && !line.starts_with("skipped"));

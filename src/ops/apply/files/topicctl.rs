@@ -1,7 +1,11 @@
-//! Reads topicctl's topics and ACLs, and checks that they match their `cluster.yaml`.
+//! Reads topicctl's topics and ACLs into the [`DesiredState`] of `kt apply`.
+//!
+//! topicctl keeps a `cluster.yaml` in the directory above a cluster's topic files. The `meta` of each topic or ACL file
+//! must name the same cluster, environment and region, and `kt` checks that too. A [`Node`] is a YAML value with its
+//! file and line, and a [`Fault`] is an error that points there.
 
 use std::collections::{BTreeMap, HashMap};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::super::desired_state::DesiredState;
 use super::super::{Fault, Place};
@@ -21,6 +25,18 @@ struct Cluster {
 }
 
 impl Cluster {
+    fn load_if_exists(path: &Path) -> Result<Option<Self>, Fault> {
+        if !path.exists() {
+            return Ok(None);
+        }
+
+        let (file, documents) = load(path)?;
+        let Some(first) = documents.first() else {
+            return Ok(None);
+        };
+        Ok(Some(Self::of(Node::root(&file, first))))
+    }
+
     fn of(node: Node<'_>) -> Self {
         let text = |node: Node<'_>| node.text().ok().map(str::to_owned);
         Self {
@@ -34,48 +50,49 @@ impl Cluster {
 /// Finds the cluster file of each topic or ACL file.
 #[derive(Debug)]
 pub struct Clusters {
-    /// The first cluster file among the files that were read. It is the fallback.
-    given: Option<Cluster>,
+    /// The first cluster file among the files that were read. It is used if there is none at the usual path.
+    fallback: Option<Cluster>,
     /// A cache of the cluster files at `../cluster.yaml`, where topicctl looks for them.
-    found: HashMap<PathBuf, Option<Cluster>>,
+    by_path: HashMap<PathBuf, Option<Cluster>>,
 }
 
+/// Whether a document is a `cluster.yaml`, as opposed to a topic or a list of ACLs.
 pub fn is_cluster(node: Node<'_>) -> bool {
     ["bootstrapAddrs", "zkAddrs", "clusterID"]
         .iter()
-        .any(|key| node.get("spec").get(key).given().is_some())
+        .any(|key| node.get("spec").get(key).is_present())
 }
 
 impl Clusters {
     pub fn among(documents: &[Document<'_>]) -> Self {
-        let given = documents
+        let first = documents
             .iter()
-            .find(|document| document.kind.is_empty() && is_cluster(document.node));
+            .find(|document| document.kind == super::TOPICCTL && is_cluster(document.node));
         Self {
-            given: given.map(|document| Cluster::of(document.node)),
-            found: HashMap::new(),
+            fallback: first.map(|document| Cluster::of(document.node)),
+            by_path: HashMap::new(),
         }
     }
 
-    fn of(&mut self, node: Node<'_>) -> Result<Option<&Cluster>, Fault> {
+    /// Returns the cluster file that belongs to the file of `node`.
+    fn for_document(&mut self, node: Node<'_>) -> Result<Option<&Cluster>, Fault> {
         let path = node.place().file.with_file_name("..").join("cluster.yaml");
-        if !self.found.contains_key(&path) {
-            let file = path.exists().then(|| load(&path)).transpose()?;
-            let cluster = file.and_then(|(file, documents)| Some(Cluster::of(Node::root(&file, documents.first()?))));
-            self.found.insert(path.clone(), cluster);
+        if !self.by_path.contains_key(&path) {
+            let cluster = Cluster::load_if_exists(&path)?;
+            self.by_path.insert(path.clone(), cluster);
         }
-        Ok(self.found[&path].as_ref().or(self.given.as_ref()))
+        Ok(self.by_path[&path].as_ref().or(self.fallback.as_ref()))
     }
 }
 
 pub fn read(node: Node<'_>, clusters: &mut Clusters, desired: &mut DesiredState) -> Result<(), Fault> {
-    let meta = node.only(&["meta", "spec"])?.get("meta");
+    let meta = node.allow_only_keys(&["meta", "spec"])?.get("meta");
     let spec = node.get("spec");
     if is_cluster(node) {
         return Ok(());
     }
 
-    meta.only(&[
+    meta.allow_only_keys(&[
         "name",
         "cluster",
         "environment",
@@ -85,7 +102,7 @@ pub fn read(node: Node<'_>, clusters: &mut Clusters, desired: &mut DesiredState)
         "consumers",
     ])?;
 
-    if let Some(cluster) = clusters.of(node)? {
+    if let Some(cluster) = clusters.for_document(node)? {
         for (key, expected) in ["cluster", "environment", "region"].into_iter().zip(&cluster.meta) {
             let actual = meta.get(key).optional_text()?.unwrap_or_default();
             if actual != expected {
@@ -100,17 +117,17 @@ pub fn read(node: Node<'_>, clusters: &mut Clusters, desired: &mut DesiredState)
         }
     }
 
-    if spec.get("acls").given().is_none() {
-        return topic(meta.get("name"), spec, desired);
+    if spec.get("acls").is_missing() {
+        return read_topic(meta.get("name"), spec, desired);
     }
-    for acl in spec.only(&["acls"])?.get("acls").items()? {
+    for acl in spec.allow_only_keys(&["acls"])?.get("acls").items()? {
         add_acl(acl, desired)?;
     }
     Ok(())
 }
 
-fn topic(name: Node<'_>, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
-    spec.only(&[
+fn read_topic(name: Node<'_>, spec: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
+    spec.allow_only_keys(&[
         "partitions",
         "replicationFactor",
         "retentionMinutes",
@@ -120,16 +137,19 @@ fn topic(name: Node<'_>, spec: Node<'_>, desired: &mut DesiredState) -> Result<(
     ])?;
 
     let missing = |key| spec.fault(format!("{key} is missing"));
-    let partitions: i32 = spec.get("partitions").number(1)?.ok_or_else(|| missing("partitions"))?;
+    let partitions: i32 = spec
+        .get("partitions")
+        .number_at_least(1)?
+        .ok_or_else(|| missing("partitions"))?;
     let factor: i16 = spec
         .get("replicationFactor")
-        .number(1)?
+        .number_at_least(1)?
         .ok_or_else(|| missing("replicationFactor"))?;
     let configs = topic_configs(spec)?;
 
     let placement =
         spec.get("placement")
-            .only(&["strategy", "picker", "staticAssignments", "staticRackAssignments"])?;
+            .allow_only_keys(&["strategy", "picker", "staticAssignments", "staticRackAssignments"])?;
     let definition = Definition {
         partitions: Some(partitions),
         replication_factor: Some(factor),
@@ -150,7 +170,10 @@ fn topic(name: Node<'_>, spec: Node<'_>, desired: &mut DesiredState) -> Result<(
     }
 
     // topicctl only warns about the configs that a file lacks, and does not reset them.
-    desired.reach.partial_topics.insert(name.text()?.to_owned());
+    desired
+        .reach
+        .topics_with_partial_configs
+        .insert(name.text()?.to_owned());
     common::add_topic(name, definition, desired)
 }
 
@@ -159,7 +182,7 @@ fn topic_configs(spec: Node<'_>) -> Result<BTreeMap<String, String>, Fault> {
     let mut configs = common::configs(spec.get("settings"))?;
 
     let retention = spec.get("retentionMinutes");
-    if let Some(minutes @ 1..) = retention.number(0_i32)? {
+    if let Some(minutes @ 1..) = retention.number_at_least(0_i32)? {
         if configs.contains_key("retention.ms") {
             return Err(retention.fault("retention.ms is in the settings, too; keep one of them"));
         }
@@ -172,7 +195,10 @@ fn topic_configs(spec: Node<'_>) -> Result<BTreeMap<String, String>, Fault> {
 fn static_assignments(node: Node<'_>, partitions: i32, factor: i16) -> Result<Vec<Vec<i32>>, Fault> {
     let mut replicas: Vec<Vec<i32>> = Vec::new();
     for brokers in node.items()? {
-        let ids = brokers.items()?.into_iter().filter_map(|id| id.number(0).transpose());
+        let ids = brokers
+            .items()?
+            .into_iter()
+            .filter_map(|id| id.number_at_least(0).transpose());
         replicas.push(ids.collect::<Result<_, _>>()?);
     }
 
@@ -185,8 +211,8 @@ fn static_assignments(node: Node<'_>, partitions: i32, factor: i16) -> Result<Ve
 }
 
 fn add_acl(acl: Node<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
-    let resource = acl.only(&["resource", "operations"])?.get("resource");
-    resource.only(&["type", "name", "patternType", "principal", "host", "permission"])?;
+    let resource = acl.allow_only_keys(&["resource", "operations"])?.get("resource");
+    resource.allow_only_keys(&["type", "name", "patternType", "principal", "host", "permission"])?;
     let rule = Rule {
         resource_type: resource.get("type"),
         name: resource.get("name"),

@@ -1,7 +1,9 @@
-//! A YAML tree in which every value knows its file and line, so that each fault can point to it.
+//! A YAML tree in which every value knows its file and line, so that a [`Fault`] (an error in the files of
+//! `kt apply`) can point to it.
 //!
 //! [`Node::get`] never fails: a missing key yields a null node with that name. So lookups can be chained, and the final
-//! accessor, such as [`Node::text`], reports what is missing.
+//! accessor, such as [`Node::text`], reports what is missing. For example,
+//! `node.get("spec").get("topicName").text()` fails with `topics.yaml, line 5: topicName is missing`.
 
 use std::fmt;
 use std::path::Path;
@@ -89,8 +91,17 @@ impl<'a> Node<'a> {
     }
 
     /// Returns the node, or `None` if its value is missing or null.
-    pub fn given(self) -> Option<Self> {
-        (!matches!(self.value, Yaml::Null)).then_some(self)
+    pub fn if_present(self) -> Option<Self> {
+        self.is_present().then_some(self)
+    }
+
+    pub fn is_present(self) -> bool {
+        !self.is_missing()
+    }
+
+    /// Whether the key is absent, or its value is null.
+    pub fn is_missing(self) -> bool {
+        matches!(self.value, Yaml::Null)
     }
 
     pub fn is_map(self) -> bool {
@@ -168,7 +179,7 @@ impl<'a> Node<'a> {
     }
 
     /// Fails if the map has any other key, so that a misspelled key is not silently ignored.
-    pub fn only(self, keys: &[&str]) -> Result<Self, Fault> {
+    pub fn allow_only_keys(self, keys: &[&str]) -> Result<Self, Fault> {
         match self.entries()?.into_iter().find(|entry| !keys.contains(&entry.name)) {
             Some(other) => Err(other.fault(format!(
                 "{} has no key '{}'; {}",
@@ -188,7 +199,7 @@ impl<'a> Node<'a> {
     }
 
     pub fn optional_text(self) -> Result<Option<&'a str>, Fault> {
-        self.given().map(Self::text).transpose()
+        self.if_present().map(Self::text).transpose()
     }
 
     pub fn is_true(self) -> bool {
@@ -196,14 +207,14 @@ impl<'a> Node<'a> {
     }
 
     /// The value of a config. A list is joined by commas.
-    pub fn setting(self) -> Result<String, Fault> {
+    pub fn config_value(self) -> Result<String, Fault> {
         match self.value {
             Yaml::Null => Err(self.fault(format!("{} has no value; write \"\" for an empty one", self.name))),
             Yaml::Float(number) => Ok(number.to_string()),
             Yaml::List(_) => Ok(self
                 .items()?
                 .into_iter()
-                .map(Self::setting)
+                .map(Self::config_value)
                 .collect::<Result<Vec<_>, _>>()?
                 .join(",")),
             _ => self
@@ -213,37 +224,46 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Like [`Node::setting`], for a value that is passed on as text: 1.0 stays 1.0.
-    pub fn java_setting(self) -> Result<String, Fault> {
+    /// Like [`Node::config_value`], but a float keeps its fraction: `1.0` stays `1.0`, and does not become `1`.
+    pub fn connector_config_value(self) -> Result<String, Fault> {
         match self.value {
             Yaml::Float(number) => Ok(format!("{number:?}")),
-            _ => self.setting(),
+            _ => self.config_value(),
         }
     }
 
     /// Parses a number that must be at least `least`. Returns `None` if the value is missing.
-    pub fn number<T: std::str::FromStr + PartialOrd + fmt::Display>(self, least: T) -> Result<Option<T>, Fault> {
-        let parse = |node: Self| match node.setting().ok().and_then(|text| text.trim().parse().ok()) {
-            Some(number) if number >= least => Ok(number),
-            _ => Err(node.type_fault(&format!("a number of at least {least}, without a unit"))),
-        };
-        self.given().map(parse).transpose()
+    pub fn number_at_least<T: std::str::FromStr + PartialOrd + fmt::Display>(
+        self,
+        least: T,
+    ) -> Result<Option<T>, Fault> {
+        if self.is_missing() {
+            return Ok(None);
+        }
+
+        let text = self.config_value().ok();
+        match text.and_then(|text| text.trim().parse::<T>().ok()) {
+            Some(number) if number >= least => Ok(Some(number)),
+            _ => Err(self.type_fault(&format!("a number of at least {least}, without a unit"))),
+        }
     }
 
     /// Returns the choice that the value names, ignoring case, `_` and `-`.
-    pub fn choice<T: Copy>(self, choices: &[(&str, T)]) -> Result<T, Fault> {
+    pub fn one_of<T: Copy>(self, choices: &[(&str, T)]) -> Result<T, Fault> {
         let text = self.text()?;
         let normalized = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
         let found = choices.iter().find(|(name, _)| normalized(name) == normalized(text));
-        found.map(|(_, choice)| *choice).ok_or_else(|| {
-            let names: Vec<_> = choices.iter().map(|(name, _)| *name).collect();
-            self.fault(format!(
-                "{} cannot be '{}'; {}",
-                self.name,
-                text.escape_debug(),
-                hint(text, &names)
-            ))
-        })
+        if let Some((_, choice)) = found {
+            return Ok(*choice);
+        }
+
+        let names: Vec<_> = choices.iter().map(|(name, _)| *name).collect();
+        Err(self.fault(format!(
+            "{} cannot be '{}'; {}",
+            self.name,
+            text.escape_debug(),
+            hint(text, &names)
+        )))
     }
 }
 
