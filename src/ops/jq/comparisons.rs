@@ -3,6 +3,10 @@
 //! jq sorts every string after every number, so `"-5" < 0` is false without an error. [`instrumented`] rewrites each
 //! comparison into a call, such as `.a < 0` into `_kt_lt(.a; 0)`. These functions give the same result as the
 //! operators, and record suspicious operands, which [`observe`] returns.
+//!
+//! Of jaq's names, a `Token` is a pair of its text and its kind, and a pair of brackets is one token with others
+//! inside. `Cv` is the context and the input of a call. Its arguments are popped off the context, the last one first.
+//! `bome` turns one result into the stream of results (`ValXs`) that every jq function returns.
 
 use std::cell::RefCell;
 use std::cmp::Ordering;
@@ -61,7 +65,8 @@ pub fn instrumented(code: &str) -> Option<String> {
 
 /// Returns the number of tokens in the first term. `if ... end` and `reduce ... as` are one term, like brackets.
 fn term_length(tokens: &[Token<&str>]) -> usize {
-    let last_keyword = match tokens[0].0 {
+    let Token(first_text, _) = &tokens[0];
+    let last_keyword = match *first_text {
         "if" => "end",
         "reduce" | "foreach" => "as",
         _ => return 1,
@@ -79,8 +84,8 @@ fn term_length(tokens: &[Token<&str>]) -> usize {
     1
 }
 
-/// Splits the tokens at the operator that binds least tightly, and rewrites both sides recursively.
-fn rewrite(tokens: &[Token<&str>]) -> String {
+/// Returns the range of tokens that each term takes. An operator is a term of its own.
+fn split_into_terms(tokens: &[Token<&str>]) -> Vec<Range<usize>> {
     let mut terms = Vec::new();
     let mut start = 0;
     while start < tokens.len() {
@@ -88,6 +93,12 @@ fn rewrite(tokens: &[Token<&str>]) -> String {
         terms.push(start..end);
         start = end;
     }
+    terms
+}
+
+/// Splits the tokens at the operator that binds least tightly, and rewrites both sides recursively.
+fn rewrite(tokens: &[Token<&str>]) -> String {
+    let terms = split_into_terms(tokens);
     let starts = || terms.iter().map(|term| term.start);
 
     if let Some(at) = starts().find(|at| SEPARATORS.contains(&tokens[*at].0)) {
@@ -100,7 +111,9 @@ fn rewrite(tokens: &[Token<&str>]) -> String {
     }
 
     // Equality binds less tightly than order, and both associate to the left.
-    for level in [&COMPARISONS[..2], &COMPARISONS[2..]] {
+    let equality_operators = &COMPARISONS[..2];
+    let order_operators = &COMPARISONS[2..];
+    for level in [equality_operators, order_operators] {
         for at in starts().rev() {
             if let Some((_, function, _)) = level.iter().find(|(operator, ..)| *operator == tokens[at].0) {
                 return format!("{function}({}; {})", rewrite(&tokens[..at]), rewrite(&tokens[at + 1..]));
@@ -125,7 +138,7 @@ pub(super) fn functions() -> impl Iterator<Item = Fun<JustLut<Val>>> {
 }
 
 /// Records a mismatch. It replaces an earlier one only if that was merely a missed match.
-fn note(left: &Val, right: &Val, is_missed_match: bool) {
+fn record_mismatch(left: &Val, right: &Val, is_missed_match: bool) {
     MISMATCH.with_borrow_mut(|first| {
         if first.as_ref().is_none_or(|first| first.is_missed_match) {
             *first = Some(Mismatch {
@@ -144,8 +157,10 @@ fn order(mut call: Cv<'_, JustLut<Val>>, is_satisfied: fn(Ordering) -> bool) -> 
     let left = call.0.pop_var();
     let holds = is_satisfied(left.cmp(&right));
 
-    if discriminant(&left) != discriminant(&right) && left != Val::Null && right != Val::Null {
-        note(&left, &right, false);
+    let have_different_types = discriminant(&left) != discriminant(&right);
+    if have_different_types && left != Val::Null && right != Val::Null {
+        let is_missed_match = false;
+        record_mismatch(&left, &right, is_missed_match);
     }
     bome(Ok(holds.into()))
 }
@@ -158,7 +173,7 @@ fn equality(mut call: Cv<'_, JustLut<Val>>, tests_equality: bool) -> ValXs<'_, V
     let holds = (left == right) == tests_equality;
 
     if may_represent(&left, &right) || may_represent(&right, &left) {
-        note(&left, &right, tests_equality);
+        record_mismatch(&left, &right, tests_equality);
     }
     bome(Ok(holds.into()))
 }

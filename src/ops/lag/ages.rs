@@ -1,4 +1,7 @@
 //! Looks up the oldest record that a group has not read yet, to learn whether there is one and how old it is.
+//!
+//! The result of a lookup is an [`Unread`]. Example: a group has committed offset 10, which is a transaction marker,
+//! and offset 11 is a record. Then `from` is 10, `next` is 11, and `time_ms` is the timestamp of that record.
 
 use std::collections::HashMap;
 
@@ -39,14 +42,21 @@ pub async fn record_ages(
     admin: &Admin,
     unread: impl IntoIterator<Item = (TopicPartition, i64)>,
 ) -> HashMap<(TopicPartition, i64), i64> {
-    let found = look_ahead(admin, unread, IsolationLevel::ReadUncommitted, &mut 0).await;
+    let mut fetched_bytes = 0;
+    let found = look_ahead(admin, unread, IsolationLevel::ReadUncommitted, &mut fetched_bytes).await;
     let now_ms = chrono::Utc::now().timestamp_millis();
-    let age = |(place, unread): (_, Option<Unread>)| Some((place, (now_ms - unread?.time_ms?).max(0)));
-    found.into_iter().filter_map(age).collect()
+
+    let mut ages = HashMap::new();
+    for (partition_and_offset, unread) in found {
+        if let Some(time_ms) = unread.and_then(|unread| unread.time_ms) {
+            ages.insert(partition_and_offset, (now_ms - time_ms).max(0));
+        }
+    }
+    ages
 }
 
 /// Finds the first record at or after each offset. The value is `None` if the partition cannot be read. A lookup that
-/// ends with a retriable error, such as a timeout, has no entry.
+/// ends with a retriable error, such as a timeout, has no entry. The downloaded bytes are added to `fetched_bytes`.
 pub async fn look_ahead(
     admin: &Admin,
     unread: impl IntoIterator<Item = (TopicPartition, i64)>,
@@ -61,6 +71,7 @@ pub async fn look_ahead(
     for ((partition, from), (_, ahead)) in lookups.into_iter().zip(found) {
         let (next, time_ms) = match ahead {
             Ok(Ahead::Record { offset, time_ms, .. }) => (offset, Some(time_ms)),
+            // The search has reached the end of the log, or has given up, without finding a record.
             Ok(Ahead::Nothing { until: next } | Ahead::Unseen { from: next }) => (next, None),
             Err(e) if e.is_retriable() => continue,
             Err(_) => {

@@ -79,12 +79,14 @@ pub struct LogSource<'a> {
 #[derive(Debug, Default)]
 pub struct CommitLog {
     consumer: Option<Consumer>,
+    /// Whether `catch_up` has been called before.
     has_read: bool,
-    positions: HashMap<i32, PartitionProgress>,
+    /// How far each partition of the log has been read, by partition number.
+    progress: HashMap<i32, PartitionProgress>,
     /// Whether the cluster maps groups to partitions differently from Kafka, as Redpanda does. All partitions are then
     /// read.
     pub has_unknown_placement: bool,
-    /// Whether a tenth of the usual tail is enough.
+    /// Whether to read only a tenth of the usual number of past records, as a quick health check does.
     pub is_brief: bool,
     /// How many records of each partition are enough, for a caller that only needs the latest commits.
     pub max_tail: Option<i64>,
@@ -95,60 +97,80 @@ pub struct CommitLog {
 struct PartitionProgress {
     /// The next offset to read.
     next: i64,
-    /// The time of the first record.
-    first_ms: Option<i64>,
-    is_from_start: bool,
+    /// The time of the first record that was read. Every commit since then has been seen.
+    first_record_ms: Option<i64>,
+    /// Whether reading began at the log start offset, so that no retained record was skipped.
+    began_at_log_start: bool,
     /// The commits of open transactions, by producer id. The log is read with `read_uncommitted`, because
     /// `read_committed` would stop at the first open transaction.
     open: HashMap<i64, Vec<LogEntry>>,
 }
 
 impl PartitionProgress {
-    /// Passes the entries of a chunk to `each`. Transactional commits are held back until their marker is read.
-    fn take(&mut self, chunk: &Chunk, each: &mut impl FnMut(LogEntry)) -> Result<(), ApiError> {
+    /// Passes the entries of a chunk to `on_entry`. Transactional commits are held back until their marker is read.
+    fn read_chunk(&mut self, chunk: &Chunk, on_entry: &mut impl FnMut(LogEntry)) -> Result<(), ApiError> {
         // A part is a range of offsets that belongs to one producer's transaction: either its records or its marker.
         let mut parts = chunk.transaction_parts().into_iter().peekable();
-        let Self { first_ms, open, .. } = self;
+        let Self {
+            first_record_ms, open, ..
+        } = self;
 
         self.next = chunk.visit_raw(&mut |record| {
-            first_ms.get_or_insert(record.timestamp);
+            first_record_ms.get_or_insert(record.timestamp);
+
+            // Markers are not visited as records, so those before this record are handled here.
             while let Some(part) = parts.next_if(|part| part.offsets.end <= record.offset) {
-                end_transaction(open, part.producer_id, part.commits, each);
+                end_transaction(open, part.producer_id, part.commits, on_entry);
             }
 
             let transaction = parts.peek().filter(|part| part.offsets.contains(&record.offset));
             match (decode(record.key, record.value, record.timestamp), transaction) {
                 (Some(entry), Some(part)) => open.entry(part.producer_id).or_default().push(entry),
-                (Some(entry), None) => each(entry),
+                (Some(entry), None) => on_entry(entry),
                 (None, _) => {}
             }
             ControlFlow::Continue(())
         })?;
 
-        parts.for_each(|part| end_transaction(&mut self.open, part.producer_id, part.commits, each));
+        // These parts lie behind the last record of the chunk.
+        for part in parts {
+            end_transaction(&mut self.open, part.producer_id, part.commits, on_entry);
+        }
         Ok(())
     }
 }
 
-/// Releases a producer's held commits at a transaction marker. `commits` says whether the marker commits or aborts, and
-/// is `None` for a batch that is not a marker.
+/// Passes on the offset commits of a producer's open transaction when its marker is read. `is_committed` says whether
+/// the marker commits or aborts. It is `None` for a batch that is not a marker, which ends nothing.
 fn end_transaction(
     open: &mut HashMap<i64, Vec<LogEntry>>,
-    producer: i64,
-    commits: Option<bool>,
-    each: &mut impl FnMut(LogEntry),
+    producer_id: i64,
+    is_committed: Option<bool>,
+    on_entry: &mut impl FnMut(LogEntry),
 ) {
-    let Some(commits) = commits else { return };
-    for mut entry in open.remove(&producer).unwrap_or_default() {
-        if !commits {
+    let Some(is_committed) = is_committed else { return };
+
+    for mut entry in open.remove(&producer_id).unwrap_or_default() {
+        if !is_committed {
             entry.event = GroupEvent::Abort;
         }
-        each(entry);
+        on_entry(entry);
     }
 }
 
+/// The log start offset and the end offset of a partition of the log in this round, if both are known.
+fn offset_range(topic: &Topic, number: i32) -> Option<Range<i64>> {
+    let partition = topic.partitions.get(usize::try_from(number).ok()?)?;
+    Some(partition.start?..partition.end?)
+}
+
+/// The end offset of a partition of the log in this round, if it is known.
+fn end_offset(topic: &Topic, number: i32) -> Option<i64> {
+    topic.partitions.get(usize::try_from(number).ok()?)?.end
+}
+
 impl CommitLog {
-    /// Reads these partitions up to their ends, or until the deadline.
+    /// Reads these partitions up to their ends, or until the deadline, and passes each decoded record to `on_entry`.
     ///
     /// # Errors
     /// The topic cannot be read, usually because the user lacks the permission.
@@ -157,44 +179,19 @@ impl CommitLog {
         source: LogSource<'_>,
         partitions: &BTreeSet<i32>,
         deadline: Instant,
-        mut each: impl FnMut(LogEntry),
+        mut on_entry: impl FnMut(LogEntry),
     ) -> Result<(), ApiError> {
-        // Both closures take the number of a partition of the log. `end` is its end offset in this round, if known.
-        let partition = |number: i32| source.topic.partitions.get(usize::try_from(number).ok()?);
-        let end = |number: i32| partition(number)?.end;
-
-        // The tail is how many records before its end the reading of a partition starts.
-        let tail = (TAIL_RECORDS / partitions.len().max(1) as i64).max(MIN_TAIL_RECORDS);
-        let tail = if self.is_brief { tail / 10 } else { tail };
-        let tail = self.max_tail.map_or(tail, |max| tail.min(max));
-
-        // A new partition starts at its tail. Dropping the consumer makes the loop below create one that includes it.
-        for &number in partitions {
-            if let Entry::Vacant(entry) = self.positions.entry(number)
-                && let Some((start, end)) = partition(number).and_then(|partition| partition.start.zip(partition.end))
-            {
-                let next = start.max(end - tail);
-                entry.insert(PartitionProgress {
-                    next,
-                    is_from_start: next == start,
-                    ..PartitionProgress::default()
-                });
-                self.consumer = None;
-            }
-        }
+        self.add_partitions(source.topic, partitions);
 
         // A command often has only one round, so the first consumer stops at the end offsets, and is then dropped.
         // Otherwise its long poll would block the connection for the requests that follow.
-        let is_first_round = !std::mem::replace(&mut self.has_read, true);
+        let is_first_round = !self.has_read;
+        self.has_read = true;
 
-        while self
-            .positions
-            .iter()
-            .any(|(number, progress)| end(*number).is_some_and(|end| progress.next < end))
-        {
+        while self.has_unread_records(source.topic) {
             let mut consumer = match self.consumer.take() {
                 Some(consumer) => consumer,
-                None if is_first_round => self.new_consumer(source, end)?,
+                None if is_first_round => self.new_consumer(source, |number| end_offset(source.topic, number))?,
                 None => {
                     // This consumer has no end offsets, and is kept between rounds. It gets separate connections, so
                     // that a timeout of its lookups does not close the connections that later rounds use.
@@ -207,17 +204,22 @@ impl CommitLog {
             self.consumer = Some(consumer);
             let Ok(event) = event else { break };
 
-            match event.inspect_err(|_| self.consumer = None)? {
+            // The next round replaces a consumer that has failed.
+            if event.is_err() {
+                self.consumer = None;
+            }
+
+            match event? {
                 Event::Records(chunk) => {
-                    let progress = self.positions.entry(chunk.partition().partition).or_default();
-                    progress.take(&chunk, &mut each)?;
+                    let progress = self.progress.entry(chunk.partition().partition).or_default();
+                    progress.read_chunk(&chunk, &mut on_entry)?;
                 }
                 // Commits may be missing, so only those from here on are known.
                 Event::Gap(gap) => {
                     for partition in gap.partitions() {
-                        let progress = self.positions.entry(partition.partition).or_default();
-                        progress.first_ms = None;
-                        progress.is_from_start = false;
+                        let progress = self.progress.entry(partition.partition).or_default();
+                        progress.first_record_ms = None;
+                        progress.began_at_log_start = false;
                     }
                 }
                 Event::Recreated(_) | Event::Deleted(_) => *self = Self::default(),
@@ -231,13 +233,54 @@ impl CommitLog {
         Ok(())
     }
 
+    /// How many records before its end the reading of a partition starts, if `partition_count` partitions are read.
+    fn tail_records(&self, partition_count: usize) -> i64 {
+        let mut records = (TAIL_RECORDS / partition_count.max(1) as i64).max(MIN_TAIL_RECORDS);
+        if self.is_brief {
+            records /= 10;
+        }
+
+        match self.max_tail {
+            Some(max) => records.min(max),
+            None => records,
+        }
+    }
+
+    /// Chooses the offset at which reading starts, for each of these partitions that has not been read yet.
+    fn add_partitions(&mut self, topic: &Topic, partitions: &BTreeSet<i32>) {
+        let tail_records = self.tail_records(partitions.len());
+
+        for &number in partitions {
+            if let Entry::Vacant(entry) = self.progress.entry(number)
+                && let Some(Range { start, end }) = offset_range(topic, number)
+            {
+                let next = start.max(end - tail_records);
+                entry.insert(PartitionProgress {
+                    next,
+                    began_at_log_start: next == start,
+                    ..PartitionProgress::default()
+                });
+
+                // Dropping the consumer makes `catch_up` create one that includes this partition.
+                self.consumer = None;
+            }
+        }
+    }
+
+    fn has_unread_records(&self, topic: &Topic) -> bool {
+        self.progress
+            .iter()
+            .any(|(number, progress)| end_offset(topic, *number).is_some_and(|end| progress.next < end))
+    }
+
+    /// Creates a consumer that resumes in each partition. `end` returns the offset at which it stops there, if any.
     fn new_consumer(&self, source: LogSource<'_>, end: impl Fn(i32) -> Option<i64>) -> Result<Consumer, ApiError> {
         let start = |(number, progress): (&i32, &PartitionProgress)| Assignment {
             partition: TopicPartition::new(source.topic.name.clone(), *number),
             start: Start::Offset(progress.next),
             end: end(*number),
         };
-        let assignments = self.positions.iter().map(start).collect();
+        let assignments = self.progress.iter().map(start).collect();
 
         let known = KnownTopic {
             name: source.topic.name.clone(),
@@ -280,8 +323,8 @@ impl CommitLog {
     /// The progress in the partitions that may hold a group's commits. `None` unless each was read to its end.
     fn finished_partitions(&self, group: &str, topic: &Topic) -> Option<Vec<&PartitionProgress>> {
         let if_finished = |number: i32| {
-            let end = topic.partitions.get(usize::try_from(number).ok()?)?.end?;
-            self.positions.get(&number).filter(|progress| progress.next >= end)
+            let end = end_offset(topic, number)?;
+            self.progress.get(&number).filter(|progress| progress.next >= end)
         };
         self.partitions_of(group, topic).map(if_finished).collect()
     }
@@ -295,14 +338,14 @@ impl CommitLog {
     pub fn known_since_ms(&self, group: &str, topic: &Topic) -> Option<i64> {
         self.finished_partitions(group, topic)?
             .iter()
-            .filter_map(|progress| progress.first_ms)
+            .filter_map(|progress| progress.first_record_ms)
             .max()
     }
 
     /// Whether every commit of a group that the cluster has kept must have been seen.
     pub fn is_fully_read(&self, group: &str, topic: &Topic) -> bool {
         self.finished_partitions(group, topic)
-            .is_some_and(|finished| finished.iter().all(|progress| progress.is_from_start))
+            .is_some_and(|finished| finished.iter().all(|progress| progress.began_at_log_start))
     }
 }
 

@@ -1,5 +1,8 @@
-//! The details behind a group's verdict: why a lag is unknown, and which problems exist beyond those that Burrow's
-//! rules detect.
+//! The details behind a group's verdict, which is its health: OK, WARN, ERR and so on.
+//!
+//! The lag tracker fills one [`Findings`] for each group in each polling round. A [`Cause`] says why a lag is unknown,
+//! or names a problem that the rules of Burrow, LinkedIn's lag monitor, do not detect. A group "stands still" in a
+//! partition while its committed offset does not advance.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -24,7 +27,8 @@ pub struct Findings {
     pub causes: BTreeMap<TopicPartition, Cause>,
     /// How many offsets were deleted before the group had read them.
     pub lost: BTreeMap<TopicPartition, i64>,
-    /// For each partition that stands still, the length of a similar earlier pause. It suggests that this one is normal.
+    /// For each partition that stands still, the length of a similar earlier pause. It suggests that this one is
+    /// normal.
     pub earlier_standstills_ms: BTreeMap<TopicPartition, i64>,
     /// The timestamp of the first record, for each partition in which the group has not committed.
     pub first_record_times_ms: BTreeMap<TopicPartition, i64>,
@@ -34,9 +38,10 @@ pub struct Findings {
     pub generations: Vec<Generation>,
     /// Whether the time ran out before its partition of `__consumer_offsets` had been read.
     pub has_unread_commits: bool,
-    /// Whether a quick check could not read a record at which the group stands.
+    /// Whether the group lags without advancing somewhere, and the record at its committed offset could not be read.
+    /// Only a quick health check sets this.
     pub lacks_next_record: bool,
-    /// The partitions whose next record was beyond the download budget.
+    /// The partitions whose next unread record was not fetched, because a round limits how much it downloads.
     pub skipped_ages: BTreeSet<TopicPartition>,
 }
 
@@ -46,7 +51,7 @@ pub struct Findings {
 pub struct Generation {
     pub time_ms: i64,
     pub members: usize,
-    /// The largest of the members' values.
+    /// The largest `max.poll.interval.ms` among the members.
     pub max_poll_interval_ms: Option<i64>,
     /// Whether the group is known to have had no members before.
     pub(crate) is_first: bool,
@@ -56,7 +61,7 @@ pub struct Generation {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cause {
     /// The coordinator did not describe the group, for this reason.
-    Untold(String),
+    NotDescribed(String),
     /// The group has no visible offsets, but ACLs hide some topics from the user.
     MayBeHidden,
     /// The user lacks the permission to describe the topic.
@@ -66,6 +71,7 @@ pub enum Cause {
     NeverCommitted,
     /// Every commit was part of an aborted transaction.
     OnlyAborted,
+    /// The committed offset is above the end offset.
     BeyondEnd {
         offset: i64,
         end: i64,
@@ -75,14 +81,16 @@ pub enum Cause {
     /// This many offsets were deleted before the group read them.
     Lost(i64),
     /// The group has members, but none for this topic.
-    Left,
+    LeftTopic,
     /// Nobody consumes, and records have arrived since the last commit.
     Abandoned,
     /// The lag is one offset, which could not be read. It may be just a transaction marker.
     MayBeMarker,
+    /// The group's total lag in records is above the user's limit.
     TooMany {
         limit: i64,
     },
+    /// An unread record is older than the user's limit.
     TooOld {
         limit_ms: i64,
     },
@@ -107,7 +115,7 @@ impl Cause {
     pub fn hides_lag(&self) -> bool {
         matches!(
             self,
-            Self::Untold(_)
+            Self::NotDescribed(_)
                 | Self::MayBeHidden
                 | Self::HiddenTopic
                 | Self::NoEnd
@@ -122,7 +130,7 @@ impl Cause {
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Untold(why) => write!(f, "its coordinator did not describe it: {why}"),
+            Self::NotDescribed(why) => write!(f, "its coordinator did not describe it: {why}"),
             Self::MayBeHidden => {
                 f.write_str("no offset is visible, but this user is not allowed to describe all topics")
             }
@@ -134,7 +142,7 @@ impl fmt::Display for Cause {
             Self::NoAge => f.write_str("the age of the oldest unread record is not known"),
             Self::Lost(1) => f.write_str("1 record was deleted before it was read"),
             Self::Lost(records) => write!(f, "{records} records were deleted before they were read"),
-            Self::Left => f.write_str("no member reads the topic any more, but an offset is left"),
+            Self::LeftTopic => f.write_str("no member reads the topic any more, but an offset is left"),
             Self::Abandoned => f.write_str("the group has no members, and its lag grows"),
             Self::MayBeMarker => f.write_str("one record, or the marker of a transaction, is unread"),
             Self::SearchTimedOut => {

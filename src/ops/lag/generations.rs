@@ -1,4 +1,8 @@
 //! The history of a group's members, from the records in `__consumer_offsets`.
+//!
+//! A classic group writes one record for each rebalance, which becomes a [`Generation`]. In the consumer protocol, each
+//! member has its own records, so joins or leaves that are close in time are merged. Example: members that join at 0 s
+//! and at 1 s make one generation, at 1 s and with two members.
 
 use std::collections::HashMap;
 
@@ -57,7 +61,9 @@ impl Generations {
 
         // The classic protocol would have had one rebalance for a whole wave of joins, or of leaves.
         let is_join = self.members.len() > members_before;
-        if self.was_join.replace(is_join) == Some(is_join) {
+        let is_like_previous_change = self.was_join == Some(is_join);
+        self.was_join = Some(is_join);
+        if is_like_previous_change {
             self.latest.pop_if(|last| change.time_ms - last.time_ms < WAVE_MS);
         }
 

@@ -2,6 +2,10 @@
 //!
 //! [`fetch`] sends the requests, and [`add`] turns the responses into the groups of a [`Report`]. A group whose
 //! coordinator fails or refuses stays in the report, with the reason.
+//!
+//! A *row* is a [`PartitionLag`]: one partition of one group in the report. This file creates the rows with their
+//! offsets, and the tracker computes their lag later. A *gap* is a sentence in the report about something that could
+//! not be read.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -38,7 +42,7 @@ pub fn consuming_groups(listed: GroupListings, report: &mut Report) -> (GroupTyp
     (types.collect(), listed.errors.is_empty())
 }
 
-fn of_type(groups: &GroupTypes, requested: GroupType) -> Vec<String> {
+fn names_of_type(groups: &GroupTypes, requested: GroupType) -> Vec<String> {
     let matching = groups.iter().filter(|(_, group_type)| **group_type == Some(requested));
 
     matching.map(|(name, _)| name.clone()).collect()
@@ -67,13 +71,14 @@ type Described = Result<Option<Group>, ApiError>;
 
 /// Whether the error only means that the group is not of the requested type, or that the cluster is too old for that
 /// type.
-fn is_of_other_kind(admin: &Admin, e: &ApiError) -> bool {
+fn means_other_group_type(admin: &Admin, e: &ApiError) -> bool {
     e.code == ErrorCode::GROUP_ID_NOT_FOUND || admin.tolerates(e)
 }
 
+/// Converts the descriptions in a response with `group`, and indexes them by group name.
 fn by_name<D>(admin: &Admin, items: Items<String, D>, group: fn(D) -> Option<Group>) -> HashMap<String, Described> {
     let convert = |described: Result<D, ApiError>| match described {
-        Err(e) if is_of_other_kind(admin, &e) => Ok(None),
+        Err(e) if means_other_group_type(admin, &e) => Ok(None),
         described => described.map(group),
     };
     items
@@ -117,42 +122,31 @@ fn group_of((described, mut subscribed): (GroupDescription, BTreeSet<String>)) -
     })
 }
 
+/// Converts the description of a streams group. `None` if the group is dead.
 fn streams_group_of(described: StreamsGroupDescription) -> Option<Group> {
+    if described.state == GroupState::Dead {
+        return None;
+    }
+
     let mut subscribed = BTreeSet::new();
     if !described.members.is_empty() {
-        for part in &described.subtopologies {
-            subscribed.extend(part.source_topics.iter().chain(&part.repartition_topics).cloned());
+        for subtopology in &described.subtopologies {
+            subscribed.extend(subtopology.source_topics.iter().cloned());
+            subscribed.extend(subtopology.repartition_topics.iter().cloned());
         }
     }
 
-    let member = |member: &StreamsMember| {
-        let mut assignment = BTreeSet::new();
-        for tasks in &member.tasks.active {
-            let parts = described
-                .subtopologies
-                .iter()
-                .filter(|part| part.id == tasks.subtopology_id);
-            for topic in parts.flat_map(|part| part.source_topics.iter().chain(&part.repartition_topics)) {
-                assignment.extend(
-                    tasks
-                        .partitions
-                        .iter()
-                        .map(|number| TopicPartition::new(topic.as_str(), *number)),
-                );
-            }
-        }
-        Member {
-            host: member.host.clone(),
-            client_id: member.client_id.clone(),
-            assignment: assignment.into_iter().collect(),
-        }
-    };
-    (described.state != GroupState::Dead).then(|| Group {
+    let members = described
+        .members
+        .iter()
+        .map(|member| streams_member_of(member, &described))
+        .collect();
+    Some(Group {
         name: described.group_id.clone(),
         state: Some(described.state.name()),
         coordinator: Some(described.coordinator.id),
         protocol_type: "streams".to_owned(),
-        members: described.members.iter().map(member).collect(),
+        members,
         findings: Findings {
             subscribed,
             ..Findings::default()
@@ -161,12 +155,38 @@ fn streams_group_of(described: StreamsGroupDescription) -> Option<Group> {
     })
 }
 
+/// Converts a member of a streams group, which is assigned tasks instead of partitions. A task reads the partition
+/// with its number in every input topic of its subtopology.
+fn streams_member_of(member: &StreamsMember, group: &StreamsGroupDescription) -> Member {
+    let mut assignment = BTreeSet::new();
+
+    for tasks in &member.tasks.active {
+        for subtopology in &group.subtopologies {
+            if subtopology.id != tasks.subtopology_id {
+                continue;
+            }
+
+            for topic in subtopology.source_topics.iter().chain(&subtopology.repartition_topics) {
+                for number in &tasks.partitions {
+                    assignment.insert(TopicPartition::new(topic.as_str(), *number));
+                }
+            }
+        }
+    }
+
+    Member {
+        host: member.host.clone(),
+        client_id: member.client_id.clone(),
+        assignment: assignment.into_iter().collect(),
+    }
+}
+
 /// Describes groups of all types. Each type has a different API.
 async fn describe(admin: &Admin, groups: &GroupTypes) -> HashMap<String, Described> {
     use GroupType::{Classic, Consumer, Share, Streams};
 
     let as_listed =
-        [Classic, Consumer, Share, Streams].map(|listed| describe_as(admin, listed, of_type(groups, listed)));
+        [Classic, Consumer, Share, Streams].map(|listed| describe_as(admin, listed, names_of_type(groups, listed)));
     let mut described: HashMap<String, Described> = join_all(as_listed).await.into_iter().flatten().collect();
 
     // The remaining groups were listed without a type, or have changed it, so each API is tried in turn. The request
@@ -192,11 +212,9 @@ async fn describe_as(admin: &Admin, group_type: GroupType, names: Vec<String>) -
 
             // A streams group whose members have not yet sent a topology cannot be described, but it still has offsets.
             // So its error is dropped, and only retriable errors and authorization errors are kept.
-            described.retain(|_, group| {
-                group
-                    .as_ref()
-                    .err()
-                    .is_none_or(|e| e.is_retriable() || e.is_authorization())
+            described.retain(|_, group| match group {
+                Ok(_) => true,
+                Err(e) => e.is_retriable() || e.is_authorization(),
             });
             described
         }
@@ -207,16 +225,23 @@ async fn describe_as(admin: &Admin, group_type: GroupType, names: Vec<String>) -
 async fn committed_offsets(admin: &Admin, names: &[String]) -> HashMap<String, Result<Positions, ApiError>> {
     let requests: Vec<_> = names.iter().map(|name| (name.clone(), None)).collect();
     let mut by_group = HashMap::new();
-    for (name, offsets) in admin.list_group_offsets(&requests, false).await {
+    let require_stable = false;
+
+    for (name, offsets) in admin.list_group_offsets(&requests, require_stable).await {
         let positions = match offsets {
             Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => Ok(Positions::new()),
             Err(e) => Err(e),
             Ok(offsets) => {
-                let known = offsets
-                    .into_iter()
-                    .filter_map(|(tp, committed)| Some((tp, committed?.offset)));
-                let known = known.filter(|(_, offset)| *offset >= 0);
-                Ok(known.map(|(tp, offset)| (tp, Position { offset, lag: None })).collect())
+                let mut positions = Positions::new();
+                for (partition, committed) in offsets {
+                    if let Some(committed) = committed
+                        && committed.offset >= 0
+                    {
+                        let offset = committed.offset;
+                        positions.insert(partition, Position { offset, lag: None });
+                    }
+                }
+                Ok(positions)
             }
         };
         by_group.insert(name, positions);
@@ -226,9 +251,9 @@ async fn committed_offsets(admin: &Admin, names: &[String]) -> HashMap<String, R
 
 /// Fetches committed offsets again if they are below the log start offset. Kafka Streams deletes records as soon as it
 /// has committed them, so the log start can overtake an offset that was fetched a moment earlier.
-pub(super) async fn recheck_overtaken(admin: &Admin, report: &mut Report) {
+pub(super) async fn refetch_offsets_below_log_start(admin: &Admin, report: &mut Report) {
     let mut groups = std::mem::take(&mut report.groups);
-    let is_overtaken = |row: &PartitionLag| {
+    let is_below_log_start = |row: &PartitionLag| {
         let start = report.partition(&row.partition).and_then(|partition| partition.start);
         row.committed().is_some_and(|offset| Some(offset) < start)
     };
@@ -236,7 +261,7 @@ pub(super) async fn recheck_overtaken(admin: &Admin, report: &mut Report) {
     let running = groups
         .iter()
         .filter(|group| !group.is_share() && !group.members.is_empty());
-    let suspects = running.filter(|group| group.partitions.iter().any(is_overtaken));
+    let suspects = running.filter(|group| group.partitions.iter().any(is_below_log_start));
     let names: Vec<String> = suspects.map(|group| group.name.clone()).collect();
 
     if !names.is_empty() {
@@ -246,7 +271,7 @@ pub(super) async fn recheck_overtaken(admin: &Admin, report: &mut Report) {
                 continue;
             };
 
-            for row in group.partitions.iter_mut().filter(|row| is_overtaken(row)) {
+            for row in group.partitions.iter_mut().filter(|row| is_below_log_start(row)) {
                 let end = report.partition(&row.partition).and_then(|partition| partition.end);
                 if let Some((position, end)) = positions.get(&row.partition).zip(end) {
                     // The end was read before this offset, so the offset may have passed it meanwhile.
@@ -287,12 +312,13 @@ pub async fn group_facts(admin: &Admin, name: &str) -> Result<GroupFacts, ApiErr
 
     // The offsets come first: a group that joins and commits between the two requests must not lack its subscription.
     let mut offsets = committed_offsets(admin, &names).await;
-    let group = describe(admin, &[(name.to_owned(), None)].into())
-        .await
-        .remove(name)
-        .transpose()?
-        .flatten()
-        .unwrap_or_default();
+    let of_unknown_type = GroupTypes::from([(name.to_owned(), None)]);
+    let described = describe(admin, &of_unknown_type).await.remove(name);
+    let group = match described {
+        Some(Ok(Some(group))) => group,
+        Some(Ok(None)) | None => Group::default(),
+        Some(Err(e)) => return Err(e),
+    };
     if group.is_share() {
         offsets = share_start_offsets(admin, &names).await;
     }
@@ -312,7 +338,7 @@ pub async fn group_facts(admin: &Admin, name: &str) -> Result<GroupFacts, ApiErr
 }
 
 /// Adds rows for the other partitions of a group's topics, in which it has neither a commit nor a member.
-pub(super) fn add_unclaimed_rows(report: &mut Report, policy: &Policy) {
+pub(super) fn add_rows_of_remaining_partitions(report: &mut Report, policy: &Policy) {
     let mut groups = std::mem::take(&mut report.groups);
 
     for group in &mut groups {
@@ -323,7 +349,7 @@ pub(super) fn add_unclaimed_rows(report: &mut Report, policy: &Policy) {
         }
         topics.retain(|name| policy.has_topic(name));
 
-        let unclaimed: Vec<_> = topics
+        let new_rows: Vec<_> = topics
             .into_iter()
             .filter_map(|name| report.topic(name))
             .flat_map(|topic| topic.topic_partitions())
@@ -336,7 +362,7 @@ pub(super) fn add_unclaimed_rows(report: &mut Report, policy: &Policy) {
             .map(|partition| PartitionLag::unknown(partition, NOT_COMMITTED))
             .collect();
 
-        group.partitions.extend(unclaimed);
+        group.partitions.extend(new_rows);
         group.partitions.sort_by(|a, b| a.partition.cmp(&b.partition));
     }
 
@@ -351,21 +377,18 @@ pub(super) struct Fetched {
 }
 
 impl Fetched {
-    fn subscribed(&self) -> impl Iterator<Item = &String> {
-        // The two `flatten`s skip the errors, and the groups that were not found.
-        let groups = self.described.values().flatten().flatten();
+    /// The groups that exist and were described.
+    fn groups(&self) -> impl Iterator<Item = &Group> {
+        self.described.values().flatten().flatten()
+    }
 
-        groups.flat_map(|group| &group.findings.subscribed)
+    fn subscribed(&self) -> impl Iterator<Item = &String> {
+        self.groups().flat_map(|group| &group.findings.subscribed)
     }
 
     /// The topics that the groups subscribe to, are assigned, or have offsets in.
     pub fn topics(&self) -> BTreeSet<String> {
-        let members = self
-            .described
-            .values()
-            .flatten()
-            .flatten()
-            .flat_map(|group| &group.members);
+        let members = self.groups().flat_map(|group| &group.members);
         let assigned = members.flat_map(|member| &member.assignment);
         let committed = self.offsets.values().flatten().flat_map(Positions::keys);
 
@@ -377,7 +400,7 @@ impl Fetched {
 /// Requests the offsets and the descriptions of groups concurrently.
 pub(super) async fn fetch(admin: &Admin, groups: GroupTypes) -> Fetched {
     let names: Vec<String> = groups.keys().cloned().collect();
-    let listed_as_share = of_type(&groups, GroupType::Share);
+    let listed_as_share = names_of_type(&groups, GroupType::Share);
     let (mut offsets, share_offsets, described) = tokio::join!(
         committed_offsets(admin, &names),
         share_start_offsets(admin, &listed_as_share),
@@ -389,7 +412,9 @@ pub(super) async fn fetch(admin: &Admin, groups: GroupTypes) -> Fetched {
     let mut other_share_groups = Vec::new();
     for group in described.values().flatten().flatten().filter(|group| group.is_share()) {
         match share_offsets.get(&group.name) {
-            Some(positions) => drop(offsets.insert(group.name.clone(), positions.clone())),
+            Some(positions) => {
+                offsets.insert(group.name.clone(), positions.clone());
+            }
             None => other_share_groups.push(group.name.clone()),
         }
     }
@@ -423,15 +448,20 @@ pub(super) async fn add(admin: &Admin, fetched: Fetched, policy: &Policy, report
     let mut failure = None::<ApiError>;
 
     for name in names {
-        let responses = offsets.remove(&name).zip(described.remove(&name));
-        let (mut group, positions) = match responses.unwrap_or((Ok(Positions::new()), Ok(None))) {
+        let responses = match (offsets.remove(&name), described.remove(&name)) {
+            (Some(positions), Some(description)) => (positions, description),
+            // A group that lacks either response is treated like one that does not exist.
+            _ => (Ok(Positions::new()), Ok(None)),
+        };
+
+        let (mut group, positions) = match responses {
             // The group stays in the report, with the reason why nothing is known about it.
             (Err(e), _) | (_, Err(e)) => {
                 let mut group = Group {
                     name: name.clone(),
                     ..Group::default()
                 };
-                group.findings.of_group = Some(Cause::Untold(why(&e)));
+                group.findings.of_group = Some(Cause::NotDescribed(why(&e)));
                 report.groups.push(group);
                 undescribed.push(name);
                 // An authorization error must not mask another kind of failure.

@@ -1,5 +1,10 @@
 //! What the tracker remembers between rounds: the recent commits of each group ([`Window`]), and the recent end offsets
 //! of each partition ([`Ends`]).
+//!
+//! A *round* is one poll of the cluster. It first fetches the committed offsets with OffsetFetch, and then reads the
+//! new commits in `__consumer_offsets`. A window takes no commit that is newer than the fetched offset. Example:
+//! OffsetFetch returns 20, and the topic then has the commits 10, 20 and 30. The window gets 10 and 20 now, and 30 in
+//! the next round.
 
 use std::sync::Arc;
 
@@ -42,12 +47,12 @@ pub struct Window {
     /// Whether the partition is left out of reports until its next commit.
     pub is_forgotten: bool,
     /// The committed offset that OffsetFetch returned in this round.
-    fetched: Option<i64>,
+    fetched_offset: Option<i64>,
     /// Commits from `__consumer_offsets`, as offset and time, that are held back because they may be newer than
-    /// `fetched`.
-    held: Vec<(i64, i64)>,
+    /// `fetched_offset`.
+    deferred: Vec<(i64, i64)>,
     /// When the present offset was first committed. That commit may have left the window.
-    arrived_ms: i64,
+    offset_since_ms: i64,
     /// The most recent long standstill. A later one replaces it only if it is at least three quarters as long.
     standstill: Standstill,
 }
@@ -55,30 +60,30 @@ pub struct Window {
 impl Window {
     /// Begins a round. The commits that the previous round held back are older than the new offset, so they are added.
     pub fn begin_round(&mut self, fetched: i64, rules: &Rules) {
-        self.release(rules);
-        self.fetched = Some(fetched);
+        self.add_deferred(rules);
+        self.fetched_offset = Some(fetched);
     }
 
     /// Adds a commit from `__consumer_offsets`. That topic is read after the offsets were fetched, and the verdict must
     /// not depend on a commit that the lag does not reflect. So commits after the fetched offset wait for the next
     /// round.
     pub fn add_logged(&mut self, offset: i64, time_ms: i64, rules: &Rules) {
-        self.held.push((offset, time_ms));
-        if self.fetched == Some(offset) {
-            self.release(rules);
+        self.deferred.push((offset, time_ms));
+        if self.fetched_offset == Some(offset) {
+            self.add_deferred(rules);
         }
     }
 
-    /// Ends this round's reading of `__consumer_offsets`. If it has not reached the fetched offset, every held commit
-    /// is older than that offset and can be added.
+    /// Ends this round's reading of `__consumer_offsets`. If it has not reached the fetched offset, every deferred
+    /// commit is older than that offset and can be added.
     pub fn end_of_log(&mut self, rules: &Rules) {
-        if self.commits.last().map(|last| last.offset) != self.fetched {
-            self.release(rules);
+        if self.commits.last().map(|last| last.offset) != self.fetched_offset {
+            self.add_deferred(rules);
         }
     }
 
-    fn release(&mut self, rules: &Rules) {
-        for (offset, time_ms) in std::mem::take(&mut self.held) {
+    fn add_deferred(&mut self, rules: &Rules) {
+        for (offset, time_ms) in std::mem::take(&mut self.deferred) {
             self.add(offset, time_ms, rules);
         }
     }
@@ -86,14 +91,14 @@ impl Window {
     /// The length of an earlier standstill, if the present one is less than 1.5 times as long. The present one counts
     /// from when the group reached its offset, or from when the next record was written if that is later.
     pub fn similar_standstill_ms(&self, now_ms: i64, record_age_ms: Option<i64>) -> Option<i64> {
-        let waiting_ms = (now_ms - self.arrived_ms).min(record_age_ms.unwrap_or(i64::MAX));
+        let waiting_ms = (now_ms - self.offset_since_ms).min(record_age_ms.unwrap_or(i64::MAX));
         let length_ms = self.standstill.length_ms;
 
         (waiting_ms < length_ms * 3 / 2).then_some(length_ms)
     }
 
-    /// Notes when the offset changes, and remembers the standstill that this ends if it was a long one.
-    fn note_arrival(&mut self, offset: i64, time_ms: i64) {
+    /// Called for each commit. If it changes the offset, a standstill ends, which is remembered if it was a long one.
+    fn track_standstill(&mut self, offset: i64, time_ms: i64) {
         let last_offset = self.commits.last().map(|last| last.offset);
         if last_offset == Some(offset) {
             return;
@@ -104,9 +109,13 @@ impl Window {
             self.standstill = Standstill::default();
         }
 
-        let length_ms = time_ms - std::mem::replace(&mut self.arrived_ms, time_ms);
+        let length_ms = time_ms - self.offset_since_ms;
+        self.offset_since_ms = time_ms;
+
         let is_advance = last_offset.is_some_and(|last| last < offset);
-        if is_advance && length_ms <= LONGEST_STANDSTILL_MS && length_ms >= self.standstill.length_ms * 3 / 4 {
+        let is_outage = length_ms > LONGEST_STANDSTILL_MS;
+        let is_long_enough = length_ms >= self.standstill.length_ms * 3 / 4;
+        if is_advance && !is_outage && is_long_enough {
             self.standstill = Standstill {
                 length_ms,
                 ended_ms: time_ms,
@@ -117,10 +126,11 @@ impl Window {
     /// Appends a commit, and drops the oldest if the window is full. A commit within `min_distance_ms` of the previous
     /// one replaces it, and takes over its time.
     pub fn add(&mut self, offset: i64, mut time_ms: i64, rules: &Rules) {
-        self.note_arrival(offset, time_ms);
+        self.track_standstill(offset, time_ms);
 
         let commits = Arc::make_mut(&mut self.commits);
-        if let Some(last) = commits.pop_if(|last| (0..rules.min_distance_ms).contains(&(time_ms - last.time_ms))) {
+        let too_close_ms = 0..rules.min_distance_ms;
+        if let Some(last) = commits.pop_if(|last| too_close_ms.contains(&(time_ms - last.time_ms))) {
             time_ms = last.time_ms;
         }
         if commits.len() >= rules.window {
@@ -137,43 +147,62 @@ impl Window {
     }
 }
 
-/// The recent end offsets of a partition, as pairs of a time in milliseconds and an offset, oldest first.
+/// The end offset that one round has seen.
+#[derive(Clone, Copy, Debug)]
+struct EndSample {
+    time_ms: i64,
+    end: i64,
+}
+
+/// The recent end offsets of a partition.
 #[derive(Debug, Default)]
-pub struct Ends(Vec<(i64, i64)>);
+pub struct Ends {
+    /// The oldest first.
+    samples: Vec<EndSample>,
+}
 
 impl Ends {
     pub fn add(&mut self, time_ms: i64, end: i64, rules: &Rules) {
         // An earlier end above this one means that the topic was recreated or truncated.
-        self.0.retain(|(_, earlier)| *earlier <= end);
-        if self.0.len() >= rules.window.max(2) {
-            self.0.remove(0);
+        self.samples.retain(|earlier| earlier.end <= end);
+        if self.samples.len() >= rules.window.max(2) {
+            self.samples.remove(0);
         }
-        self.0.reserve_exact(1);
-        self.0.push((time_ms, end));
+
+        self.samples.reserve_exact(1);
+        self.samples.push(EndSample { time_ms, end });
     }
 
+    /// The time and the end offset of the oldest sample.
     pub fn oldest(&self) -> Option<(i64, i64)> {
-        self.0.first().copied()
+        self.samples.first().map(|sample| (sample.time_ms, sample.end))
     }
 
     /// The end at a time, as if records had come evenly between two rounds. `None` before the first round.
     pub fn at(&self, time_ms: i64) -> Option<i64> {
-        let index = self.0.iter().rposition(|(time, _)| *time <= time_ms)?;
-        Some(
-            self.0
-                .get(index + 1)
-                .map_or(self.0[index].1, |next| interpolate(self.0[index], *next, time_ms)),
-        )
+        let index = self.samples.iter().rposition(|sample| sample.time_ms <= time_ms)?;
+        let before = self.samples[index];
+        let Some(after) = self.samples.get(index + 1) else {
+            return Some(before.end);
+        };
+
+        Some(interpolate(
+            (before.time_ms, before.end),
+            (after.time_ms, after.end),
+            time_ms,
+        ))
     }
 
     /// When the record at an offset arrived, interpolated like [`Self::at`]. `None` if it was there in the first round.
     pub fn arrival_ms(&self, offset: i64) -> Option<i64> {
-        let index = self.0.iter().rposition(|(_, end)| *end <= offset)?;
-        // Interpolation runs from offsets to times here. The record has arrived once the end is `offset + 1`.
-        let swapped = |(time_ms, end): (i64, i64)| (end, time_ms);
+        let index = self.samples.iter().rposition(|sample| sample.end <= offset)?;
+        let before = self.samples[index];
+        let after = self.samples.get(index + 1)?;
+
+        // The record has arrived once the end is `offset + 1`.
         Some(interpolate(
-            swapped(self.0[index]),
-            swapped(*self.0.get(index + 1)?),
+            (before.end, before.time_ms),
+            (after.end, after.time_ms),
             offset + 1,
         ))
     }
@@ -190,14 +219,12 @@ mod tests {
 
     #[test]
     fn a_window_keeps_the_last_commits_that_are_far_enough_apart() {
-        let (mut window, rules) = (
-            Window::default(),
-            Rules {
-                window: 2,
-                min_distance_ms: 10,
-                ..Rules::default()
-            },
-        );
+        let mut window = Window::default();
+        let rules = Rules {
+            window: 2,
+            min_distance_ms: 10,
+            ..Rules::default()
+        };
         for (offset, time_ms) in [(1, 0), (2, 10), (3, 20), (4, 29)] {
             window.add(offset, time_ms, &rules);
         }
@@ -222,7 +249,8 @@ mod tests {
 
     #[test]
     fn a_commit_after_the_fetched_offset_waits_for_the_next_round() {
-        let (mut window, rules) = (Window::default(), Rules::default());
+        let mut window = Window::default();
+        let rules = Rules::default();
         let mut round = |fetched: i64, logged: &[i64]| {
             window.begin_round(fetched, &rules);
             logged

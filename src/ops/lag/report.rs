@@ -1,5 +1,9 @@
-//! The result of one round: the brokers, the topics, and the groups with their lag. An unknown value is `None`, never
-//! 0.
+//! The result of one round, which is one poll of the cluster by the lag tracker: the brokers, the topics, and the
+//! groups with their lag. An unknown value is `None`, never 0.
+//!
+//! A *row* is a [`PartitionLag`]: one partition of one group. Each row has a [`Verdict`], and verdicts are ordered from
+//! best to worst: `Ok`, `Warn`, `Unknown`, `Err`, `Stop`, `Stall`, `Rewind`. A group's `findings` hold the [`Cause`] of
+//! a verdict, for the whole group or for single rows.
 
 use std::sync::Arc;
 
@@ -154,13 +158,8 @@ impl Report {
                 return None;
             }
 
-            let before = &earlier.topic(&topic.name)?.partitions;
-            let gains = topic
-                .partitions
-                .iter()
-                .zip(before)
-                .map(|(now, then)| Some((now.end? - then.end?).max(0)));
-            Some(gains.sum::<Option<i64>>()? as f64 * 1000.0 / span_ms as f64)
+            let gained = topic.offsets_gained_since(earlier.topic(&topic.name)?)?;
+            Some(gained as f64 * 1000.0 / span_ms as f64)
         };
         self.topics.iter().map(rate).collect()
     }
@@ -170,6 +169,15 @@ impl Topic {
     pub(crate) fn topic_partitions(&self) -> impl Iterator<Item = TopicPartition> {
         let numbers = (0..).take(self.partitions.len());
         numbers.map(|number| TopicPartition::new(self.name.clone(), number))
+    }
+
+    /// How far the end offsets have advanced in total. `None` if any of them is unknown.
+    fn offsets_gained_since(&self, earlier: &Self) -> Option<i64> {
+        let mut gained = 0;
+        for (now, then) in self.partitions.iter().zip(&earlier.partitions) {
+            gained += (now.end? - then.end?).max(0);
+        }
+        Some(gained)
     }
 
     /// How many offsets its logs span. Compaction and transactions leave fewer records.
@@ -206,7 +214,10 @@ impl Group {
     }
 
     fn has_visible_offsets(&self) -> bool {
-        self.state.is_some() && !self.findings.of_group.as_ref().is_some_and(Cause::hides_lag)
+        let was_described = self.state.is_some();
+        let is_lag_hidden = self.findings.of_group.as_ref().is_some_and(Cause::hides_lag);
+
+        was_described && !is_lag_hidden
     }
 
     /// Whether it has members, and none of the topics that they subscribe to exists.
@@ -312,7 +323,7 @@ impl Group {
         let of_worst = self.worst().and_then(|worst| self.reason_in(worst));
         let is_error = self.worst().is_some_and(|worst| worst.verdict >= Verdict::Err);
         match &self.findings.of_group {
-            Some(cause @ Cause::Untold(_)) => Some(cause.to_string()),
+            Some(cause @ Cause::NotDescribed(_)) => Some(cause.to_string()),
             Some(cause) if !is_error => Some(format!("{}: {cause}", self.verdict().name())),
             _ if self.state.is_none() => Some("its coordinator did not describe it".to_owned()),
             _ => of_worst,
@@ -378,12 +389,16 @@ impl PartitionLag {
         let span = last.time_ms - first.time_ms;
         let silence = now_ms - last.time_ms;
 
-        match span {
-            _ if self.verdict == Verdict::Stop => Some(0.0),
-            ..=0 => None,
-            // The time since the last commit counts only once the next one is overdue.
-            _ => Some((last.offset - first.offset) as f64 * 1000.0 / span.max(silence) as f64),
+        if self.verdict == Verdict::Stop {
+            return Some(0.0);
         }
+        if span <= 0 {
+            return None;
+        }
+
+        // The time since the last commit counts only once the next one is overdue.
+        let elapsed_ms = span.max(silence);
+        Some((last.offset - first.offset) as f64 * 1000.0 / elapsed_ms as f64)
     }
 
     /// How long the lag takes to vanish if it goes on falling as it has. `None` if it does not fall.

@@ -1,7 +1,13 @@
 //! Finds standalone consumers: those that use `assign()`, as Flink does, and commit for a group without joining it.
 //!
-//! Their group is Empty, so Kafka accepts a reset, and their next commit overwrites it. Only commits reveal them. A
-//! reset is a commit without a member, too, so past commits only decide how long it is worth watching for another one.
+//! An offset reset calls [`watch`] first. The group of such a consumer is Empty, so Kafka accepts the reset, and the
+//! consumer's next commit overwrites it. Only a new commit proves that the consumer runs. Past commits do not, because
+//! an earlier reset is a commit without a member, too. They only decide how long it is worth watching for another one.
+//!
+//! Example: the last commits were at 0 s, 60 s and 120 s. A running consumer would then commit again by 195 s, which is
+//! 1.25 intervals later. After that time, the group counts as having no consumer.
+//!
+//! "The log" is `__consumer_offsets`, which has the times of past commits.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
@@ -16,8 +22,8 @@ use super::survey;
 /// The default of `auto.commit.interval.ms`, and a margin.
 const AUTO_COMMIT_MS: i64 = 6_000;
 /// A consumer that commits after each batch of records does so within this time.
-const BUSY_MS: i64 = 1_000;
-/// How long an offset reset watches for a commit that is due, unless the user has asked it to wait.
+const RAPID_COMMIT_MS: i64 = 1_000;
+/// How long an offset reset watches for an expected commit, unless the user has asked it to wait.
 const WATCH_LIMIT: Duration = Duration::from_secs(8);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -53,10 +59,11 @@ pub enum Until {
 struct History {
     /// The times of the latest commits in each partition, oldest first.
     times_ms: HashMap<TopicPartition, Vec<i64>>,
+    /// The committed offsets in the previous poll.
     offsets: Option<GroupOffsets>,
     never_had_members: bool,
     /// When a new commit was last noticed, by this machine's clock.
-    noticed_ms: Option<i64>,
+    new_commit_seen_ms: Option<i64>,
 }
 
 impl History {
@@ -69,7 +76,7 @@ impl History {
     }
 
     /// The commit times of the partition that has the most recent commit.
-    fn latest_ms(&self) -> &[i64] {
+    fn latest_times_ms(&self) -> &[i64] {
         self.times_ms
             .values()
             .max_by_key(|times| (times.last(), times.len()))
@@ -79,12 +86,16 @@ impl History {
     /// The time between commits, if they are so regular that a timer must drive them. With a full history, any one
     /// commit may be ignored, because it may have been a reset.
     fn interval_ms(&self) -> Option<i64> {
-        let times = self.latest_ms();
+        let times = self.latest_times_ms();
         if times.len() < KEPT_COMMITS {
             return regular_gap_ms(times);
         }
 
-        (0..times.len()).find_map(|outlier| regular_gap_ms(&[&times[..outlier], &times[outlier + 1..]].concat()))
+        (0..times.len()).find_map(|ignored| {
+            let mut others = times.to_vec();
+            others.remove(ignored);
+            regular_gap_ms(&others)
+        })
     }
 
     /// Most consumers commit the leader epoch of their last record, and tools do not.
@@ -96,26 +107,52 @@ impl History {
 
     /// By when a running consumer would have committed again. `None` if nothing suggests one. `started_ms` is when the
     /// watch began, and `has_log` says whether `__consumer_offsets` can be read.
-    fn due_ms(&self, until: Until, started_ms: i64, has_log: bool) -> Option<i64> {
-        // The time of the last commit is capped at `started_ms`, because the broker's clock may be ahead of this one.
-        let logged_ms = self.latest_ms().last().map(|last| started_ms.min(*last));
+    fn next_commit_by_ms(&self, until: Until, started_ms: i64, has_log: bool) -> Option<i64> {
+        let last_ms = self.last_commit_ms(started_ms, has_log)?;
+
+        Some(last_ms + self.longest_wait_ms(until)?)
+    }
+
+    fn last_commit_ms(&self, started_ms: i64, has_log: bool) -> Option<i64> {
+        if let Some(seen_ms) = self.new_commit_seen_ms {
+            return Some(seen_ms);
+        }
+
+        // The time in the log is capped at `started_ms`, because the broker's clock may be ahead of this one.
+        if let Some(logged_ms) = self.latest_times_ms().last() {
+            return Some(started_ms.min(*logged_ms));
+        }
 
         // Without the log, the last commit of a group that never had members may have been just before the watch.
-        let unknown_ms = (!has_log && self.never_had_members).then_some(started_ms);
-        let last_ms = self.noticed_ms.or(logged_ms).or(unknown_ms)?;
+        (!has_log && self.never_had_members).then_some(started_ms)
+    }
 
-        // The wait is a whole auto-commit interval if the user has asked to wait, or if a consumer rather than a tool
-        // has committed. It is short after rapid commits. Regular commits can extend it to 1.25 times their interval.
-        let by_default = if until != Until::Evident || self.has_leader_epoch() {
+    /// How long a running consumer may take from one commit to the next. `None` if nothing suggests a consumer.
+    fn longest_wait_ms(&self, until: Until) -> Option<i64> {
+        let user_wants_to_wait = until != Until::Evident;
+        let last_gap_ms = gaps_ms(self.latest_times_ms()).pop();
+
+        let minimum_ms = if user_wants_to_wait || self.has_leader_epoch() {
             Some(AUTO_COMMIT_MS)
-        } else if gaps_ms(self.latest_ms()).last().is_some_and(|gap| *gap < BUSY_MS) {
-            Some(BUSY_MS)
+        } else if last_gap_ms.is_some_and(|gap| gap < RAPID_COMMIT_MS) {
+            Some(RAPID_COMMIT_MS)
         } else {
             None
         };
-        let by_interval = self.interval_ms().map(|interval| interval + interval / 4);
 
-        Some(last_ms + by_default.max(by_interval)?)
+        // Regular commits extend the wait to 1.25 times their interval. `None` is less than any `Some`.
+        let by_interval_ms = self.interval_ms().map(|interval| interval + interval / 4);
+        minimum_ms.max(by_interval_ms)
+    }
+
+    /// The evidence for a group whose watch ends while another commit is still expected.
+    fn evidence_so_far(&self) -> Option<Evidence> {
+        if self.new_commit_seen_ms.is_some() {
+            return Some(Evidence::Committing);
+        }
+
+        let interval_ms = self.interval_ms()?;
+        (interval_ms > RAPID_COMMIT_MS).then_some(Evidence::Periodic { interval_ms })
     }
 }
 
@@ -157,26 +194,29 @@ pub async fn watch(admin: &Admin, groups: &[&GroupDescription], until: Until) ->
 
         let has_log = watcher.log.is_some();
         for (group, history) in std::mem::take(&mut watcher.groups) {
-            let due_ms = history.due_ms(until, started_ms, has_log).unwrap_or(now_ms);
-            let due_in = Duration::from_millis((due_ms - now_ms).max(0).unsigned_abs());
+            let commit_by_ms = history.next_commit_by_ms(until, started_ms, has_log).unwrap_or(now_ms);
+            let time_to_commit = Duration::from_millis((commit_by_ms - now_ms).max(0).unsigned_abs());
 
-            // With `Until::Evident`, the watch ends at once if a commit was noticed, or if the next one is due only
-            // after the deadline.
-            let is_evident = until == Until::Evident && (history.noticed_ms.is_some() || due_in > time_left);
+            // Watching longer shows nothing new once a commit was seen, or if the next one comes after the deadline.
+            let is_decided = history.new_commit_seen_ms.is_some() || time_to_commit > time_left;
+            let ends_early = until == Until::Evident && is_decided;
 
-            // A group is dropped once no commit is due, and is watched further while there is time. Otherwise it is
-            // reported with the evidence so far.
-            if !is_evident && due_in.is_zero() {
-                // An idle consumer commits the same offsets again, which only the log shows.
-                if !has_log && history.never_had_members && history.has_leader_epoch() {
-                    found.push((group, Evidence::Undated));
-                }
-            } else if !is_evident && !time_left.is_zero() {
+            let evidence = if ends_early {
+                history.evidence_so_far()
+            } else if time_to_commit.is_zero() {
+                // No commit has come in time. But an idle consumer repeats its offsets, which only the log shows.
+                let may_be_idle_consumer = !has_log && history.never_had_members && history.has_leader_epoch();
+                may_be_idle_consumer.then_some(Evidence::Undated)
+            } else if time_left.is_zero() {
+                history.evidence_so_far()
+            } else {
+                // The group is watched for another poll.
                 watcher.groups.insert(group, history);
-            } else if history.noticed_ms.is_some() {
-                found.push((group, Evidence::Committing));
-            } else if let Some(interval_ms) = history.interval_ms().filter(|interval| *interval > BUSY_MS) {
-                found.push((group, Evidence::Periodic { interval_ms }));
+                continue;
+            };
+
+            if let Some(evidence) = evidence {
+                found.push((group, evidence));
             }
         }
 
@@ -214,10 +254,9 @@ impl<'a> Watcher<'a> {
 
     async fn poll(&mut self, now_ms: i64) {
         let deadline = Instant::now() + READ_LIMIT + self.admin.time_to_connect();
-        if !matches!(
-            timeout_at(deadline, self.read_log(now_ms, deadline)).await,
-            Ok(Some(()))
-        ) {
+        let log_result = timeout_at(deadline, self.read_log(now_ms, deadline)).await;
+        let was_read_in_time = matches!(log_result, Ok(Some(())));
+        if !was_read_in_time {
             self.log = None;
         }
 
@@ -229,7 +268,7 @@ impl<'a> Watcher<'a> {
             };
 
             if history.offsets.as_ref().is_some_and(|before| *before != offsets) {
-                history.noticed_ms = Some(now_ms);
+                history.new_commit_seen_ms = Some(now_ms);
             }
             history.offsets = Some(offsets);
         }
@@ -261,7 +300,7 @@ impl<'a> Watcher<'a> {
                 .and_then(|id| parse_topic_id(id))
                 .unwrap_or_default(),
         };
-        let note = |entry: LogEntry| {
+        let add_to_history = |entry: LogEntry| {
             let Some(history) = self.groups.get_mut(entry.group.as_str()) else {
                 return;
             };
@@ -270,19 +309,17 @@ impl<'a> Watcher<'a> {
                 GroupEvent::Commit { time_ms, .. } => {
                     history.add(TopicPartition::new(entry.topic.as_str(), entry.partition), time_ms);
                     // The first poll reads old commits, which are no evidence of a running consumer.
-                    history.noticed_ms = self.has_polled.then_some(now_ms);
+                    history.new_commit_seen_ms = self.has_polled.then_some(now_ms);
                 }
                 // The commits so far were those of members.
                 GroupEvent::Rebalance(..) | GroupEvent::Member(_) => history.times_ms.clear(),
                 GroupEvent::Abort | GroupEvent::Deletion => {}
             }
         };
-        log.catch_up(source, &numbers, deadline, note).await.ok()?;
+        log.catch_up(source, &numbers, deadline, add_to_history).await.ok()?;
 
-        self.groups
-            .keys()
-            .all(|group| !log.is_cut_short(group, source.topic))
-            .then_some(())
+        let is_complete = self.groups.keys().all(|group| !log.is_cut_short(group, source.topic));
+        is_complete.then_some(())
     }
 }
 
@@ -290,23 +327,26 @@ impl<'a> Watcher<'a> {
 mod tests {
     use super::*;
 
-    fn due_ms(times_ms: &[i64], until: Until) -> Option<i64> {
+    fn next_commit_by_ms(times_ms: &[i64], until: Until) -> Option<i64> {
         let mut history = History::default();
         for time_ms in times_ms {
             history.add(TopicPartition::new("t", 0), *time_ms);
         }
-        history.due_ms(until, 1_000_000, true)
+        history.next_commit_by_ms(until, 1_000_000, true)
     }
 
     #[test]
     fn only_regular_or_rapid_commits_delay_a_reset() {
-        assert_eq!(due_ms(&[0], Until::Evident), None);
-        assert_eq!(due_ms(&[0, 20_000, 27_000], Until::Evident), None);
+        assert_eq!(next_commit_by_ms(&[0], Until::Evident), None);
+        assert_eq!(next_commit_by_ms(&[0, 20_000, 27_000], Until::Evident), None);
 
-        assert_eq!(due_ms(&[0, 700, 800], Until::Evident), Some(1_800));
-        assert_eq!(due_ms(&[1_000, 60_000, 120_000], Until::Evident), Some(195_000));
+        assert_eq!(next_commit_by_ms(&[0, 700, 800], Until::Evident), Some(1_800));
         assert_eq!(
-            due_ms(&[0, 20_000, 40_000, 43_000, 60_000], Until::Evident),
+            next_commit_by_ms(&[1_000, 60_000, 120_000], Until::Evident),
+            Some(195_000)
+        );
+        assert_eq!(
+            next_commit_by_ms(&[0, 20_000, 40_000, 43_000, 60_000], Until::Evident),
             Some(85_000)
         );
     }
@@ -315,7 +355,7 @@ mod tests {
     fn waiting_covers_the_default_commit_interval() {
         let until = Until::Stopped(Instant::now());
 
-        assert_eq!(due_ms(&[], until), None);
-        assert_eq!(due_ms(&[500], until), Some(6_500));
+        assert_eq!(next_commit_by_ms(&[], until), None);
+        assert_eq!(next_commit_by_ms(&[500], until), Some(6_500));
     }
 }

@@ -1,5 +1,8 @@
-//! Reads the brokers, the topics and their start and end offsets for a round. A broker that does not respond costs one
-//! timeout, and its part of the report stays unknown.
+//! Reads the brokers, the topics and their start and end offsets into a [`Report`]. The lag tracker does this in each
+//! polling round.
+//!
+//! A broker that does not respond costs one timeout. Its offsets stay `None`, and the report gets a *gap*: a sentence
+//! that says what could not be read.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -19,7 +22,8 @@ const PARTITIONS_PER_REQUEST: usize = 2000;
 
 /// The brokers and topics, without offsets.
 pub async fn metadata(admin: &Admin) -> Result<Report, ApiError> {
-    Ok(with_topics(admin, None).await?.0)
+    let (report, _identity) = with_topics(admin, None).await?;
+    Ok(report)
 }
 
 /// The offsets of these topics, and the groups that read them, without their lags.
@@ -46,7 +50,8 @@ pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report
     Ok(report)
 }
 
-/// The brokers, and those of these topics that exist. `None` stands for all topics.
+/// The brokers, and those of these topics that exist. `None` stands for all topics. The [`Identity`] has the
+/// cluster id and the topic ids.
 pub(super) async fn with_topics(
     admin: &Admin,
     names: Option<&BTreeSet<String>>,
@@ -59,6 +64,7 @@ pub(super) async fn with_topics(
     let mut response = identity::metadata(admin, names).await?;
     admin.update_cache(&response);
     if names.is_some() {
+        // A requested topic that does not exist comes back without partitions.
         response.topics.retain(|topic| !topic.partitions.is_empty());
     }
 
@@ -128,16 +134,16 @@ async fn bounds(admin: &Admin, partitions: &[TopicPartition]) -> Vec<Bounds> {
         };
         let (ends, starts) = tokio::join!(list_offsets(OffsetSpec::Latest), list_offsets(OffsetSpec::Earliest));
 
-        let first = results.len();
+        let chunk_start = results.len();
         results.extend(starts.zip(ends).map(|(start, end)| {
             let start = start?;
             let end = end?;
             Ok(start.min(end)..end)
         }));
 
-        let is_silent = |bounds: &Bounds| bounds.as_ref().is_err_and(ApiError::is_retriable);
-        if results[first..].iter().all(is_silent) {
-            results.resize(partitions.len(), results[first].clone());
+        let is_retriable_failure = |bounds: &Bounds| bounds.as_ref().is_err_and(ApiError::is_retriable);
+        if results[chunk_start..].iter().all(is_retriable_failure) {
+            results.resize(partitions.len(), results[chunk_start].clone());
             break;
         }
     }
@@ -151,8 +157,12 @@ pub async fn add_offsets(admin: &Admin, selected: Option<&HashSet<TopicPartition
     for topic in &report.topics {
         for (number, partition) in (0..).zip(&topic.partitions) {
             let tp = TopicPartition::new(topic.name.clone(), number);
+            let is_selected = selected.is_none_or(|selected| selected.contains(&tp));
+            if !is_selected {
+                continue;
+            }
+
             match partition.leader {
-                _ if selected.is_some_and(|selected| !selected.contains(&tp)) => {}
                 Some(leader) => by_leader.entry(leader).or_default().push(tp),
                 None => offline.push(tp),
             }

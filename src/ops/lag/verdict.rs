@@ -89,15 +89,12 @@ impl Rules {
         let lags = || commits.iter().filter_map(|commit| commit.lag);
         let silence_ms = now_ms - last.time_ms;
         let window_ms = last.time_ms - first.time_ms;
-        let rewind = commits.windows(2).position(|pair| pair[1].offset < pair[0].offset);
-        let is_rewound =
-            rewind.is_some_and(|at| commits[at + 1..].iter().all(|later| later.offset < commits[at].offset));
 
         // The first rule that matches decides. A consumer has stopped if it has been silent for longer than its known
         // commits span, although even the lowest recent end offset was ahead of it.
         if silence_ms > window_ms && least_end > last.offset {
             Verdict::Stop
-        } else if is_rewound {
+        } else if is_rewound(commits) {
             Verdict::Rewind
         } else if lags().any(|lag| lag <= self.allowed_lag) {
             // The consumer had caught up at some commit in the window.
@@ -111,6 +108,18 @@ impl Rules {
             Verdict::Ok
         }
     }
+}
+
+/// Whether the offset has gone back, and no commit after the first such step has reached the earlier offset again.
+fn is_rewound(commits: &[Commit]) -> bool {
+    let Some(before_rewind) = commits.windows(2).position(|pair| pair[1].offset < pair[0].offset) else {
+        return false;
+    };
+
+    let earlier_offset = commits[before_rewind].offset;
+    commits[before_rewind + 1..]
+        .iter()
+        .all(|later| later.offset < earlier_offset)
 }
 
 #[cfg(test)]

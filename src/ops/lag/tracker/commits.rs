@@ -1,7 +1,14 @@
 //! Fills the commit windows. The commits come from `__consumer_offsets` (the log) if it can be read. Otherwise each
 //! round adds the current committed offset as a sample.
 //!
-//! A window holds the recent commits of one group in one partition. A row is that partition's entry in the report.
+//! A *round* is one poll of the cluster. A *window* holds the recent commits of one group in one partition, and a *row*
+//! is that partition's entry in the report. In each round, the tracker calls these methods in order:
+//!
+//! 1. `read_commits` reads the new records of the log into the windows.
+//! 2. `add_rows_found_only_in_log` adds the partitions that OffsetFetch did not return.
+//! 3. `complete_history` adds the current offsets of one group where the log has not supplied its commits.
+//!
+//! `Tracker::commit_log` is the reader of the log, or `Err` with the time at which the log turned out to be unreadable.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -18,22 +25,24 @@ use crate::lag::{Cause, Group, PartitionLag, Report, Rules, survey};
 
 impl TrackedGroup {
     /// Applies one entry of the log to the state of its group.
-    fn note(&mut self, entry: &LogEntry, report: &Report, rules: &Rules) {
+    fn apply_log_entry(&mut self, entry: &LogEntry, report: &Report, rules: &Rules) {
         match &entry.event {
             GroupEvent::Rebalance(generation, topics) => return self.generations.add(*generation, topics),
             GroupEvent::Member(change) => return self.generations.add_member_change(change),
-            GroupEvent::Commit { .. } | GroupEvent::Abort | GroupEvent::Deletion => self.is_logged = true,
+            GroupEvent::Commit { .. } | GroupEvent::Abort | GroupEvent::Deletion => self.has_commits_in_log = true,
         }
 
         let Some(topic) = report.topic(&entry.topic) else {
-            self.note_unlisted(entry);
+            self.apply_entry_of_unlisted_topic(entry);
             return;
         };
 
         let tp = TopicPartition::new(topic.name.clone(), entry.partition);
         match entry.event {
             GroupEvent::Rebalance(..) | GroupEvent::Member(_) => {}
-            GroupEvent::Abort => drop(self.aborted.insert(tp)),
+            GroupEvent::Abort => {
+                self.aborted.insert(tp);
+            }
             GroupEvent::Deletion => {
                 self.aborted.remove(&tp);
                 self.windows.insert(tp, Window::default());
@@ -47,8 +56,8 @@ impl TrackedGroup {
         }
     }
 
-    /// Notes an entry for a topic that the report lacks. `add_rows_of_log` later checks whether ACLs hide the topic.
-    fn note_unlisted(&mut self, entry: &LogEntry) {
+    /// Applies an entry for a topic that the report lacks. Whether ACLs hide the topic is checked later.
+    fn apply_entry_of_unlisted_topic(&mut self, entry: &LogEntry) {
         let tp = TopicPartition::new(entry.topic.as_str(), entry.partition);
 
         if matches!(entry.event, GroupEvent::Abort) {
@@ -68,7 +77,7 @@ impl TrackedGroup {
 impl Tracker {
     /// The partitions of the log that hold the commits of the report's groups.
     pub(super) fn log_partitions(&self, report: &Report) -> BTreeSet<i32> {
-        let (Some(_), Ok(log), Some(topic)) = (&self.connect, &self.log, report.topic(TOPIC)) else {
+        let (Some(_), Ok(log), Some(topic)) = (&self.connect, &self.commit_log, report.topic(TOPIC)) else {
             return BTreeSet::new();
         };
         let committing = report.groups.iter().filter(|group| self.needs_log(group, report));
@@ -79,14 +88,10 @@ impl Tracker {
 
     /// Whether the group's commits are to be read from the log.
     fn needs_log(&self, group: &Group, report: &Report) -> bool {
-        // A row may be behind if the end is above both its offset and the log start, or if the end is not known yet.
-        let may_be_behind = |row: &PartitionLag| {
-            let bounds = report.partition(&row.partition);
-            bounds.is_none_or(|bounds| bounds.end.is_none() || bounds.end > bounds.start.max(Some(row.offset)))
-        };
-
         // Consumers that crash before their first commit leave nothing but their rebalances.
-        let may_be_stuck = group.partitions.is_empty() || group.partitions.iter().any(may_be_behind);
+        let may_be_stuck = group.partitions.is_empty() || group.partitions.iter().any(|row| may_be_behind(row, report));
+
+        // A quick check looks only for groups that are stuck. Share groups do not commit to the log.
         !group.is_share() && (may_be_stuck || !self.is_quick_check)
     }
 
@@ -94,44 +99,45 @@ impl Tracker {
     pub(super) async fn read_commits(&mut self, report: &mut Report) {
         self.catch_up(report).await;
 
-        // If a group's commits are not in the partition where Kafka would put them, all partitions are read.
+        // Some clusters do not put a group's commits into the partition where Kafka would. Then all are read.
         let is_misplaced = report.groups.iter().any(|group| self.lacks_commits(group, report));
 
-        if let Ok(log) = &mut self.log
+        if let Ok(log) = &mut self.commit_log
             && is_misplaced
             && !log.has_unknown_placement
         {
             log.has_unknown_placement = true;
-            let lacks_end = |tp: &TopicPartition| report.partition(tp).is_some_and(|partition| partition.end.is_none());
-            let candidates = report
-                .topic(TOPIC)
-                .into_iter()
-                .flat_map(|topic| topic.topic_partitions());
-            let others: HashSet<TopicPartition> = candidates.filter(lacks_end).collect();
-            survey::add_offsets(&self.admin, Some(&others), report).await;
+            let remaining = log_partitions_without_end(report);
+            survey::add_offsets(&self.admin, Some(&remaining), report).await;
             self.catch_up(report).await;
         }
+
         // A log that could not be read is tried again after a while. The next round then looks up its end offsets.
-        if self.log.as_ref().is_err_and(|refused| refused.elapsed() >= RETRY_AFTER) {
-            self.log = Ok(CommitLog::default());
+        if self
+            .commit_log
+            .as_ref()
+            .is_err_and(|failed_at| failed_at.elapsed() >= RETRY_AFTER)
+        {
+            self.commit_log = Ok(CommitLog::default());
         }
     }
 
     /// Whether a group has offsets, but the log has none of its commits where they should be.
     fn lacks_commits(&self, group: &Group, report: &Report) -> bool {
-        let (Ok(log), Some(topic)) = (&self.log, report.topic(TOPIC)) else {
+        let (Ok(log), Some(topic)) = (&self.commit_log, report.topic(TOPIC)) else {
             return false;
         };
         let has_offsets = self.needs_log(group, report) && group.partitions.iter().any(|row| row.committed().is_some());
-        has_offsets && !self.groups[&group.name].is_logged && log.is_fully_read(&group.name, topic)
+        has_offsets && !self.groups[&group.name].has_commits_in_log && log.is_fully_read(&group.name, topic)
     }
 
+    /// Reads the log up to its end, and applies its entries to the groups that need them.
     async fn catch_up(&mut self, report: &Report) {
         let partitions = self.log_partitions(report);
         let tracked = report.groups.iter().filter(|group| self.needs_log(group, report));
         let tracked: HashSet<&str> = tracked.map(|group| group.name.as_str()).collect();
 
-        let (Some(connect), Ok(log)) = (&self.connect, &mut self.log) else {
+        let (Some(connect), Ok(log)) = (&self.connect, &mut self.commit_log) else {
             return;
         };
         if report.groups.is_empty() {
@@ -140,18 +146,18 @@ impl Tracker {
 
         // Brokers do not list a topic that the user may not describe.
         let Some(topic) = report.topic(TOPIC) else {
-            self.log = Err(Instant::now());
+            self.commit_log = Err(Instant::now());
             return;
         };
 
         let groups = &mut self.groups;
         let rules = &self.options.rules;
-        let note = |entry: LogEntry| {
+        let on_entry = |entry: LogEntry| {
             let name = entry.group.as_str();
             if tracked.contains(name)
                 && let Some(state) = groups.get_mut(name)
             {
-                state.note(&entry, report, rules);
+                state.apply_log_entry(&entry, report, rules);
             }
         };
 
@@ -165,38 +171,31 @@ impl Tracker {
 
         let deadline = Instant::now() + self.options.limit;
         log.is_brief = self.is_quick_check;
-        let read = log.catch_up(source, &partitions, deadline, note);
+        let read = log.catch_up(source, &partitions, deadline, on_entry);
         if read.await.is_err_and(|e| !e.is_retriable()) {
-            self.log = Err(Instant::now());
+            self.commit_log = Err(Instant::now());
         }
     }
 
     /// Adds rows for the partitions that appear only in the log: all their commits were aborted, or ACLs hide their
     /// topics.
-    pub(super) async fn add_rows_of_log(&mut self, groups: &mut [Group], report: &Report) {
+    pub(super) async fn add_rows_found_only_in_log(&mut self, groups: &mut [Group], report: &Report) {
         let unlisted = self.groups.values().flat_map(|state| &state.unlisted);
         let unlisted: BTreeSet<String> = unlisted.map(|tp| tp.topic.to_string()).collect();
         let hidden = hidden_topics(&self.admin, &unlisted).await.unwrap_or(unlisted);
-        let aborted_in = self.other_topics_with_aborts(report).await;
+        let other_topics = self.other_topics_with_aborts(report).await;
 
         for group in groups.iter_mut().filter(|group| group.state.is_some()) {
             let state = self.groups.entry(group.name.clone()).or_default();
             state.unlisted.retain(|tp| hidden.contains(&*tp.topic));
             state
                 .aborted
-                .retain(|tp| report.partition(tp).or(aborted_in.partition(tp)).is_some());
+                .retain(|tp| report.partition(tp).or(other_topics.partition(tp)).is_some());
 
             let aborted = state.aborted.iter().map(|tp| (tp, Cause::OnlyAborted));
             let candidates = aborted.chain(state.unlisted.iter().map(|tp| (tp, Cause::HiddenTopic)));
             for (tp, cause) in candidates.filter(|(tp, _)| self.policy.has_topic(&tp.topic)) {
-                match group.partitions.binary_search_by(|row| row.partition.cmp(tp)) {
-                    Ok(at) if group.partitions[at].committed().is_some() => continue,
-                    Ok(_) => {}
-                    Err(at) => group
-                        .partitions
-                        .insert(at, PartitionLag::unknown(tp.clone(), NOT_COMMITTED)),
-                }
-                group.findings.causes.insert(tp.clone(), cause);
+                add_row_with_cause(group, tp, cause);
             }
         }
     }
@@ -219,13 +218,13 @@ impl Tracker {
     /// partitions. Returns whether the group's history consists only of such samples.
     ///
     /// Without the log, a partition with a member is assumed to commit in every round, even if its offset is unchanged.
-    pub(super) fn sample(&mut self, group: &mut Group, report: &Report) -> bool {
+    pub(super) fn complete_history(&mut self, group: &mut Group, report: &Report) -> bool {
         let is_in_log = self.needs_log(group, report) && !self.lacks_commits(group, report);
         // The time since which the log has supplied all commits of the group. `None` if it has not.
         let mut known_since_ms = None;
         group.findings.has_unread_commits = false;
         if is_in_log
-            && let Ok(log) = &self.log
+            && let Ok(log) = &self.commit_log
             && let Some(topic) = report.topic(TOPIC)
         {
             known_since_ms = log.known_since_ms(&group.name, topic);
@@ -233,6 +232,8 @@ impl Tracker {
         }
 
         let state = self.groups.entry(group.name.clone()).or_default();
+
+        // A window is forgotten if the user has removed its partition from the reports until the next commit.
         group.partitions.retain_mut(|row| {
             let window = state.windows.entry(row.partition.clone()).or_default();
             let Some(offset) = row.committed() else {
@@ -240,12 +241,12 @@ impl Tracker {
             };
             window.end_of_log(&self.options.rules);
 
-            // The start offset of a share group waits for its slowest record, so its progress is derived from the lag,
-            // and never goes back. At this point only share groups have a `row.lag`, so other groups keep their offset.
-            let end = report.partition(&row.partition).and_then(|partition| partition.end);
-            let progress = end.zip(row.lag).map(|(end, lag)| end - lag);
             let last = window.commits.last().map(|last| last.offset);
-            let offset = progress.map_or(offset, |progress| progress.max(last.unwrap_or(offset)));
+            let offset = match share_group_position(row, report) {
+                // The position of a share group is only derived, and must not look like a rewind.
+                Some(position) => position.max(last.unwrap_or(offset)),
+                None => offset,
+            };
 
             let has_moved = last != Some(offset);
             match known_since_ms {
@@ -271,4 +272,46 @@ impl Tracker {
         }
         known_since_ms.is_none()
     }
+}
+
+/// Whether the end offset is above both the committed offset and the log start, or is not known yet.
+fn may_be_behind(row: &PartitionLag, report: &Report) -> bool {
+    let Some(partition) = report.partition(&row.partition) else {
+        return true;
+    };
+    let Some(end) = partition.end else {
+        return true;
+    };
+
+    end > row.offset && partition.start.is_none_or(|start| end > start)
+}
+
+/// The partitions of the log whose end offsets this round has not looked up.
+fn log_partitions_without_end(report: &Report) -> HashSet<TopicPartition> {
+    let Some(topic) = report.topic(TOPIC) else {
+        return HashSet::new();
+    };
+
+    let lacks_end = |tp: &TopicPartition| report.partition(tp).is_some_and(|partition| partition.end.is_none());
+    topic.topic_partitions().filter(lacks_end).collect()
+}
+
+/// Records why a group's lag in a partition is unknown, and adds a row if there is none. Does nothing if the group has
+/// a committed offset there.
+fn add_row_with_cause(group: &mut Group, tp: &TopicPartition, cause: Cause) {
+    match group.partitions.binary_search_by(|row| row.partition.cmp(tp)) {
+        Ok(index) if group.partitions[index].committed().is_some() => return,
+        Ok(_) => {}
+        Err(index) => group
+            .partitions
+            .insert(index, PartitionLag::unknown(tp.clone(), NOT_COMMITTED)),
+    }
+    group.findings.causes.insert(tp.clone(), cause);
+}
+
+/// How far a share group has come: the end offset minus the lag that the broker reports. Its start offset would not
+/// show progress, because that waits for the slowest record. `None` for other groups, whose rows have no lag yet.
+fn share_group_position(row: &PartitionLag, report: &Report) -> Option<i64> {
+    let end = report.partition(&row.partition)?.end?;
+    Some(end - row.lag?)
 }

@@ -4,8 +4,9 @@
 //! The submodules are the later steps of a round: `commits` fills the commit windows, `verdicts` gathers the remaining
 //! evidence and calls the judge, and `unread` searches for the oldest unread records on its behalf.
 //!
-//! A row is one partition of one group in the report, and its window holds its recent commits. "The log" is
-//! `__consumer_offsets`.
+//! A *round* is one poll of the cluster. A *row* is one partition of one group in the report, and its *window* holds
+//! its recent commits. Those come from "the log", which is `__consumer_offsets`. If the log cannot be read, a group is
+//! *sampled*: each round adds its current offsets to the windows. A *monitor* is a tracker that runs many rounds.
 
 mod commits;
 mod unread;
@@ -42,6 +43,7 @@ pub struct Options {
     pub rules: Rules,
     /// The groups to track, or `None` for all. With names, a report may contain only the topics of these groups.
     pub groups: Option<BTreeSet<String>>,
+    /// Selects groups by name, in addition to `groups`.
     pub filter: Option<Names>,
     /// Whether to report the offsets of all topics, and to estimate ages between rounds instead of reading records.
     pub is_monitor: bool,
@@ -73,9 +75,10 @@ impl Default for Options {
 #[derive(Debug, Default)]
 struct TrackedGroup {
     windows: HashMap<TopicPartition, Window>,
+    /// How many commits have been seen.
     commits: u64,
     /// Whether `__consumer_offsets` has had any offset record for the group.
-    is_logged: bool,
+    has_commits_in_log: bool,
     /// The partitions in which the group's last commit was aborted.
     aborted: BTreeSet<TopicPartition>,
     /// The partitions with commits whose topics are not in the report.
@@ -88,6 +91,7 @@ struct History {
     groups: Vec<Group>,
     /// The groups whose commits the log did not have.
     sampled: Vec<String>,
+    /// The end offsets at the times of past commits, from which the lag at those times follows.
     earlier_ends: EarlierEnds,
 }
 
@@ -95,15 +99,18 @@ pub struct Tracker {
     admin: Admin,
     /// The settings for reading `__consumer_offsets`. `None` if only the current lag is needed, without its history.
     connect: Option<ConnectConfig>,
+    /// Whether to look only for groups that are stuck, which takes fewer requests.
     is_quick_check: bool,
     options: Options,
     policy: Arc<Policy>,
     groups: HashMap<String, TrackedGroup>,
+    /// The recent end offsets of the partitions that the groups read.
     ends: HashMap<TopicPartition, Ends>,
     /// The reader of `__consumer_offsets`, or the time at which the topic turned out to be unreadable.
-    log: Result<CommitLog, Instant>,
+    commit_log: Result<CommitLog, Instant>,
     /// The cluster id and the topic ids of the last round.
     identity: Identity,
+    /// What ACLs hide from the user, and when that was checked.
     visibility: Option<(Instant, Visibility)>,
 }
 
@@ -143,7 +150,7 @@ impl Tracker {
             policy: Arc::default(),
             groups: HashMap::new(),
             ends: HashMap::new(),
-            log: Ok(CommitLog::default()),
+            commit_log: Ok(CommitLog::default()),
             identity: Identity::default(),
             visibility: None,
         }
@@ -157,14 +164,15 @@ impl Tracker {
 
     /// Leaves a group, or its topic, out of the reports until it commits again.
     pub fn forget(&mut self, group: &str, topic: Option<&str>) {
-        let windows = self
-            .groups
-            .get_mut(group)
-            .into_iter()
-            .flat_map(|state| &mut state.windows);
-        windows
-            .filter(|(tp, _)| topic.is_none_or(|topic| *tp.topic == *topic))
-            .for_each(|(_, window)| window.is_forgotten = true);
+        let Some(state) = self.groups.get_mut(group) else {
+            return;
+        };
+
+        for (partition, window) in &mut state.windows {
+            if topic.is_none_or(|topic| *partition.topic == *topic) {
+                window.is_forgotten = true;
+            }
+        }
     }
 
     /// Polls the cluster once, and reports the lag and the verdict of each group.
@@ -179,7 +187,7 @@ impl Tracker {
         };
 
         groups::add(&self.admin, fetched, &self.policy, &mut report).await;
-        groups::add_unclaimed_rows(&mut report, &self.policy);
+        groups::add_rows_of_remaining_partitions(&mut report, &self.policy);
 
         // The end offsets are read after the commits, so that a commit is beyond the end only if something is wrong.
         let needed_partitions = if self.options.is_monitor {
@@ -190,7 +198,7 @@ impl Tracker {
         report.time_ms = chrono::Utc::now().timestamp_millis();
         survey::add_offsets(&self.admin, needed_partitions.as_ref(), &mut report).await;
 
-        groups::recheck_overtaken(&self.admin, &mut report).await;
+        groups::refetch_offsets_below_log_start(&self.admin, &mut report).await;
         self.begin_windows(&report);
 
         let History {
@@ -208,12 +216,19 @@ impl Tracker {
         }
 
         report.groups = groups;
-        report.needs_sample = sampled.iter().filter_map(|name| report.group(name)).any(|group| {
-            let allowed = self.allowed_lag(group);
-            let may_move = !group.is_share() || !group.members.is_empty();
-            may_move && group.partitions.iter().any(|row| row.lag > Some(allowed))
-        });
+        report.needs_sample = sampled
+            .iter()
+            .filter_map(|name| report.group(name))
+            .any(|group| self.lags_and_may_advance(group));
         Ok(report)
+    }
+
+    /// Whether another sample of a group's offsets would show if it is stuck.
+    fn lags_and_may_advance(&self, group: &Group) -> bool {
+        let allowed_lag = self.allowed_lag(group);
+        let may_advance = !group.is_share() || !group.members.is_empty();
+
+        may_advance && group.partitions.iter().any(|row| row.lag > Some(allowed_lag))
     }
 
     /// The partitions whose offsets a round needs: those of the rows, and those of `__consumer_offsets` that it reads.
@@ -237,7 +252,9 @@ impl Tracker {
 
         let (mut report, identity) = metadata?;
         let (names, is_complete) = groups::consuming_groups(listing?, &mut report);
-        report.visibility = self.visibility.insert(visibility?).1;
+        let (checked_at, visibility) = visibility?;
+        self.visibility = Some((checked_at, visibility));
+        report.visibility = visibility;
         self.forget_replaced(identity);
 
         let fetched = groups::fetch(&self.admin, self.select_groups(names, is_complete)).await;
@@ -248,16 +265,18 @@ impl Tracker {
     /// topics.
     async fn fetch_named_groups(&mut self, names: BTreeSet<String>) -> Result<(Report, Fetched), ApiError> {
         let names = names.into_iter().map(|name| (name, None)).collect();
-        let names = self.select_groups(names, true);
+        let is_complete = true;
+        let names = self.select_groups(names, is_complete);
         let (visibility, fetched) = tokio::join!(self.visibility(), groups::fetch(&self.admin, names));
-        let visibility = visibility?;
+        let (checked_at, visibility) = visibility?;
 
         let mut topics = fetched.topics();
         topics.extend([TOPIC, TRANSACTION_STATE].map(str::to_owned));
         let topics = (!self.options.is_monitor).then_some(&topics);
 
         let (mut report, identity) = survey::with_topics(&self.admin, topics).await?;
-        report.visibility = self.visibility.insert(visibility).1;
+        self.visibility = Some((checked_at, visibility));
+        report.visibility = visibility;
         self.forget_replaced(identity);
         Ok((report, fetched))
     }
@@ -265,14 +284,15 @@ impl Tracker {
     /// Reads what has happened before this round. Takes the groups out of the report.
     async fn read_history(&mut self, report: &mut Report) -> History {
         self.read_commits(report).await;
-        report.is_sampled = self.log.is_err();
+        report.is_sampled = self.commit_log.is_err();
 
         let mut groups = std::mem::take(&mut report.groups);
-        self.add_rows_of_log(&mut groups, report).await;
+        self.add_rows_found_only_in_log(&mut groups, report).await;
 
         let mut sampled = Vec::new();
         for group in &mut groups {
-            if self.sample(group, report) {
+            let is_sampled = self.complete_history(group, report);
+            if is_sampled {
                 sampled.push(group.name.clone());
             }
         }
@@ -302,7 +322,7 @@ impl Tracker {
         if previous.cluster_id != self.identity.cluster_id || previous.is_replaced(TOPIC, &self.identity) {
             self.groups = HashMap::new();
             self.ends = HashMap::new();
-            self.log = Ok(CommitLog::default());
+            self.commit_log = Ok(CommitLog::default());
             self.visibility = None;
         }
 
@@ -322,6 +342,7 @@ impl Tracker {
         }
     }
 
+    /// Applies the user's filters to the listed groups. `is_complete` says whether every broker has listed its groups.
     fn select_groups(&self, mut groups: GroupTypes, is_complete: bool) -> GroupTypes {
         // If a broker did not list its groups, the groups of earlier rounds are kept, so that they do not silently
         // vanish.
@@ -351,13 +372,14 @@ impl Tracker {
             }
         }
 
-        let read: HashSet<&TopicPartition> = self.groups.values().flat_map(|state| state.windows.keys()).collect();
-        self.ends.retain(|tp, _| read.contains(tp));
-        for (tp, end) in read.into_iter().filter_map(|tp| Some((tp, report.partition(tp)?.end?))) {
-            self.ends
-                .entry(tp.clone())
-                .or_default()
-                .add(report.time_ms, end, &self.options.rules);
+        let tracked: HashSet<&TopicPartition> = self.groups.values().flat_map(|state| state.windows.keys()).collect();
+        self.ends.retain(|tp, _| tracked.contains(tp));
+
+        for tp in tracked {
+            if let Some(end) = report.partition(tp).and_then(|partition| partition.end) {
+                let ends = self.ends.entry(tp.clone()).or_default();
+                ends.add(report.time_ms, end, &self.options.rules);
+            }
         }
     }
 

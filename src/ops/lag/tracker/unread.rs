@@ -1,5 +1,9 @@
 //! Searches for the oldest record that each group has not read. Each search downloads a record batch, so the searches
 //! that are not essential must fit a budget.
+//!
+//! The tracker prepares a [`Search`] for each *row* (one partition of one group) that needs one, and sorts them by
+//! urgency. [`run`] executes them, and `store_search_results` keeps each result in the row's *window*, which is what
+//! the tracker remembers about the row between polling rounds.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -18,7 +22,7 @@ use crate::lag::{Group, PartitionLag, Report};
 const PROGRESS_MS: i64 = 60_000;
 
 /// This many searches fit the budget even if each downloads 1 MiB, Kafka's default limit for a batch.
-const FIRST_SEARCHES: usize = BUDGET_BYTES >> 20;
+const TRIAL_SEARCHES: usize = BUDGET_BYTES >> 20;
 
 /// A partition, and the offset at which a search begins.
 type SearchStart = (TopicPartition, i64);
@@ -31,19 +35,20 @@ type Found = HashMap<SearchStart, Option<Unread>>;
 pub(super) struct Search {
     group: String,
     committed: i64,
-    place: SearchStart,
+    start: SearchStart,
 }
 
 impl Tracker {
     /// Prepares the search for a row. It resumes where the previous search ended without finding a record.
     pub(super) fn search_for(&self, group: &Group, row: &PartitionLag, report: &Report) -> Search {
-        let searched = self.unread(&group.name, row, report).map(|unread| unread.next);
-        let start = report.partition(&row.partition).and_then(|partition| partition.start);
+        let searched_until = self.known_unread(&group.name, row, report).map(|unread| unread.next);
+        let log_start = report.partition(&row.partition).and_then(|partition| partition.start);
+        let first_offset = searched_until.max(log_start).unwrap_or(0).max(row.offset);
 
         Search {
             group: group.name.clone(),
             committed: row.offset.max(0),
-            place: (row.partition.clone(), searched.max(start).unwrap_or(0).max(row.offset)),
+            start: (row.partition.clone(), first_offset),
         }
     }
 
@@ -59,28 +64,28 @@ impl Tracker {
     /// Whether the group lags and does not advance in some partition, and the search has not found out what it would
     /// read next there. In a partition without a member, only a search that timed out counts, not one that was refused.
     pub(super) fn has_failed_search(&self, group: &Group, report: &Report) -> bool {
-        let is_advancing = |row: &PartitionLag| {
-            let mut steps = row.commits.windows(2).filter(|pair| pair[0].offset < pair[1].offset);
-            steps.any(|pair| report.time_ms - pair[1].time_ms < PROGRESS_MS)
-        };
-
-        group
-            .partitions
-            .iter()
-            .filter(|row| !group.findings.skipped_ages.contains(&row.partition))
-            .filter(|row| row.member.is_some() || self.has_search_timed_out(&group.name, row))
+        group.partitions.iter().any(|row| {
+            let was_over_budget = group.findings.skipped_ages.contains(&row.partition);
+            let failure_counts = row.member.is_some() || self.has_search_timed_out(&group.name, row);
             // The lag includes deleted offsets, so only a lag above those leaves a record to search for.
-            .filter(|row| row.lag > group.lost_in(row) && !is_advancing(row))
-            .any(|row| self.unread(&group.name, row, report).is_none())
+            let has_unread_offsets = row.lag > group.lost_in(row);
+
+            !was_over_budget
+                && failure_counts
+                && has_unread_offsets
+                && !has_advanced_recently(row, report.time_ms)
+                && self.known_unread(&group.name, row, report).is_none()
+        })
     }
 
     /// Stores the results of the searches in the windows.
-    pub(super) fn note_unread(&mut self, searches: Vec<Search>, found: &Found) {
+    pub(super) fn store_search_results(&mut self, searches: Vec<Search>, found: &Found) {
         for search in searches {
-            let outcome = found.get(&search.place);
+            let outcome = found.get(&search.start);
 
             let state = self.groups.entry(search.group).or_default();
-            let window = state.windows.entry(search.place.0).or_default();
+            let (partition, _) = search.start;
+            let window = state.windows.entry(partition).or_default();
             window.has_search_timed_out = outcome.is_none();
 
             if let Some(Some(unread)) = outcome {
@@ -91,6 +96,11 @@ impl Tracker {
             }
         }
     }
+}
+
+fn has_advanced_recently(row: &PartitionLag, now_ms: i64) -> bool {
+    let mut advances = row.commits.windows(2).filter(|pair| pair[0].offset < pair[1].offset);
+    advances.any(|pair| now_ms - pair[1].time_ms < PROGRESS_MS)
 }
 
 pub(super) struct Outcome {
@@ -105,26 +115,39 @@ pub(super) struct Outcome {
 pub(super) async fn run(admin: &Admin, searches: &[Search], required: usize, limit: Duration) -> Outcome {
     let deadline = Instant::now() + limit;
     let (required, optional) = searches.split_at(required);
-    let (first, others) = optional.split_at(optional.len().min(FIRST_SEARCHES));
+    let (trial, others) = optional.split_at(optional.len().min(TRIAL_SEARCHES));
 
-    let ((mut found, _), (of_first, first_bytes)) =
-        tokio::join!(fetch(admin, required, deadline), fetch(admin, first, deadline));
-    found.extend(of_first);
+    let (required_results, trial_results) =
+        tokio::join!(fetch(admin, required, deadline), fetch(admin, trial, deadline));
+    let (mut found, _) = required_results;
+    let (found_in_trial, trial_bytes) = trial_results;
+    found.extend(found_in_trial);
 
-    // The first searches give the average bytes per fetch, and so the number of fetches that fit the budget. Groups at
-    // the same offset share a fetch, so a search whose place is already in the set (`insert` returns false) is free.
-    let mut places: HashSet<&SearchStart> = first.iter().map(|search| &search.place).collect();
-    let max_places = (BUDGET_BYTES * places.len() / first_bytes.max(1)).max(places.len());
-    let more = others
-        .iter()
-        .take_while(|search| !places.insert(&search.place) || places.len() <= max_places)
-        .count();
+    let affordable_others = count_affordable(trial, trial_bytes, others);
+    let (found_in_others, _) = fetch(admin, &others[..affordable_others], deadline).await;
+    found.extend(found_in_others);
 
-    found.extend(fetch(admin, &others[..more], deadline).await.0);
     Outcome {
         found,
-        affordable: required.len() + first.len() + more,
+        affordable: required.len() + trial.len() + affordable_others,
     }
+}
+
+/// How many of `others` fit the budget, given that the `trial` searches have downloaded `trial_bytes`.
+///
+/// Example: 16 fetches have downloaded 1 MiB. A budget of 16 MiB then allows 256 fetches in total.
+fn count_affordable(trial: &[Search], trial_bytes: usize, others: &[Search]) -> usize {
+    // Groups at the same offset share a fetch, so only distinct starts count.
+    let mut fetches: HashSet<&SearchStart> = trial.iter().map(|search| &search.start).collect();
+    let max_fetches = (BUDGET_BYTES * fetches.len() / trial_bytes.max(1)).max(fetches.len());
+
+    for (index, search) in others.iter().enumerate() {
+        fetches.insert(&search.start);
+        if fetches.len() > max_fetches {
+            return index;
+        }
+    }
+    others.len()
 }
 
 /// Runs searches until the deadline. Returns their results and the number of bytes downloaded.
@@ -138,8 +161,8 @@ async fn fetch(admin: &Admin, searches: &[Search], deadline: Instant) -> (Found,
         };
 
         let admin = admin.with_timeout(time_left);
-        let places: Vec<SearchStart> = chunk.iter().map(|search| search.place.clone()).collect();
-        found.extend(look_ahead(&admin, places, IsolationLevel::ReadCommitted, &mut fetched_bytes).await);
+        let starts: Vec<SearchStart> = chunk.iter().map(|search| search.start.clone()).collect();
+        found.extend(look_ahead(&admin, starts, IsolationLevel::ReadCommitted, &mut fetched_bytes).await);
     }
     (found, fetched_bytes)
 }

@@ -1,9 +1,16 @@
-//! Gathers the evidence that a verdict needs besides the commits, and passes it to the [`Judge`]: the end offset at the
-//! time of each commit, and the oldest unread record.
+//! Gathers the evidence that a verdict needs besides the commits, and passes it to the [`Judge`]. The tracker calls two
+//! methods of this file in each polling round:
 //!
-//! A row is one partition of one group, and its window holds its recent commits. Verdicts are ordered: `Ok` and `Warn`
-//! are below `Err`, and `Stop`, `Stall` and `Rewind` are above it. An unknown lag is `None`, which is less than any
-//! `Some`.
+//! 1. `earlier_ends` looks up the end offset at the time of each past commit, which gives the lag at that time.
+//!    Example: a group committed offset 70 at 12:00, and the first record after 12:00 has offset 100. So its lag was
+//!    30.
+//! 2. `judge` judges every row, searches for the oldest unread record where that matters, and judges those rows again.
+//!
+//! A *row* is one partition of one group, and its *window* holds its recent commits. A *monitor* is a tracker that runs
+//! many rounds, and a *quick check* is one that looks only for stuck groups.
+//!
+//! Verdicts are ordered: `Ok` and `Warn` are below `Err`, and `Stop`, `Stall` and `Rewind` are above it. An unknown lag
+//! is `None`, which is less than any `Some`.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -16,15 +23,15 @@ use kt_formats::topic_name::TRANSACTION_STATE;
 
 use super::{LOOKUPS_AT_ONCE, Tracker, unread};
 use crate::lag::ages::is_plausible;
-use crate::lag::history::Unread;
+use crate::lag::history::{Ends, Unread};
 use crate::lag::judge::{Evidence, Judge};
-use crate::lag::{Cause, Group, PartitionLag, Report, Verdict};
+use crate::lag::{Cause, Commit, Group, PartitionLag, Report, Verdict};
 
 /// A consumer that was at the end of its partition this long ago is idle, not stopped. Burrow, whose rules the judge
 /// applies, keeps end offsets for as long.
 const RECENT_MS: i64 = 100_000;
 /// How many records a monitor reads in a round only for their age.
-const MAX_READS: usize = 1000;
+const MAX_READS_FOR_AGE: usize = 1000;
 /// The most ListOffsets requests for earlier end offsets that are in flight at once.
 const MAX_IN_FLIGHT: usize = 2000;
 
@@ -39,6 +46,12 @@ struct RowRef {
     reported_lag: Option<i64>,
     /// The lowest of the partition's recent end offsets.
     least_end: Option<i64>,
+}
+
+/// A row that needs a search for its next unread record.
+struct Candidate<'r> {
+    row: &'r RowRef,
+    urgency: Urgency,
 }
 
 impl Tracker {
@@ -76,7 +89,10 @@ impl Tracker {
             self.judge_row(row, &mut groups[row.group], &judges[row.group], report);
         }
 
-        for row in self.read_ahead(&rows, groups, report, may_have_transactions).await {
+        for row in self
+            .search_unread_records(&rows, groups, report, may_have_transactions)
+            .await
+        {
             self.judge_row(row, &mut groups[row.group], &judges[row.group], report);
         }
 
@@ -115,7 +131,7 @@ impl Tracker {
 
     /// The result of an earlier search for a row's next record, unless the offset has moved on or the record was
     /// deleted.
-    pub(super) fn unread(&self, group: &str, row: &PartitionLag, report: &Report) -> Option<Unread> {
+    pub(super) fn known_unread(&self, group: &str, row: &PartitionLag, report: &Report) -> Option<Unread> {
         let start = report.partition(&row.partition)?.start?;
         let unread = self.groups.get(group)?.windows.get(&row.partition)?.unread?;
         let is_not_deleted = unread.next >= start || !unread.is_record;
@@ -134,7 +150,7 @@ impl Tracker {
                 .partition(&partition_lag.partition)
                 .and_then(|now| Some(now.start?..now.end?)),
             reported_lag: row.reported_lag,
-            unread: self.unread(&group.name, partition_lag, report),
+            unread: self.known_unread(&group.name, partition_lag, report),
             has_search_timed_out: window.is_some_and(|window| window.has_search_timed_out),
             least_end: row.least_end,
             was_warned: window.is_some_and(|window| window.was_warned),
@@ -169,7 +185,25 @@ impl Tracker {
 
     /// Looks up, by record timestamps, where lagging partitions ended at times before the first round.
     pub(super) async fn earlier_ends(&self, groups: &[Group], report: &Report) -> EarlierEnds {
-        let now_ms = report.time_ms;
+        let times = self.times_to_look_up(groups, report);
+        let in_flight = (LOOKUPS_AT_ONCE / times.len().max(1)).clamp(1, MAX_IN_FLIGHT);
+        let requests = spread_over_requests(times);
+
+        let found: Vec<EarlierEnds> = stream::iter(requests)
+            .take_until(tokio::time::sleep(self.options.limit))
+            .map(|times| self.ends_at(times))
+            .buffer_unordered(in_flight)
+            .collect()
+            .await;
+        found.into_iter().flatten().collect()
+    }
+
+    /// For each lagging partition, the times at which its end offset is needed and no earlier round has seen it.
+    fn times_to_look_up<'g>(
+        &self,
+        groups: &'g [Group],
+        report: &Report,
+    ) -> BTreeMap<&'g TopicPartition, BTreeSet<i64>> {
         let mut times = BTreeMap::<&TopicPartition, BTreeSet<i64>>::new();
 
         for group in groups {
@@ -182,58 +216,30 @@ impl Tracker {
                     Some(ends) if lag > Some(allowed_lag) => ends,
                     _ => continue,
                 };
-                let commits = &self.groups[&group.name].windows[&row.partition].commits;
 
-                // A quick check looks only for stalls and stops. Other verdicts would take a request for each commit.
-                let may_be_stalled = commits.len() > 1 && commits.iter().all(|commit| commit.offset == row.offset);
-                let commits: &[_] = if !self.is_quick_check {
-                    commits
-                } else if may_be_stalled {
-                    // All commits have the same offset, so the first one had the least lag.
-                    &commits[..1]
-                } else {
-                    &[]
-                };
-
-                // The lag of a commit needs the end at its time. A partition with a member also needs a recent end,
-                // unless the earlier rounds reach back nearly that far.
-                let recent_ms = now_ms - RECENT_MS;
-                let covers_recent = ends
-                    .oldest()
-                    .is_some_and(|(time_ms, _)| time_ms <= now_ms - RECENT_MS * 4 / 5);
-                let without_lag = commits.iter().filter(|commit| commit.lag.is_none());
-
+                let window = &self.groups[&group.name].windows[&row.partition];
+                let commits = self.commits_that_need_lag(&window.commits, row.offset);
                 let needed = times.entry(&row.partition).or_default();
-                for time_ms in without_lag
-                    .map(|commit| commit.time_ms)
-                    .chain(row.member.map(|_| recent_ms))
-                {
-                    let is_known = ends.at(time_ms).is_some() || (covers_recent && time_ms == recent_ms);
-                    if !is_known {
-                        needed.insert(time_ms);
-                    }
-                }
+                add_unknown_times(needed, row, commits, ends, report.time_ms);
             }
         }
+        times
+    }
 
-        let in_flight = (LOOKUPS_AT_ONCE / times.len().max(1)).clamp(1, MAX_IN_FLIGHT);
-
-        // A ListOffsets request takes only one timestamp per partition, so the times are spread over several requests.
-        let mut requests = Vec::<Vec<(TopicPartition, i64)>>::new();
-        for (partition, times) in times {
-            requests.resize_with(requests.len().max(times.len()), Vec::new);
-            for (request, time_ms) in requests.iter_mut().zip(times.into_iter().rev()) {
-                request.push((partition.clone(), time_ms));
-            }
+    /// Selects the commits whose lag the verdict depends on. `offset` is the current committed offset.
+    fn commits_that_need_lag<'c>(&self, commits: &'c [Commit], offset: i64) -> &'c [Commit] {
+        if !self.is_quick_check {
+            return commits;
         }
 
-        let found: Vec<EarlierEnds> = stream::iter(requests)
-            .take_until(tokio::time::sleep(self.options.limit))
-            .map(|times| self.ends_at(times))
-            .buffer_unordered(in_flight)
-            .collect()
-            .await;
-        found.into_iter().flatten().collect()
+        // A quick check looks only for stalls and stops. Other verdicts would take a request for each commit.
+        let may_be_stalled = commits.len() > 1 && commits.iter().all(|commit| commit.offset == offset);
+        if may_be_stalled {
+            // All commits have the same offset, so the first one had the least lag.
+            &commits[..1]
+        } else {
+            &[]
+        }
     }
 
     /// Sends one lookup. The end offset at a time is the offset of the first record after that time.
@@ -250,12 +256,15 @@ impl Tracker {
 
         let mut found = EarlierEnds::new();
         for (key, (_, response)) in times.into_iter().zip(responses) {
-            found.extend(match response {
-                Ok(none) if none.offset < 0 => Some((key, None)),
-                Ok(first) if is_plausible(first.timestamp, received_ms) => Some((key, Some(first.offset))),
-                // A record from the future is found for every time, however early it came.
-                _ => None,
-            });
+            let Ok(first_record) = response else { continue };
+
+            if first_record.offset < 0 {
+                // No record has arrived since that time.
+                found.insert(key, None);
+            } else if is_plausible(first_record.timestamp, received_ms) {
+                // A record with a timestamp in the future proves nothing, because it matches every time.
+                found.insert(key, Some(first_record.offset));
+            }
         }
         found
     }
@@ -275,84 +284,106 @@ impl Tracker {
             row.commits = window.commits.clone();
             return None;
         };
-        let by_timestamps = |time_ms| Some(earlier.get(&(row.partition.clone(), time_ms))?.unwrap_or(end));
+        let looked_up_end_at = |time_ms: i64| {
+            let next_record = earlier.get(&(row.partition.clone(), time_ms))?;
+            // If no record has arrived since that time, the end was where it is now.
+            Some(next_record.unwrap_or(end))
+        };
 
         for index in 0..window.commits.len() {
             let commit = window.commits[index];
             if commit.lag.is_some() {
                 continue;
             }
+
             // An end offset below the offset that was committed at that time shows that the timestamps are wrong.
-            let estimate = || by_timestamps(commit.time_ms).filter(|end_then| *end_then >= commit.offset);
+            let from_timestamps = || looked_up_end_at(commit.time_ms).filter(|end_then| *end_then >= commit.offset);
+            let from_earlier_rounds = ends.at(commit.time_ms);
             // A commit at the present end had no lag, whenever it was made.
-            let at_end = (commit.offset >= end).then_some(commit.offset);
-            if let Some(end_then) = ends.at(commit.time_ms).or_else(estimate).or(at_end) {
+            let if_caught_up = (commit.offset >= end).then_some(commit.offset);
+
+            if let Some(end_then) = from_earlier_rounds.or_else(from_timestamps).or(if_caught_up) {
                 Arc::make_mut(&mut window.commits)[index].lag = Some((end_then - commit.offset).max(0));
             }
         }
 
-        let recent = row.member.and_then(|_| by_timestamps(report.time_ms - RECENT_MS));
+        let recent_end = match row.member {
+            Some(_) => looked_up_end_at(report.time_ms - RECENT_MS),
+            None => None,
+        };
+        let oldest_seen_end = ends.oldest().map(|(_, end)| end);
+
         row.commits = window.commits.clone();
-        ends.oldest().map(|(_, end)| end).into_iter().chain(recent).min()
+        [oldest_seen_end, recent_end].into_iter().flatten().min()
     }
 
     /// Searches for the oldest unread record in each row whose verdict or age depends on it. Returns those rows.
-    async fn read_ahead<'r>(
+    async fn search_unread_records<'r>(
         &mut self,
         rows: &'r [RowRef],
         groups: &mut [Group],
         report: &Report,
         may_have_transactions: bool,
     ) -> Vec<&'r RowRef> {
-        let mut ranked = Vec::new();
-        for of_group in rows.chunk_by(|a, b| a.group == b.group) {
-            let group = &groups[of_group[0].group];
-            let mut candidates: Vec<_> = of_group
-                .iter()
-                .filter_map(|row| {
-                    Some((
-                        self.urgency(group, &group.partitions[row.partition], report, may_have_transactions)?,
-                        row,
-                    ))
-                })
-                .collect();
+        let mut candidates = self.rank_candidates(rows, groups, report, may_have_transactions);
+        if self.options.is_monitor {
+            limit_reads_for_age(&mut candidates, groups);
+        }
 
-            candidates.sort_by_key(|(urgency, row)| (*urgency, Reverse(group.partitions[row.partition].lag)));
+        let mut searches = Vec::new();
+        for Candidate { row, .. } in &candidates {
+            let group = &groups[row.group];
+            searches.push(self.search_for(group, &group.partitions[row.partition], report));
+        }
+        let required = candidates.partition_point(|candidate| candidate.urgency == Urgency::Required);
+        let outcome = unread::run(&self.admin, &searches, required, self.options.limit).await;
+
+        // The remaining searches did not fit the download budget.
+        for Candidate { row, .. } in &candidates[outcome.affordable..] {
+            let group = &mut groups[row.group];
+            let partition = group.partitions[row.partition].partition.clone();
+            group.findings.skipped_ages.insert(partition);
+        }
+
+        self.store_search_results(searches, &outcome.found);
+        candidates.into_iter().map(|candidate| candidate.row).collect()
+    }
+
+    /// Returns the rows that need a search, in the order in which they get the download budget. The required searches
+    /// come first. After them, the worst partition of each group comes before the second worst of any.
+    fn rank_candidates<'r>(
+        &self,
+        rows: &'r [RowRef],
+        groups: &[Group],
+        report: &Report,
+        may_have_transactions: bool,
+    ) -> Vec<Candidate<'r>> {
+        let mut ranked: Vec<(usize, Candidate<'r>)> = Vec::new();
+
+        for rows_of_group in rows.chunk_by(|a, b| a.group == b.group) {
+            let group = &groups[rows_of_group[0].group];
+
+            let mut candidates = Vec::new();
+            for row in rows_of_group {
+                let partition = &group.partitions[row.partition];
+                if let Some(urgency) = self.urgency(group, partition, report, may_have_transactions) {
+                    candidates.push(Candidate { row, urgency });
+                }
+            }
+
+            candidates.sort_by_key(|candidate| {
+                let lag = group.partitions[candidate.row.partition].lag;
+                (candidate.urgency, Reverse(lag))
+            });
             require_backlog_ages(group, &mut candidates);
             ranked.extend(candidates.into_iter().enumerate());
         }
 
-        // The worst partition of each group comes before the second worst of any.
-        ranked.sort_by_key(|(rank, (urgency, _))| (*urgency != Urgency::Required, *rank, *urgency));
-        let mut candidates: Vec<(Urgency, &RowRef)> = ranked.into_iter().map(|(_, entry)| entry).collect();
-
-        // A monitor limits how many records it reads only to learn their age.
-        if self.options.is_monitor {
-            let mut reads = 0;
-            candidates.retain(|(_, row)| {
-                let is_only_for_age = groups[row.group].partitions[row.partition].verdict == Verdict::Ok;
-                reads += usize::from(is_only_for_age);
-                !is_only_for_age || reads <= MAX_READS
-            });
-        }
-
-        let searches: Vec<_> = candidates
-            .iter()
-            .map(|(_, row)| self.search_for(&groups[row.group], &groups[row.group].partitions[row.partition], report))
-            .collect();
-        let required = candidates.partition_point(|(urgency, _)| *urgency == Urgency::Required);
-        let outcome = unread::run(&self.admin, &searches, required, self.options.limit).await;
-
-        for (_, row) in &candidates[outcome.affordable..] {
-            let group = &mut groups[row.group];
-            group
-                .findings
-                .skipped_ages
-                .insert(group.partitions[row.partition].partition.clone());
-        }
-
-        self.note_unread(searches, &outcome.found);
-        candidates.into_iter().map(|(_, row)| row).collect()
+        ranked.sort_by_key(|(rank_in_group, candidate)| {
+            let is_optional = candidate.urgency != Urgency::Required;
+            (is_optional, *rank_in_group, candidate.urgency)
+        });
+        ranked.into_iter().map(|(_, candidate)| candidate).collect()
     }
 
     /// How much a row needs a search for its next record. `None` if it needs none.
@@ -363,15 +394,19 @@ impl Tracker {
         report: &Report,
         may_have_transactions: bool,
     ) -> Option<Urgency> {
-        // A search is only for a row that has no commit yet, or more lag than its deleted offsets. It is not needed if
-        // the record is known, or if a healthy row has an estimated age. A lag of 1 is searched anyway, because it may
-        // be just a transaction marker.
-        let is_new = group.findings.causes.get(&row.partition) == Some(&Cause::NeverCommitted);
-        let is_found = self
-            .unread(&group.name, row, report)
+        // The lag includes deleted offsets, so only a lag above those leaves a record to search for.
+        let has_unread_offsets = row.lag > group.lost_in(row);
+        let has_never_committed = group.findings.causes.get(&row.partition) == Some(&Cause::NeverCommitted);
+        if !has_unread_offsets && !has_never_committed {
+            return None;
+        }
+
+        // For a healthy row, an estimated age is enough, unless its lag is 1 and so may be just a transaction marker.
+        let is_estimate_enough = row.verdict == Verdict::Ok && row.lag_ms.is_some() && row.lag != Some(1);
+        let is_record_known = self
+            .known_unread(&group.name, row, report)
             .is_some_and(|unread| unread.is_record);
-        let is_estimated = row.verdict == Verdict::Ok && row.lag_ms.is_some() && row.lag != Some(1);
-        if is_found || is_estimated || !(is_new || row.lag > group.lost_in(row)) {
+        if is_record_known || is_estimate_enough {
             return None;
         }
 
@@ -380,31 +415,79 @@ impl Tracker {
         let may_be_marker = may_have_transactions && row.lag == Some(1);
         let may_be_stuck = row.member.is_some() && row.verdict >= Verdict::Err;
 
-        Some(
-            if has_threshold || may_be_marker || (may_be_stuck && may_have_transactions) {
-                Urgency::Required
-            } else if row.verdict != Verdict::Ok {
-                Urgency::InTrouble
-            } else {
-                Urgency::OnlyForAge
-            },
-        )
+        if has_threshold || may_be_marker || (may_be_stuck && may_have_transactions) {
+            Some(Urgency::Required)
+        } else if row.verdict != Verdict::Ok {
+            Some(Urgency::InTrouble)
+        } else {
+            Some(Urgency::OnlyForAge)
+        }
     }
 }
 
-/// Whether a member is stuck in one partition depends on the age of the backlog that it works on in another. So for
-/// each member that stands still somewhere, the search in one partition in which it advances becomes required. That is
-/// the first such partition in `candidates`, which is sorted by urgency, and then by descending lag.
-fn require_backlog_ages(group: &Group, candidates: &mut [(Urgency, &RowRef)]) {
-    let standing = group.partitions.iter().filter(|row| row.verdict > Verdict::Err);
-    let mut members: BTreeSet<usize> = standing.filter_map(|row| row.member).collect();
+/// Adds the times at which a row needs the end offset of its partition, unless `ends` has it from earlier rounds.
+fn add_unknown_times(times: &mut BTreeSet<i64>, row: &PartitionLag, commits: &[Commit], ends: &Ends, now_ms: i64) {
+    let recent_ms = now_ms - RECENT_MS;
+    // The oldest known end stands in for the one at `recent_ms` if it is nearly as old.
+    let covers_recent = ends
+        .oldest()
+        .is_some_and(|(time_ms, _)| time_ms <= now_ms - RECENT_MS * 4 / 5);
+    let is_known = |time_ms: i64| ends.at(time_ms).is_some() || (covers_recent && time_ms == recent_ms);
 
-    for (urgency, row) in candidates {
-        let row = &group.partitions[row.partition];
+    // The lag of a commit needs the end at its time.
+    for commit in commits {
+        if commit.lag.is_none() && !is_known(commit.time_ms) {
+            times.insert(commit.time_ms);
+        }
+    }
+
+    // A recent end shows whether a member that does not commit is merely idle.
+    if row.member.is_some() && !is_known(recent_ms) {
+        times.insert(recent_ms);
+    }
+}
+
+/// A ListOffsets request takes only one timestamp per partition. So the first request gets the latest time of each
+/// partition, the second request the one before, and so on.
+fn spread_over_requests(times: BTreeMap<&TopicPartition, BTreeSet<i64>>) -> Vec<Vec<(TopicPartition, i64)>> {
+    let mut requests = Vec::<Vec<(TopicPartition, i64)>>::new();
+
+    for (partition, times) in times {
+        requests.resize_with(requests.len().max(times.len()), Vec::new);
+        for (request, time_ms) in requests.iter_mut().zip(times.into_iter().rev()) {
+            request.push((partition.clone(), time_ms));
+        }
+    }
+    requests
+}
+
+/// Keeps at most [`MAX_READS_FOR_AGE`] of the healthy rows, whose records would be read only to learn their age.
+fn limit_reads_for_age(candidates: &mut Vec<Candidate<'_>>, groups: &[Group]) {
+    let mut reads_for_age = 0;
+
+    candidates.retain(|Candidate { row, .. }| {
+        if groups[row.group].partitions[row.partition].verdict != Verdict::Ok {
+            return true;
+        }
+        reads_for_age += 1;
+        reads_for_age <= MAX_READS_FOR_AGE
+    });
+}
+
+/// A member that does not advance in one partition may just be busy with an older backlog in another. Deciding that
+/// takes the age of the backlog. So for each such member, the search in one partition in which it advances becomes
+/// required. That is the first such partition in `candidates`, which is sorted by urgency, and then by descending lag.
+fn require_backlog_ages(group: &Group, candidates: &mut [Candidate<'_>]) {
+    let stuck_rows = group.partitions.iter().filter(|row| row.verdict > Verdict::Err);
+    let mut stuck_members: BTreeSet<usize> = stuck_rows.filter_map(|row| row.member).collect();
+
+    for candidate in candidates {
+        let row = &group.partitions[candidate.row.partition];
+        let Some(member) = row.member else { continue };
         let has_advanced = row.commits.windows(2).any(|pair| pair[0].offset < pair[1].offset);
 
-        if row.verdict < Verdict::Err && has_advanced && row.member.is_some_and(|member| members.remove(&member)) {
-            *urgency = Urgency::Required;
+        if row.verdict < Verdict::Err && has_advanced && stuck_members.remove(&member) {
+            candidate.urgency = Urgency::Required;
         }
     }
 }
