@@ -1,7 +1,10 @@
 //! The changes that add and remove ACLs, and helpers that list the ACLs of a cluster.
 //!
-//! `Present` is a change's current state in the cluster, `Done` is the response to it, and `Each` has one result per
-//! change. From `MANY` ACLs or patterns on, one listing of all ACLs replaces the individual requests.
+//! A [`Change`] reads the current state of what it touches (`Present`), sends its request or predicts the response
+//! (`Done`), and describes its effect as [`Edit`]s. Each edit is one resource with its state before and after. [`Each`]
+//! is a list with one `Result` per change.
+//!
+//! A few ACLs are read with one request each. From `MANY` on, one listing of all ACLs is faster.
 
 use std::collections::BTreeSet;
 
@@ -141,11 +144,17 @@ pub fn covers(pattern: &ResourcePattern, resource_type: AclResourceType, name: &
         }
 }
 
-fn refused<'a>(items: impl IntoIterator<Item = &'a (AclBinding, Result<(), ApiError>)>) -> Vec<(Resource, ApiError)> {
-    let failed = items
-        .into_iter()
-        .filter_map(|(acl, done)| Some((acl, done.clone().err()?)));
-    failed.map(|(acl, e)| (Resource::Acl { acl: acl.clone() }, e)).collect()
+/// Picks the ACLs for which a response has an error.
+fn failed_acls<'a>(
+    items: impl IntoIterator<Item = &'a (AclBinding, Result<(), ApiError>)>,
+) -> Vec<(Resource, ApiError)> {
+    let mut failed = Vec::new();
+    for (acl, result) in items {
+        if let Err(e) = result {
+            failed.push((Resource::Acl { acl: acl.clone() }, e.clone()));
+        }
+    }
+    failed
 }
 
 /// Kafka's `AclEntry.supportedOperations`, and `All`. Kafka prints them in an order that varies between JVMs.
@@ -224,7 +233,7 @@ impl Change for AddAcls {
     }
 
     fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
-        refused(done)
+        failed_acls(done)
     }
 }
 
@@ -271,29 +280,27 @@ impl Change for RemoveAcls {
         }
     }
 
-    /// A retry no longer matches the ACLs that the first attempt has removed, so they are added to its response.
+    /// Completes the response of a request that was retried because its first response was lost. The retry no longer
+    /// matches the ACLs that the first attempt has removed, so they are added here.
     fn credit_lost_request(&self, present: &Self::Present, response: &mut Result<Self::Done, ApiError>) {
-        let Some(filters) = response
-            .as_mut()
-            .ok()
-            .filter(|filters| filters.iter().all(Result::is_ok))
-        else {
+        let Ok(filters) = response else { return };
+        if filters.iter().any(Result::is_err) {
             return;
-        };
+        }
 
-        let mut removed_before = present.clone();
+        let mut removed_by_first_attempt = present.clone();
         // The two `flatten`s yield the removed ACLs of every filter.
         for (acl, _) in filters.iter().flatten().flatten() {
-            removed_before.remove(acl);
+            removed_by_first_attempt.remove(acl);
         }
 
         if let Some(Ok(matches)) = filters.first_mut() {
-            matches.extend(removed_before.into_iter().map(|acl| (acl, Ok(()))));
+            matches.extend(removed_by_first_attempt.into_iter().map(|acl| (acl, Ok(()))));
         }
     }
 
     fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
-        let mut refusals = refused(done.iter().flatten().flatten());
+        let mut refusals = failed_acls(done.iter().flatten().flatten());
 
         // A filter can also fail as a whole.
         for (edit, filter_result) in self.edits(None).into_iter().zip(done) {

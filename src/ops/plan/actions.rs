@@ -2,6 +2,9 @@
 //!
 //! They concern delegation tokens, transactions, group members and nodes. Each implements [`Action`], which is a
 //! simpler form of [`Change`].
+//!
+//! A `Change` must read the current state, predict a dry run and list its effects. An `Action` only sends one request,
+//! and names what it affects for the journal and for dry runs. The blanket `impl` below supplies the rest.
 
 use kt_client::ApiError;
 use kt_client::admin::{

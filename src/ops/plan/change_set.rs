@@ -1,6 +1,10 @@
-//! Builds the changes that bring resources into given states.
+//! Turns desired states into the changes that bring them about.
 //!
-//! An undo adds the `before` state of each edit, and a saved plan adds the `after` state.
+//! The caller adds pairs of a [`Resource`] and the [`State`] that it should have, and gets [`Plans`] that it can apply.
+//! Example: the config `retention.ms` of a topic with the state `Absent` becomes an `AlterConfigs` that deletes it.
+//!
+//! `kt undo` adds the states that the journal has recorded from before a change. A saved plan of `kt apply` adds the
+//! states that it is meant to reach.
 
 use indexmap::IndexMap;
 use kt_client::admin::{
@@ -31,6 +35,7 @@ pub(crate) fn value<T: for<'a> Deserialize<'a>>(state: &State) -> Option<T> {
 pub(crate) struct ChangeSet {
     pub new_topics: Vec<NewTopic>,
     configs: IndexMap<ConfigResource, AlterConfigs>,
+    /// The topics that get more partitions. The caller fills this in, because `add` skips partition counts.
     pub grown: Vec<AddPartitions>,
     quotas: IndexMap<QuotaEntity, Vec<(String, Option<f64>)>>,
     added_acls: Vec<AclBinding>,
@@ -38,6 +43,7 @@ pub(crate) struct ChangeSet {
     pub credentials: Vec<AlterCredentials>,
     offsets: IndexMap<(Kind, String), Vec<(TopicPartition, i64)>>,
     deleted_offsets: IndexMap<String, Vec<TopicPartition>>,
+    /// The replicas that partitions are reassigned to.
     pub moves: Assignment,
     pub deleted_topics: Vec<DeleteTopic>,
 }
@@ -83,11 +89,10 @@ impl ChangeSet {
             } => {
                 let partition = TopicPartition::new(topic, partition);
                 match value(state) {
-                    Some(offset) => self
-                        .offsets
-                        .entry((group_kind, group))
-                        .or_default()
-                        .push((partition, offset)),
+                    Some(offset) => {
+                        let of_group = self.offsets.entry((group_kind, group)).or_default();
+                        of_group.push((partition, offset));
+                    }
                     None => self.deleted_offsets.entry(group).or_default().push(partition),
                 }
             }

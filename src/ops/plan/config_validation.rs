@@ -1,4 +1,4 @@
-//! Validates config changes without making them.
+//! Validates config changes without making them, for a dry run.
 //!
 //! The new values of broker configs are never sent, because some clusters ignore `validate_only` for them. Such a
 //! change is sent without its operations, which still checks the permission. Its values are checked locally, against a
@@ -15,12 +15,13 @@ use super::{Each, throttles};
 
 #[boxed]
 pub(super) async fn validate(admin: &Admin, changes: &[AlterConfigs]) -> Each<()> {
-    let mut harmless = changes.to_vec();
-    for change in harmless.iter_mut().filter(|change| is_of_broker(change)) {
+    let mut without_broker_ops = changes.to_vec();
+    for change in without_broker_ops.iter_mut().filter(|change| is_of_broker(change)) {
         change.ops.clear();
     }
 
-    let mut results = AlterConfigs::alter(admin, &harmless, true).await;
+    let validate_only = true;
+    let mut results = AlterConfigs::alter(admin, &without_broker_ops, validate_only).await;
     if !changes.iter().any(is_of_broker) {
         return results;
     }

@@ -1,5 +1,9 @@
 //! The change that sets and deletes configs of topics, brokers, loggers, groups and client metrics.
 //!
+//! A [`Change`] reads the current state of what it touches (`Present`), sends its request or predicts the response
+//! (`Done`), and describes its effect as [`Edit`]s. Each edit is one resource with its state before and after. [`Each`]
+//! is a list with one `Result` per change.
+//!
 //! An edit records only the value that is set on the resource itself, so an inherited value counts as absent. The
 //! values of sensitive configs never appear in an edit.
 
@@ -90,29 +94,44 @@ impl AlterConfigs {
     ///
     /// The cluster-wide broker defaults describe only the keys that are set. For other keys, `of_any_broker`, the
     /// description of a single broker, tells whether they are sensitive.
-    fn found(&self, entries: &[ConfigEntry], of_any_broker: &[ConfigEntry]) -> Vec<Found> {
+    fn current_states(&self, entries: &[ConfigEntry], of_any_broker: &[ConfigEntry]) -> Vec<Found> {
         let of_any_broker = if self.is_of_broker_defaults() {
             of_any_broker
         } else {
             &[]
         };
 
-        let found = |op: &AlterConfigOp| {
+        let mut states = Vec::new();
+        for op in &self.ops {
             let entry = entries.iter().find(|entry| entry.name == op.name);
             let definition = entry.or_else(|| of_any_broker.iter().find(|entry| entry.name == op.name));
-            let setting = match entry {
-                Some(entry) if entry.source == own_source(&self.resource) => {
-                    entry.value.clone().map_or(Setting::Secret, Setting::Own)
-                }
-                entry => Setting::Inherited(entry.and_then(|entry| entry.value.clone())),
+            let is_secret = match definition {
+                Some(definition) => definition.is_sensitive,
+                None => self.may_be_secret(&op.name),
             };
-            Found {
+
+            states.push(Found {
                 name: op.name.clone(),
-                setting,
-                is_secret: definition.map_or_else(|| self.may_be_secret(&op.name), |entry| entry.is_sensitive),
-            }
+                setting: self.setting_of(entry),
+                is_secret,
+            });
+        }
+        states
+    }
+
+    /// Classifies a described config by whether it is set on this resource itself.
+    fn setting_of(&self, entry: Option<&ConfigEntry>) -> Setting {
+        let Some(entry) = entry else {
+            return Setting::Inherited(None);
         };
-        self.ops.iter().map(found).collect()
+        if entry.source != own_source(&self.resource) {
+            return Setting::Inherited(entry.value.clone());
+        }
+
+        match &entry.value {
+            Some(value) => Setting::Own(value.clone()),
+            None => Setting::Secret,
+        }
     }
 
     /// Returns the edits whose requested values are not in effect, with the effective value as `before`. A value is
@@ -182,7 +201,8 @@ impl AlterConfigs {
     }
 }
 
-/// Drops the edits that set a config to the value that is in effect. See [`AlterConfigs::unmet`].
+/// Reads the configs of these edits again, and returns the edits without those whose value is already in effect. See
+/// [`AlterConfigs::unmet`].
 pub(super) async fn not_in_effect(admin: &Admin, edits: Vec<Edit>) -> Result<Vec<Edit>, ApiError> {
     let mut unmet = Vec::new();
 
@@ -245,7 +265,7 @@ impl Change for AlterConfigs {
         changes
             .iter()
             .zip(described)
-            .map(|(change, entries)| Ok(change.found(&entries?, &of_any_broker)))
+            .map(|(change, entries)| Ok(change.current_states(&entries?, &of_any_broker)))
             .collect()
     }
 

@@ -1,5 +1,7 @@
 //! The result of reading a change back after the cluster has accepted it.
 //!
+//! An [`Edit`] is the effect of a change on one resource (its `thing`), with the state `before` and `after`.
+//!
 //! A change "holds" if the cluster shows the requested state. If it provably does not hold, it becomes an error. If
 //! neither can be proved, it is "not confirmed", which becomes a warning. [`super::propagation`] does the reading.
 
@@ -85,10 +87,13 @@ impl Mismatch {
 /// `kt apply` and `kt undo` continue.
 pub(super) fn tolerate_dropped_configs(confirmations: &mut Confirmations) {
     for confirmation in confirmations.iter_mut().flatten() {
-        // Collecting into an `Option` gives the keys only if every edit is a dropped config.
-        if let Confirmation::DoesNotHold(Mismatch(edits)) = confirmation
-            && let Some(keys) = edits.iter().map(dropped_config).collect()
-        {
+        let Confirmation::DoesNotHold(Mismatch(edits)) = confirmation else {
+            continue;
+        };
+
+        // This is `Some` only if every edit is a dropped config.
+        let dropped_keys: Option<Vec<String>> = edits.iter().map(dropped_config).collect();
+        if let Some(keys) = dropped_keys {
             *confirmation = Confirmation::NotConfirmed(Doubt::ConfigsNotOffered(keys));
         }
     }
@@ -118,12 +123,13 @@ pub(super) struct ConfirmationLog {
     /// Whether the last change of each resource holds.
     holds: HashMap<Resource, bool>,
     /// The changes that were returned as successes although they are not confirmed, each under its first resource.
-    unreported: IndexMap<Resource, Confirmation>,
+    needs_warning: IndexMap<Resource, Confirmation>,
     /// The groups with a consumer that is still committing, and so may overwrite the new offsets at any time.
     pub contested_groups: HashSet<String>,
 }
 
 impl ConfirmationLog {
+    /// Records the confirmations of one plan. `responses` and `confirmations` have one entry for each of its changes.
     pub fn add<C: Change>(&mut self, plan: &Plan<C>, responses: &Each<C::Done>, confirmations: Confirmations) {
         for (index, confirmation) in confirmations.into_iter().enumerate() {
             let Some(confirmation) = confirmation else { continue };
@@ -134,12 +140,11 @@ impl ConfirmationLog {
                 && responses[index].is_ok()
                 && let Some(first) = edits.first()
             {
-                self.unreported.insert(first.thing.clone(), confirmation);
+                self.needs_warning.insert(first.thing.clone(), confirmation);
             }
 
-            // If its old state was not read, a change has one summary edit for a whole ACL filter or group, and
-            // `edits(None)` returns that. The caller may look up its resource instead of the individual ACLs or
-            // offsets.
+            // Callers may ask about a whole ACL filter or group instead of its individual ACLs or offsets. Without an
+            // old state, `edits` returns the one resource that stands for the whole, so that is recorded too.
             edits.extend(plan.changes[index].edits(None));
             self.holds.extend(edits.into_iter().map(|edit| (edit.thing, holds)));
         }
@@ -156,7 +161,7 @@ impl ConfirmationLog {
         let mut warnings = Vec::new();
         let mut by_reason = IndexMap::<String, Vec<Resource>>::new();
 
-        for (thing, confirmation) in self.unreported {
+        for (thing, confirmation) in self.needs_warning {
             match confirmation {
                 Confirmation::Holds => {}
                 Confirmation::DoesNotHold(mismatch) => warnings.push(mismatch.to_error().text().to_owned()),

@@ -19,19 +19,20 @@ use super::{Each, propagation, results, split_into_requests};
 const DELETION_LIMIT: Duration = Duration::from_secs(30);
 
 /// Kafka has no error code for a pending deletion. Its later releases put these words into the error message.
-const MARKED: &str = "is marked for deletion";
+const MARKED_FOR_DELETION: &str = "is marked for deletion";
 
 /// Whether a topic was not created because its predecessor's deletion has not finished.
 pub fn is_being_deleted(error: &ApiError) -> bool {
-    error.code == ErrorCode::TOPIC_ALREADY_EXISTS && error.text().contains(MARKED)
+    error.code == ErrorCode::TOPIC_ALREADY_EXISTS && error.text().contains(MARKED_FOR_DELETION)
 }
 
+/// Returns one result for each topic. A topic is *blocked* while its name is taken by one that is being deleted.
 #[boxed]
 pub(super) async fn create(admin: &Admin, topics: &[NewTopic], validate_only: bool) -> Each<CreatedTopic> {
-    let mut done = send(admin, topics, validate_only).await;
-    let mut blocked = find_blocked(admin, topics, &done).await;
+    let mut responses = send(admin, topics, validate_only).await;
+    let mut blocked = find_blocked(admin, topics, &responses).await;
     if blocked.is_empty() {
-        return done;
+        return responses;
     }
 
     // KRaft deletes a topic in one step. So there, a name is blocked only because another client has just created the
@@ -46,25 +47,25 @@ pub(super) async fn create(admin: &Admin, topics: &[NewTopic], validate_only: bo
 
         let retried: Vec<_> = blocked.iter().map(|index| topics[*index].clone()).collect();
         for (index, result) in blocked.into_iter().zip(send(admin, &retried, validate_only).await) {
-            done[index] = result;
+            responses[index] = result;
         }
-        blocked = find_blocked(admin, topics, &done).await;
+        blocked = find_blocked(admin, topics, &responses).await;
     }
 
     if !uses_kraft {
         for index in blocked {
-            let text = format!("Topic '{}' {MARKED}.", topics[index].name);
-            done[index] = Err(ApiError::with_text(ErrorCode::TOPIC_ALREADY_EXISTS, text));
+            let text = format!("Topic '{}' {MARKED_FOR_DELETION}.", topics[index].name);
+            responses[index] = Err(ApiError::with_text(ErrorCode::TOPIC_ALREADY_EXISTS, text));
         }
     }
-    done
+    responses
 }
 
 /// Returns the indexes of the topics whose names are taken, although they are being deleted or no broker shows them.
-async fn find_blocked(admin: &Admin, topics: &[NewTopic], done: &Each<CreatedTopic>) -> Vec<usize> {
+async fn find_blocked(admin: &Admin, topics: &[NewTopic], responses: &Each<CreatedTopic>) -> Vec<usize> {
     let mut blocked = Vec::new();
     let mut taken = Vec::new();
-    for (index, result) in done.iter().enumerate() {
+    for (index, result) in responses.iter().enumerate() {
         match result {
             Err(e) if is_being_deleted(e) => blocked.push(index),
             Err(e) if e.code == ErrorCode::TOPIC_ALREADY_EXISTS => taken.push(index),
@@ -85,13 +86,14 @@ async fn find_blocked(admin: &Admin, topics: &[NewTopic], done: &Each<CreatedTop
 }
 
 async fn send(admin: &Admin, topics: &[NewTopic], validate_only: bool) -> Each<CreatedTopic> {
+    // A request may cause only so many metadata records: one for the topic, and one for each partition and config.
     let records = |topic: &NewTopic| {
         let partitions = usize::try_from(topic.partitions.unwrap_or(1)).unwrap_or(1);
         1 + partitions.max(topic.assignments.len()) + topic.configs.len()
     };
-    let mut done = Vec::new();
+    let mut responses = Vec::new();
     for request in split_into_requests(topics, records) {
-        done.extend(results(admin.create_topics(request, validate_only).await));
+        responses.extend(results(admin.create_topics(request, validate_only).await));
     }
-    done
+    responses
 }

@@ -1,4 +1,5 @@
-//! An [`Edit`] is one [`Resource`] with its [`State`] before and after a change.
+//! An [`Edit`] is one [`Resource`] with its [`State`] before and after a change. Example: the config `retention.ms` of
+//! the topic `orders` was `Absent`, and is `Is("5000")` afterwards.
 //!
 //! Dry runs, `kt apply` and `kt log` print edits. The journal and saved plans store them, so their serialized form is a
 //! file format and must stay compatible.
@@ -214,10 +215,13 @@ impl fmt::Display for Resource {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum State {
+    /// The resource does not exist, or is not set.
     Absent,
+    /// The resource has this value. It is `true` for one that merely exists, such as an ACL.
     Is(Value),
     /// The resource exists, but its value is never shown or stored.
     Secret,
+    /// The state could not be read, or cannot be predicted.
     Unknown,
 }
 
@@ -264,6 +268,7 @@ impl fmt::Display for State {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Edit {
+    /// The resource that changes.
     pub thing: Resource,
     pub before: State,
     pub after: State,
@@ -302,17 +307,19 @@ impl Edit {
             // Kafka rejects a decrease, so nothing is lost. An increase can never be reverted.
             Resource::Partitions { .. } if number(&self.before) > number(&self.after) => None,
             Resource::Partitions { .. } => Some(format!("the smaller number of partitions of {owner}")),
-            // A connector's secrets are replaced with `HIDDEN` before they are stored. If that text is in the name or
-            // in the old state of the resource, the original is gone.
-            thing @ Resource::Connector { part, .. } if format!("{thing} {}", self.before).contains(HIDDEN) => {
-                Some(match part {
-                    ConnectorPart::Whole => format!("{thing}, whose config has secrets"),
-                    _ => format!("the old {thing}"),
-                })
-            }
+            thing @ Resource::Connector { part, .. } if self.has_hidden_connector_secret() => Some(match part {
+                ConnectorPart::Whole => format!("{thing}, whose config has secrets"),
+                _ => format!("the old {thing}"),
+            }),
             thing if self.before == State::Secret => Some(format!("the old {thing}")),
             _ => None,
         }
+    }
+
+    /// A connector's secrets are replaced with `HIDDEN` before they are stored. If that text is in the name or in the
+    /// old state of the resource, the original is gone.
+    fn has_hidden_connector_secret(&self) -> bool {
+        format!("{} {}", self.thing, self.before).contains(HIDDEN)
     }
 
     /// Describes what an undo cannot restore, if anything. That includes whatever the edit [destroys](Edit::destroys).

@@ -1,4 +1,8 @@
 //! The change that sets the level of a cluster feature, such as `metadata.version`.
+//!
+//! A [`Change`] reads the current state of what it touches (`Present`), sends its request or predicts the response
+//! (`Done`), and describes its effect as [`Edit`]s. Each edit is one resource with its state before and after. [`Each`]
+//! is a list with one `Result` per change.
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, UpgradeType};

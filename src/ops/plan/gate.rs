@@ -1,4 +1,9 @@
-//! A [`Gate`] intercepts every plan of an Admin client, to journal it or to turn it into a dry run.
+//! A [`Gate`] intercepts every plan of an Admin client, to journal it or to turn it into a dry run. Start at
+//! `Gate::pass`.
+//!
+//! A [`Plan`] is a batch of changes to a cluster. Its [`Edit`]s list each resource (`thing`) with the state before and
+//! after. The *journal* is the local record of edits that `kt undo` reads, and a [`Draft`] is the journal entry of the
+//! running command. Each plan is one *step* of that entry.
 //!
 //! The gate is attached to the client with [`Gate::guard`], so commands need no code of their own for either. Before a
 //! plan is sent, the gate shows the records that it would delete as a side effect. Afterwards, the gate reads the
@@ -25,7 +30,7 @@ use crate::identity::Identity;
 use crate::journal::Draft;
 
 /// The timeout for the gate's own reads. If the old state cannot be read in time, the change is made anyway.
-const READ_LIMIT: Duration = Duration::from_secs(5);
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 type Notify = Box<dyn Fn(Notice) + Send + Sync>;
 
@@ -52,7 +57,9 @@ impl std::fmt::Display for Notice {
 /// Journals, reviews and confirms the plans of a client, or turns them into dry runs.
 pub struct Gate {
     mode: Mode,
+    /// Asks the user before a plan deletes records as a side effect.
     review: Review,
+    /// What reading the changes back has shown.
     confirmations: Mutex<ConfirmationLog>,
 }
 
@@ -224,7 +231,8 @@ impl Gate {
         let deletes_topic = edits
             .iter()
             .any(|edit| matches!((&edit.thing, &edit.after), (Resource::Topic { .. }, State::Absent)));
-        if deletes_topic || (identity.topics.is_empty() && !draft.lock().is_identified()) {
+        let needs_landmarks = deletes_topic || (identity.topics.is_empty() && !draft.lock().is_identified());
+        if needs_landmarks {
             identity = identity.with_landmarks(admin).await;
         }
         draft.lock().set_identity(identity);
@@ -260,7 +268,8 @@ impl Gate {
 
         self.begin_journal_step(&edits);
         let made = make();
-        if !made.as_ref().is_err_and(may_be_made) {
+        let is_outcome_unknown = made.as_ref().is_err_and(may_be_made);
+        if !is_outcome_unknown {
             self.end_journal_step(&vec![made.is_err(); edits.len()]);
         }
         made.map(Some)
@@ -288,7 +297,7 @@ impl Gate {
 
     /// Executes a plan as the gate's mode requires, and returns the response to each change.
     pub(super) async fn pass<C: Change>(&self, admin: &Admin, plan: &Plan<C>) -> Each<C::Done> {
-        let reader = admin.with_timeout(admin.timeout().min(READ_LIMIT));
+        let reader = admin.with_timeout(admin.timeout().min(READ_TIMEOUT));
 
         // "The present" is the current state of the plan's resources. A dry run prints it, and the journal stores it.
         let needs_present = !matches!(self.mode, Mode::WithoutJournal | Mode::Script);
@@ -334,23 +343,10 @@ impl Gate {
         // first attempt has succeeded.
         let has_lost_response = admin.changes().unanswered() > unanswered_before;
         if has_lost_response {
-            plan.recognize_retries(admin, &mut responses).await;
+            plan.accept_rejected_retries(admin, &mut responses).await;
         }
 
-        let mut created_topics = Vec::new();
-        for (change, response) in plan.changes.iter().zip(&responses) {
-            if let Ok(done) = response {
-                created_topics.extend(change.created_topic(done));
-            }
-        }
-
-        // If the cluster's metadata has no topic ids, an undo could not find these ids again, and would conclude
-        // that the topics are gone.
-        if !created_topics.is_empty() && !reader.lacks_topic_ids().await {
-            for (name, id) in created_topics {
-                draft.lock().add_created_topic(name, id);
-            }
-        }
+        journal_created_topics(reader, plan, &responses, draft).await;
 
         let mut outcomes = plan.outcomes(&responses);
         outcomes.retain(|outcome| outcome.edit.is_change());
@@ -368,8 +364,8 @@ impl Gate {
     /// Reads the changes back, and keeps the confirmations for the command's output.
     async fn confirm<C: Change>(&self, admin: &Admin, plan: &Plan<C>, mut done: Each<C::Done>) -> Each<C::Done> {
         let mut confirmations = propagation::confirm(admin, plan, &done).await;
-        // In a declared plan, such as those of `kt apply` and `kt undo`, only the resulting state matters.
-        if plan.is_declared {
+        // In a declarative plan, such as those of `kt apply` and `kt undo`, only the resulting state matters.
+        if plan.is_declarative {
             confirmation::tolerate_dropped_configs(&mut confirmations);
         }
         if !matches!(self.mode, Mode::Script) {
@@ -395,12 +391,39 @@ impl Gate {
         }
     }
 
+    /// Writes to the journal which edits the cluster has rejected. `is_refused` has one entry for each edit of the
+    /// step.
     fn end_journal_step(&self, is_refused: &[bool]) {
         if let Mode::Journal(draft, notify) = &self.mode
             && let Err(e) = draft.lock().end_step(is_refused)
         {
             notify(Notice::JournalFailed(e.to_string()));
         }
+    }
+}
+
+/// Records the ids of the topics that a plan has created, so that an undo deletes only these very topics.
+async fn journal_created_topics<C: Change>(
+    admin: &Admin,
+    plan: &Plan<C>,
+    responses: &Each<C::Done>,
+    draft: &Mutex<Draft>,
+) {
+    let mut created_topics = Vec::new();
+    for (change, response) in plan.changes.iter().zip(responses) {
+        if let Ok(done) = response {
+            created_topics.extend(change.created_topic(done));
+        }
+    }
+
+    // If the cluster's metadata has no topic ids, an undo could not find these ids again, and would conclude that the
+    // topics are gone.
+    if created_topics.is_empty() || admin.lacks_topic_ids().await {
+        return;
+    }
+
+    for (name, id) in created_topics {
+        draft.lock().add_created_topic(name, id);
     }
 }
 
@@ -461,12 +484,12 @@ fn was_bound_to_fail(edit: &Edit) -> bool {
 
 impl<C: Change> Plan<C> {
     /// Turns the errors of retries into successes, if the change was missing before the first attempt and is there now.
-    async fn recognize_retries(&self, admin: &Admin, responses: &mut Each<C::Done>) {
+    async fn accept_rejected_retries(&self, admin: &Admin, responses: &mut Each<C::Done>) {
         for (index, response) in responses.iter_mut().enumerate() {
-            let was_missing = |edit: &Edit| edit.before != State::Unknown && !was_bound_to_fail(edit);
+            let was_still_needed = |edit: &Edit| edit.before != State::Unknown && !was_bound_to_fail(edit);
 
             if let Err(e) = response
-                && self.edits_of(index).iter().all(was_missing)
+                && self.edits_of(index).iter().all(was_still_needed)
                 && let Some(done) = self.changes[index].made_already(admin, e).await
             {
                 *response = Ok(done);
@@ -479,7 +502,7 @@ impl<C: Change> Plan<C> {
 
     /// Sends the changes without the gate or the staleness check, and waits until the brokers show them. The caller
     /// must have read the present just before.
-    pub(crate) async fn apply_and_settle(&self, admin: &Admin) -> Vec<Outcome> {
+    pub(crate) async fn apply_without_gate(&self, admin: &Admin) -> Vec<Outcome> {
         if self.changes.is_empty() {
             return Vec::new();
         }

@@ -1,6 +1,10 @@
 //! The changes that set and delete the committed offsets of groups, and delete groups.
 //!
 //! Kafka cannot validate these requests without executing them. So most dry runs check that the group has no members.
+//!
+//! A [`Change`] reads the current state of what it touches (`Present`), sends its request or predicts the response
+//! (`Done`), and describes its effect as [`Edit`]s. Each edit is one resource with its state before and after. [`Each`]
+//! is a list with one `Result` per change. Here the current state is always `Committed`, the offsets of the group.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -64,7 +68,12 @@ fn offset_edit(
 
 /// Returns the edits that delete a group's offsets in the topics that `is_deleted` selects. If the offsets could not be
 /// read, a single edit stands for all of them.
-fn deletions(kind: Kind, group: &str, present: Option<&Committed>, is_deleted: impl Fn(&str) -> bool) -> Vec<Edit> {
+fn deletion_edits(
+    kind: Kind,
+    group: &str,
+    present: Option<&Committed>,
+    is_deleted: impl Fn(&str) -> bool,
+) -> Vec<Edit> {
     let Some(committed) = present else {
         return vec![Edit::new(
             Resource::other("offsets of group", group),
@@ -82,23 +91,27 @@ fn deletions(kind: Kind, group: &str, present: Option<&Committed>, is_deleted: i
         .collect()
 }
 
-fn refused(kind: Kind, group: &str, done: &Items<TopicPartition, ()>) -> Vec<(Resource, ApiError)> {
-    let failed = done
-        .iter()
-        .filter_map(|(partition, done)| Some((partition, done.clone().err()?)));
+/// Picks the offsets for which a response has an error.
+fn failed_offsets(kind: Kind, group: &str, done: &Items<TopicPartition, ()>) -> Vec<(Resource, ApiError)> {
+    let mut failed = Vec::new();
+    for (partition, result) in done {
+        if let Err(e) = result {
+            failed.push((offset_resource(kind, group, partition), e.clone()));
+        }
+    }
     failed
-        .map(|(partition, e)| (offset_resource(kind, group, partition), e))
-        .collect()
 }
 
 /// Checks that a group has no members, and returns whether it exists.
 ///
 /// # Errors
 /// The group has members, or its state cannot be read.
-async fn check_idle(admin: &Admin, kind: Kind, group: &str) -> Result<bool, ApiError> {
-    match states(admin, kind, &[group.to_owned()]).await?.pop() {
-        None | Some((_, None | Some(GroupState::Dead))) => Ok(false),
-        Some((_, Some(GroupState::Empty))) => Ok(true),
+async fn ensure_no_members(admin: &Admin, kind: Kind, group: &str) -> Result<bool, ApiError> {
+    let described = states(admin, kind, &[group.to_owned()]).await?.pop();
+
+    match described.and_then(|(_, state)| state) {
+        None | Some(GroupState::Dead) => Ok(false),
+        Some(GroupState::Empty) => Ok(true),
         Some(_) => {
             let text = format!("group '{group}' is active; stop its members first");
             Err(ApiError::with_text(ErrorCode::NON_EMPTY_GROUP, text))
@@ -130,7 +143,7 @@ impl Change for SetOffsets {
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
         concurrently(changes, |change| async {
-            check_idle(admin, change.kind, &change.group).await?;
+            ensure_no_members(admin, change.kind, &change.group).await?;
             Ok(change
                 .offsets
                 .iter()
@@ -148,7 +161,7 @@ impl Change for SetOffsets {
     }
 
     fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
-        refused(self.kind, &self.group, done)
+        failed_offsets(self.kind, &self.group, done)
     }
 }
 
@@ -254,7 +267,7 @@ impl Change for DeleteOffsets {
     }
 
     fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
-        refused(Kind::Consumer, &self.group, done)
+        failed_offsets(Kind::Consumer, &self.group, done)
     }
 }
 
@@ -275,14 +288,14 @@ impl Change for DeleteShareOffsets {
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
         concurrently(changes, |change| async {
-            check_idle(admin, Kind::Share, &change.group).await?;
+            ensure_no_members(admin, Kind::Share, &change.group).await?;
             Ok(change.topics.iter().map(|topic| (topic.clone(), Ok(()))).collect())
         })
         .await
     }
 
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
-        deletions(Kind::Share, &self.group, present, |topic| {
+        deletion_edits(Kind::Share, &self.group, present, |topic| {
             self.topics.iter().any(|deleted| deleted == topic)
         })
     }
@@ -310,7 +323,7 @@ impl Change for DeleteGroup {
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<()> {
         concurrently(changes, |change| async {
-            let exists = check_idle(admin, change.kind, &change.group).await?;
+            let exists = ensure_no_members(admin, change.kind, &change.group).await?;
             if exists {
                 Ok(())
             } else {
@@ -320,11 +333,10 @@ impl Change for DeleteGroup {
         .await
     }
 
+    /// Reinterprets the response of a request that was retried because its first response was lost.
     fn credit_lost_request(&self, present: &Committed, response: &mut Result<(), ApiError>) {
-        if !response
-            .as_ref()
-            .is_err_and(|e| e.code == ErrorCode::GROUP_ID_NOT_FOUND)
-        {
+        let is_not_found = matches!(response, Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND);
+        if !is_not_found {
             return;
         }
 
@@ -339,7 +351,7 @@ impl Change for DeleteGroup {
 
     /// An undo restores a group by committing its offsets. A group without offsets gets an edit that cannot be undone.
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
-        let mut edits = deletions(self.kind, &self.group, present, |_| true);
+        let mut edits = deletion_edits(self.kind, &self.group, present, |_| true);
         if edits.is_empty() {
             let there = Some(State::there_if(true));
             edits.push(Edit::new(Resource::other("group", &self.group), there, State::Absent));

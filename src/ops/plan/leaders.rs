@@ -1,6 +1,10 @@
 //! The change that runs preferred or unclean leader elections.
 //!
 //! Kafka cannot validate an election, so a dry run predicts it from the topics' metadata.
+//!
+//! A [`Change`] reads the current state of what it touches (`Present`), sends its request or predicts the response
+//! (`Done`), and describes its effect as [`Edit`]s. Each edit is one resource with its state before and after. [`Each`]
+//! is a list with one `Result` per change.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -54,7 +58,8 @@ impl ElectLeaders {
                     None
                 };
 
-                let is_needed = leader.is_none() || (successor.is_some() && leader != successor);
+                let has_other_than_preferred = successor.is_some() && leader != successor;
+                let is_needed = leader.is_none() || has_other_than_preferred;
                 let is_selected = selected.as_ref().is_none_or(|selected| selected.contains(&partition));
                 if is_needed && is_selected {
                     let is_possible = successor.is_none_or(|id| info.isr.iter().any(|node| node.id == id));
@@ -123,11 +128,12 @@ impl Change for ElectLeaders {
     }
 
     fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
-        let failed = done
-            .iter()
-            .filter_map(|(partition, done)| Some((partition, done.clone().err()?)));
+        let mut failed = Vec::new();
+        for (partition, result) in done {
+            if let Err(e) = result {
+                failed.push((Resource::other("leader", partition), e.clone()));
+            }
+        }
         failed
-            .map(|(partition, e)| (Resource::other("leader", partition), e))
-            .collect()
     }
 }

@@ -2,6 +2,9 @@
 //!
 //! A service may accept a config and then drop it, or set a config on every topic and let nobody change it. Apache
 //! Kafka does neither. Both cases are detected with probes: requests with `validate_only`, which change nothing.
+//!
+//! `kt apply` calls [`remove_from_changes`], so that such configs do not show as a difference in every run. `kt undo`
+//! calls [`remove_from_new_topics`], so that they do not keep it from creating a deleted topic again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,6 +15,8 @@ use kt_formats::wire::ErrorCode;
 use super::Change;
 use super::configs::{AlterConfigs, Setting};
 use super::creation::create;
+
+const VALIDATE_ONLY: bool = true;
 
 /// For each config key, the topics from whose changes it was removed.
 pub(crate) type TopicsByConfig = BTreeMap<String, BTreeSet<String>>;
@@ -50,7 +55,7 @@ pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterCo
     // Kafka describes these configs even if they are not set. So if a cluster does not describe one but accepts the
     // probe, it must be dropping the config.
     for (key, probes) in may_be_dropped {
-        let topics = topics_where(admin, probes, Result::is_ok).await;
+        let topics = validate_and_list_topics(admin, probes, Result::is_ok).await;
         managed.dropped.insert(key, topics);
     }
 
@@ -63,11 +68,8 @@ pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterCo
         configs.retain(|_, topics| !topics.is_empty());
 
         for AlterConfigs { resource, ops } in changes.iter_mut() {
-            ops.retain(|op| {
-                configs
-                    .get(&op.name)
-                    .is_none_or(|topics| !topics.contains(&resource.name))
-            });
+            let is_managed = |key: &str| configs.get(key).is_some_and(|topics| topics.contains(&resource.name));
+            ops.retain(|op| !is_managed(&op.name));
         }
     }
     changes.retain(|change| !change.ops.is_empty());
@@ -76,17 +78,17 @@ pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterCo
 
 /// Returns the topics on which the config `key` is fixed. `probes` set it to its current value on each topic.
 async fn topics_with_fixed_config(admin: &Admin, key: &str, probes: Vec<AlterConfigs>) -> BTreeSet<String> {
-    let refused = keep_where(admin, probes, is_refused).await;
+    let refused = validate_and_keep(admin, probes, is_refused).await;
 
     // A policy may reject an old value, but allow its deletion. Such a config is not fixed.
     let deletions = refused
         .into_iter()
         .map(|probe| AlterConfigs::new(probe.resource).delete(key));
-    let refused = keep_where(admin, deletions.collect(), is_refused).await;
+    let refused = validate_and_keep(admin, deletions.collect(), is_refused).await;
 
     // A policy may also reject every change of the topic. Then this config is not the cause.
     let empty_changes = refused.into_iter().map(|probe| AlterConfigs::new(probe.resource));
-    topics_where(admin, empty_changes.collect(), Result::is_ok).await
+    validate_and_list_topics(admin, empty_changes.collect(), Result::is_ok).await
 }
 
 /// Changes of a single config, grouped by its key. Each key needs its own request, which can name a topic only once.
@@ -95,8 +97,12 @@ type Probes = BTreeMap<String, Vec<AlterConfigs>>;
 type Validation = Result<(), ApiError>;
 
 /// Has the cluster validate the probes, and returns those whose result satisfies `is_kept`.
-async fn keep_where(admin: &Admin, probes: Vec<AlterConfigs>, is_kept: fn(&Validation) -> bool) -> Vec<AlterConfigs> {
-    let results = AlterConfigs::alter(admin, &probes, true).await;
+async fn validate_and_keep(
+    admin: &Admin,
+    probes: Vec<AlterConfigs>,
+    is_kept: fn(&Validation) -> bool,
+) -> Vec<AlterConfigs> {
+    let results = AlterConfigs::alter(admin, &probes, VALIDATE_ONLY).await;
 
     probes
         .into_iter()
@@ -105,8 +111,12 @@ async fn keep_where(admin: &Admin, probes: Vec<AlterConfigs>, is_kept: fn(&Valid
         .collect()
 }
 
-async fn topics_where(admin: &Admin, probes: Vec<AlterConfigs>, is_kept: fn(&Validation) -> bool) -> BTreeSet<String> {
-    let kept = keep_where(admin, probes, is_kept).await;
+async fn validate_and_list_topics(
+    admin: &Admin,
+    probes: Vec<AlterConfigs>,
+    is_kept: fn(&Validation) -> bool,
+) -> BTreeSet<String> {
+    let kept = validate_and_keep(admin, probes, is_kept).await;
 
     kept.into_iter().map(|probe| probe.resource.name).collect()
 }
@@ -147,7 +157,7 @@ pub(super) async fn remove_from_new_topics(admin: &Admin, topics: &mut [NewTopic
         return removed;
     }
 
-    let results = create(admin, topics, true).await;
+    let results = create(admin, topics, VALIDATE_ONLY).await;
     for (topic, _) in topics.iter_mut().zip(results).filter(|(_, result)| is_refused(result)) {
         let mut accepted = topic.clone();
         accepted.configs.clear();
@@ -171,7 +181,7 @@ pub(super) async fn remove_from_new_topics(admin: &Admin, topics: &mut [NewTopic
 }
 
 async fn refuses_topic(admin: &Admin, topic: &NewTopic) -> bool {
-    create(admin, std::slice::from_ref(topic), true)
+    create(admin, std::slice::from_ref(topic), VALIDATE_ONLY)
         .await
         .iter()
         .any(is_refused)

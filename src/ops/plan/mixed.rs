@@ -1,5 +1,9 @@
 //! [`Plans`] holds plans with different kinds of changes, and applies them in order.
 //!
+//! A [`Plan`] is a batch of changes of one kind, such as topic creations. It can first read "the present", which is the
+//! current state of its resources, and it is refused if that has changed by the time it is applied. `kt apply` and `kt
+//! undo` need several kinds at once.
+//!
 //! These plans are declarative: a change whose resource is already in the requested state is skipped.
 
 use std::fmt::Debug;
@@ -79,7 +83,7 @@ impl<C: Change> Plan<C> {
                 .filter_map(|index| self.present.get(*index).cloned())
                 .collect(),
             identity: self.identity.clone(),
-            is_declared: true,
+            is_declarative: true,
         }
     }
 }
@@ -110,7 +114,8 @@ impl Plans {
     /// What would change, and what the cluster would refuse. Call [`Plans::read`] first.
     #[boxed]
     pub async fn dry_run(&self, admin: &Admin) -> Vec<Outcome> {
-        let per_plan = join_all(self.0.iter().map(|plan| plan.run(admin, true))).await;
+        let is_dry_run = true;
+        let per_plan = join_all(self.0.iter().map(|plan| plan.run(admin, is_dry_run))).await;
         per_plan.into_iter().flatten().collect()
     }
 
@@ -146,8 +151,9 @@ impl Plans {
         }
 
         let mut outcomes = Vec::new();
+        let is_dry_run = false;
         for plan in &self.0 {
-            outcomes.extend(plan.run(admin, false).await);
+            outcomes.extend(plan.run(admin, is_dry_run).await);
             if stages::has_failed(&outcomes) {
                 break;
             }

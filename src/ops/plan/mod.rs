@@ -161,7 +161,7 @@ pub struct Plan<C: Change> {
     identity: Option<Identity>,
     /// Whether only the resulting state matters, as in `kt apply` and `kt undo`. If so, a change that has been made
     /// already counts as a success.
-    is_declared: bool,
+    is_declarative: bool,
 }
 
 impl<C: Change> Plan<C> {
@@ -170,7 +170,7 @@ impl<C: Change> Plan<C> {
             changes: changes.into_iter().collect(),
             present: Vec::new(),
             identity: None,
-            is_declared: false,
+            is_declarative: false,
         }
     }
 
@@ -187,10 +187,10 @@ impl<C: Change> Plan<C> {
         self.present = C::read(admin, &self.changes).await;
 
         // If the cluster has not responded at all, reading its identity would only wait for another timeout.
-        let has_responded = self
-            .present
-            .iter()
-            .any(|present| !present.as_ref().is_err_and(is_silence));
+        let has_responded = self.present.iter().any(|present| match present {
+            Ok(_) => true,
+            Err(e) => !is_timeout_or_disconnect(e),
+        });
         if self.identity.is_none() && has_responded {
             self.identity = Identity::read(admin, stale::topics_of(&self.edits())).await.ok();
         }
@@ -261,7 +261,7 @@ impl<C: Change> Plan<C> {
 
     async fn send(&self, admin: &Admin) -> Each<C::Done> {
         let mut responses = C::send(admin, &self.changes).await;
-        if self.is_declared {
+        if self.is_declarative {
             for (change, response) in self.changes.iter().zip(&mut responses) {
                 if let Err(e) = response
                     && let Some(done) = change.made_already(admin, e).await
@@ -302,7 +302,7 @@ pub async fn apply<C: Change>(admin: &Admin, change: C) -> Result<C::Done, ApiEr
 }
 
 /// Whether the error is a timeout or a disconnect, rather than a response.
-fn is_silence(error: &ApiError) -> bool {
+fn is_timeout_or_disconnect(error: &ApiError) -> bool {
     error.code == ErrorCode::REQUEST_TIMED_OUT || error.is_disconnect()
 }
 

@@ -21,11 +21,11 @@ pub(super) async fn refuse_forbidden<C: Change>(admin: &Admin, plan: &Plan<C>, r
 
     for (change, result) in plan.changes.iter().zip(results) {
         let edits = change.edits(None);
-        if edits
+        let is_forbidden = edits
             .iter()
             .filter_map(deletes_from)
-            .any(|topic| forbidden.contains(topic))
-        {
+            .any(|topic| forbidden.contains(topic));
+        if is_forbidden {
             *result = Err(ApiError::with_text(
                 ErrorCode::TOPIC_AUTHORIZATION_FAILED,
                 "this needs the Delete permission on the topic",
@@ -52,7 +52,8 @@ async fn forbidden_topics(admin: &Admin, edits: &[Edit]) -> BTreeSet<String> {
         return forbidden;
     }
 
-    for (name, topic) in admin.describe_topics(&names, true).await {
+    let with_authorized_operations = true;
+    for (name, topic) in admin.describe_topics(&names, with_authorized_operations).await {
         let operations = topic.map_or(0, |topic| topic.authorized_operations);
         if allows(operations, AclOperation::Describe) && !allows(operations, AclOperation::Delete) {
             forbidden.insert(name);

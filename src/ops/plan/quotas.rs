@@ -1,4 +1,8 @@
 //! Implements [`Change`] for the quotas of users, clients and IP addresses.
+//!
+//! A [`Change`] reads the current state of what it touches (`Present`), sends its request or predicts the response
+//! (`Done`), and describes its effect as [`Edit`]s. Each edit is one resource with its state before and after. [`Each`]
+//! is a list with one `Result` per change.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +24,8 @@ fn filters(entity: &QuotaEntity) -> Vec<QuotaFilter> {
 
 /// Puts the parts of an entity into a fixed order, so that entities can be compared.
 pub fn sorted(mut entity: QuotaEntity) -> QuotaEntity {
-    entity.0.sort_by(|a, b| b.0.cmp(&a.0));
+    // The types are in descending order, so that `user` comes before `client-id`.
+    entity.0.sort_by(|(type_a, _), (type_b, _)| type_b.cmp(type_a));
     entity
 }
 
@@ -67,7 +72,8 @@ impl Change for QuotaAlteration {
             });
         }
         one_by_one(changes, |change| async {
-            let mut found = admin.describe_client_quotas(&filters(&change.entity), true).await?;
+            let strict = true;
+            let mut found = admin.describe_client_quotas(&filters(&change.entity), strict).await?;
             Ok(found.pop().map(|(_, quotas)| quotas).unwrap_or_default())
         })
         .await
@@ -83,7 +89,10 @@ impl Change for QuotaAlteration {
 
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
         let edit = |(key, quota): &(String, Option<f64>)| {
-            let before = present.map(|quotas| state(quotas.iter().find(|(name, _)| name == key).map(|(_, old)| *old)));
+            let before = present.map(|quotas| {
+                let old = quotas.iter().find(|(name, _)| name == key);
+                state(old.map(|(_, value)| *value))
+            });
             let entity = sorted(self.entity.clone());
             let key = key.clone();
             Edit::new(Resource::Quota { entity, key }, before, state(*quota))

@@ -1,4 +1,8 @@
 //! The changes that move partitions between brokers, and replicas between the log directories of a broker.
+//!
+//! A [`Change`] reads the current state of what it touches (`Present`), sends its request or predicts the response
+//! (`Done`), and describes its effect as [`Edit`]s. Each edit is one resource with its state before and after. [`Each`]
+//! is a list with one `Result` per change.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -122,7 +126,7 @@ impl Placement {
 }
 
 /// Returns the placement of a partition that is not moving.
-fn resting_placement(
+fn placement_without_move(
     partition: &TopicPartition,
     topic: &Result<TopicDescription, ApiError>,
 ) -> Result<Placement, ApiError> {
@@ -161,7 +165,7 @@ impl Change for Reassign {
             .iter()
             .map(|Self { partition, .. }| match moving.get(partition) {
                 Some(reassignment) => Ok(Placement::during(reassignment)),
-                None => resting_placement(partition, &described[&*partition.topic]),
+                None => placement_without_move(partition, &described[&*partition.topic]),
             })
             .collect()
     }

@@ -1,4 +1,8 @@
 //! Shows the user what a plan destroys as a side effect, before it is sent.
+//!
+//! A shorter retention is such a side effect, and deleting a topic is not. The plan's `Gate` calls [`Review::check`],
+//! and the command line supplies the [`Reviewer`], which prompts the user. An [`Edit`] is the effect of a change on one
+//! resource (its `thing`), with the state `before` and `after`.
 
 use std::collections::HashSet;
 use std::sync::Arc;

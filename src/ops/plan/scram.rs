@@ -1,6 +1,10 @@
 //! The change that sets and deletes SCRAM credentials.
 //!
 //! Brokers never reveal a credential. So an undo can delete a new credential, but cannot restore an old one.
+//!
+//! A [`Change`] reads the current state of what it touches (`Present`), sends its request or predicts the response
+//! (`Done`), and describes its effect as [`Edit`]s. Each edit is one resource with its state before and after. [`Each`]
+//! is a list with one `Result` per change.
 
 use std::collections::BTreeMap;
 

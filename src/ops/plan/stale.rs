@@ -1,4 +1,6 @@
-//! Refuses a plan if the cluster has changed since the plan read the present.
+//! Refuses a plan if the cluster has changed since the plan read "the present", which is the state of the resources
+//! that it is going to change. An [`Edit`] is the effect of a change on one resource (its `thing`), with the state
+//! `before` and `after`.
 //!
 //! A name does not identify a cluster or a topic, because either can be created again. So a plan records the cluster
 //! id, the topic ids and the old values, and reads them again just before it is sent. Kafka has no compare-and-set, so
@@ -46,16 +48,16 @@ pub fn topics_of<'a>(edits: impl IntoIterator<Item = &'a Edit>) -> BTreeSet<Stri
 /// It is a difference even if somebody else has already made the planned change. Otherwise the journal would claim that
 /// change, and an undo would revert it.
 pub fn differences(then: &[Edit], now: &[Edit]) -> Vec<String> {
-    let seen: HashMap<&Resource, &State> = then.iter().map(|edit| (&edit.thing, &edit.before)).collect();
+    let old_states: HashMap<&Resource, &State> = then.iter().map(|edit| (&edit.thing, &edit.before)).collect();
     let mut differences = Vec::new();
     for Edit { thing, before, .. } in now {
-        match seen.get(thing) {
+        match old_states.get(thing) {
             // Retention advances the log start offset all the time, so that is not a difference.
             _ if matches!(thing, Resource::Records { .. }) => {}
             Some(State::Unknown) => {}
-            Some(seen) if *seen == before || seen.equals(before) => {}
+            Some(old_state) if *old_state == before || old_state.equals(before) => {}
             Some(_) if *before == State::Unknown => differences.push(format!("{thing} cannot be read, or is gone")),
-            Some(seen) => differences.push(format!("{thing} was {seen}, but is {before} now")),
+            Some(old_state) => differences.push(format!("{thing} was {old_state}, but is {before} now")),
             None => differences.push(format!("{thing} would change, too")),
         }
     }

@@ -1,7 +1,11 @@
 //! Builds the plans that set and remove replication throttles (KIP-73, KIP-113).
 //!
 //! A throttle has two parts: a rate on each broker, and lists of throttled replicas on each topic, called "marks" here.
-//! Both are set when moves start, and removed when all moves are complete.
+//! Both are set when moves start, and removed when all moves are complete. The `on_*` functions return the plans that
+//! set them, and the `off_*` functions the plans that remove them. Nothing is sent here.
+//!
+//! Example: partition 0 moves from broker 1 to broker 2. Its topic gets the mark `0:1` in the list of leaders, and
+//! `0:2` in the list of followers. Both brokers get the rate.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,6 +2,10 @@
 //!
 //! A [`Definition`] is the state of a topic in an edit. It is read before a deletion, so that an undo can create the
 //! topic again, though without its records.
+//!
+//! A [`Change`] reads the current state of what it touches (`Present`), sends its request or predicts the response
+//! (`Done`), and describes its effect as [`Edit`]s. Each edit is one resource with its state before and after. [`Each`]
+//! is a list with one `Result` per change.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -133,7 +137,8 @@ async fn describe_with_moves(
 
     // A move ends as soon as its new replicas are in sync. So if all replicas are in sync, nothing is moving, and the
     // request to the controller is unnecessary.
-    let mut partitions = topics.iter().flatten().flatten().flat_map(|topic| &topic.partitions);
+    let existing = topics.iter().flatten().flatten();
+    let mut partitions = existing.flat_map(|topic| &topic.partitions);
     if partitions.all(|partition| partition.isr.len() >= partition.replicas.len()) {
         return (topics, HashMap::new());
     }
@@ -224,6 +229,7 @@ impl Change for NewTopic {
         create(admin, changes, true).await
     }
 
+    /// "Already exists" counts as a success if the topic is as requested, as after a retry whose first attempt worked.
     async fn made_already(&self, admin: &Admin, error: &ApiError) -> Option<CreatedTopic> {
         if error.code != ErrorCode::TOPIC_ALREADY_EXISTS || is_being_deleted(error) {
             return None;
@@ -257,11 +263,13 @@ impl Change for NewTopic {
 }
 
 impl AddPartitions {
+    fn total_count(&self) -> usize {
+        usize::try_from(self.partitions.total_count).unwrap_or(0)
+    }
+
     async fn create(admin: &Admin, changes: &[Self], validate_only: bool) -> Each<()> {
         let mut done = Vec::new();
-        for request in split_into_requests(changes, |change| {
-            usize::try_from(change.partitions.total_count).unwrap_or(0)
-        }) {
+        for request in split_into_requests(changes, Self::total_count) {
             let increases: Vec<_> = request
                 .iter()
                 .map(|change| (change.topic.clone(), change.partitions.clone()))

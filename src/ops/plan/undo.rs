@@ -1,13 +1,19 @@
 //! Plans the changes that revert a list of edits.
 //!
+//! An [`Edit`] is the effect of a change on one resource (its `thing`), with the state `before` and `after`. The
+//! journal has recorded them.
+//!
 //! The edits are first merged into their [`net`] effect. Each resource is then set back to its `before` state. What
 //! cannot be restored is listed in [`Undo::lost`], and what somebody has changed since in [`Undo::conflicts`].
+//!
+//! A *move* is a partition reassignment. Its replication throttle consists of *rates* on brokers, and of *marks*, which
+//! are the lists of throttled replicas on topics.
 
 use std::collections::{HashMap, HashSet};
 
 use indexmap::IndexMap;
 use kt_client::ApiError;
-use kt_client::admin::Admin;
+use kt_client::admin::{Admin, NewTopic};
 use kt_client::wording::list;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
@@ -69,13 +75,7 @@ impl Undo {
             changes.add(&edit.thing, &edit.before);
         }
 
-        for (key, topics) in managed_configs::remove_from_new_topics(admin, &mut changes.new_topics).await {
-            let topics: Vec<_> = topics.into_iter().collect();
-            let topics = list("topic", &topics);
-            lost.push(format!(
-                "config {key} of {topics}, which the cluster does not let users set"
-            ));
-        }
+        lost.extend(skip_managed_configs(admin, &mut changes.new_topics).await);
 
         let mut conflicts = topics_with_records(admin, &changes.deleted_topics).await;
 
@@ -96,11 +96,11 @@ impl Undo {
         if has_moves {
             edits.retain(|edit| !is_throttle(edit));
         }
-        conflicts.extend(
-            edits
-                .iter()
-                .filter_map(|edit| conflict(edit, current.get(&edit.thing)?)),
-        );
+        for edit in &edits {
+            if let Some(state) = current.get(&edit.thing) {
+                conflicts.extend(conflict(edit, state));
+            }
+        }
 
         move_edits.retain(Edit::is_change);
         Self {
@@ -111,6 +111,20 @@ impl Undo {
             conflicts,
         }
     }
+}
+
+/// Removes the configs that would keep deleted topics from being created again, and describes them.
+async fn skip_managed_configs(admin: &Admin, new_topics: &mut [NewTopic]) -> Vec<String> {
+    let mut skipped = Vec::new();
+
+    for (key, topics) in managed_configs::remove_from_new_topics(admin, new_topics).await {
+        let topics: Vec<_> = topics.into_iter().collect();
+        let topics = list("topic", &topics);
+        skipped.push(format!(
+            "config {key} of {topics}, which the cluster does not let users set"
+        ));
+    }
+    skipped
 }
 
 /// Removes the edits of throttles on brokers that are down, and describes them. Such a broker must not prevent a move
@@ -131,17 +145,17 @@ async fn skip_throttles_of_dead_brokers(admin: &Admin, edits: &mut Vec<Edit>) ->
 /// Removes the edits of throttles that other running moves rely on. Returns a description if there were any.
 async fn skip_shared_throttles(admin: &Admin, edits: &mut Vec<Edit>) -> Option<String> {
     let running = admin.list_partition_reassignments(None).await.unwrap_or_default();
-    let mut others: HashMap<_, _> = running.into_iter().collect();
+    let mut other_moves: HashMap<_, _> = running.into_iter().collect();
     for edit in edits.iter() {
         if let Resource::Replicas { topic, partition } = &edit.thing {
-            others.remove(&TopicPartition::new(topic.as_str(), *partition));
+            other_moves.remove(&TopicPartition::new(topic.as_str(), *partition));
         }
     }
 
     let is_needed = |edit: &mut Edit| match (&edit.thing, throttled_broker(edit)) {
-        (_, Some(broker)) => others.values().any(|running| running.replicas.contains(&broker)),
+        (_, Some(broker)) => other_moves.values().any(|running| running.replicas.contains(&broker)),
         (Resource::Config { resource, key }, None) if throttles::is_mark(key) => {
-            others.keys().any(|partition| *partition.topic == *resource.name)
+            other_moves.keys().any(|partition| *partition.topic == *resource.name)
         }
         _ => false,
     };
@@ -161,6 +175,8 @@ fn throttled_broker(edit: &Edit) -> Option<i32> {
 }
 
 /// Merges the edits of each resource into one, from its first state to its last. Drops edits that cancel out.
+///
+/// Example: a config that went from 1 to 2 and then from 2 to 3 has one edit from 1 to 3.
 pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
     let mut by_resource: IndexMap<Resource, Edit> = IndexMap::new();
     for edit in edits {
@@ -190,7 +206,7 @@ pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
         };
 
         // The edit is reverted in the topic's old definition, and is kept only if it deletes all of its records.
-        rewind(&mut topic_edit.before, edit);
+        revert_in_definition(&mut topic_edit.before, edit);
         topic_edit.before != State::Absent && matches!(edit.thing, Resource::Records { partition: None, .. })
     });
 
@@ -202,7 +218,7 @@ pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
 }
 
 /// Reverts an edit in the definition that its topic had when it was deleted, so that an undo recreates the original.
-fn rewind(topic: &mut State, edit: &Edit) {
+fn revert_in_definition(topic: &mut State, edit: &Edit) {
     let Some(mut definition) = Definition::in_state(topic) else {
         return;
     };

@@ -1,4 +1,9 @@
-//! Cancels and throttles running moves, whoever has started them.
+//! Cancels and throttles running moves, whoever has started them. A *move* is the reassignment of one partition, and a
+//! *mover* is a `kt` command that starts moves in batches (*phases*) and waits for them.
+//!
+//! Cancelling or redirecting a move drops the replicas that it has added. Example: a partition moves from broker 1 to
+//! brokers 2 and 3, and broker 1 dies after only broker 2 has caught up. A cancellation could now delete the only live
+//! copy. So callers first ask [`endangered`], or `ClusterState::may_cancel`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,7 +53,7 @@ pub fn refusal(partitions: &[TopicPartition]) -> ApiError {
 /// running move. Removes them from `moves`, and returns their number. Cancels nothing unless all cancellations are
 /// safe.
 #[boxed]
-pub(super) async fn turn_back(admin: &Admin, moves: &mut Vec<Move>) -> Result<usize, ApiError> {
+pub(super) async fn perform_by_cancelling(admin: &Admin, moves: &mut Vec<Move>) -> Result<usize, ApiError> {
     if moves.is_empty() {
         return Ok(0);
     }
@@ -96,7 +101,9 @@ pub(super) async fn cancel(
     let mut cancelled = BTreeSet::new();
     for (change, result) in Plan::of(cancellations).apply(admin).await {
         match result {
-            Ok(()) => drop(cancelled.insert(change.partition)),
+            Ok(()) => {
+                cancelled.insert(change.partition);
+            }
             Err(e) if e.code == ErrorCode::NO_REASSIGNMENT_IN_PROGRESS => {}
             Err(e) => return Err(e),
         }
@@ -108,11 +115,13 @@ pub(super) async fn cancel(
     let mut reorderings = Vec::new();
     for partition in &cancelled {
         let origin = &origins[partition];
-        if let Some(Placement { source, .. }) = state.placement(partition)
-            && source != *origin
-            && have_same_brokers(&source, origin)
-            && (origin.iter().all(|id| state.live.contains(id)) || admin.uses_kraft().await)
-        {
+        let Some(Placement { source, .. }) = state.placement(partition) else {
+            continue;
+        };
+
+        let differs_only_in_order = source != *origin && have_same_brokers(&source, origin);
+        let are_all_live = origin.iter().all(|id| state.live.contains(id));
+        if differs_only_in_order && (are_all_live || admin.uses_kraft().await) {
             reorderings.push(Reassign::to(partition.clone(), origin.clone()));
         }
     }
@@ -131,19 +140,17 @@ pub async fn throttle(admin: &Admin, rate: i64) -> Result<usize, ApiError> {
         return Ok(0);
     }
 
-    // The moving replicas are added to each topic's lists of throttled replicas, which are called its marks. Existing
-    // entries stay.
-    let mut marks = throttles::on_topics(&throttles::moves(&moving, &[], &BTreeMap::new()))
-        .changes()
-        .to_vec();
-    let present = AlterConfigs::read(admin, &marks).await;
-    for (change, found) in marks.iter_mut().zip(present) {
+    // The moving replicas are added to each topic's lists of throttled replicas. Existing entries stay.
+    let running = throttles::moves(&moving, &[], &BTreeMap::new());
+    let mut topic_changes = throttles::on_topics(&running).changes().to_vec();
+    let present = AlterConfigs::read(admin, &topic_changes).await;
+    for (change, found) in topic_changes.iter_mut().zip(present) {
         for (op, found) in change.ops.iter_mut().zip(found?) {
             let before = found.setting.value().unwrap_or_default();
-            op.value = op.value.as_deref().map(|added| with_marks(before, added));
+            op.value = op.value.as_deref().map(|added| merge_throttled_replicas(before, added));
         }
     }
-    Plan::of(marks).apply_all(admin).await?;
+    Plan::of(topic_changes).apply_all(admin).await?;
 
     // The rates come last. A higher one can end the move at once, and its mover then removes all throttles.
     let brokers = live_brokers(admin).await?.into_keys().collect();
@@ -152,16 +159,16 @@ pub async fn throttle(admin: &Admin, rate: i64) -> Result<usize, ApiError> {
 }
 
 /// Merges two comma-separated lists of throttled replicas. The wildcard `*` absorbs all other entries.
-pub(super) fn with_marks(before: &str, added: &str) -> String {
-    let marks: BTreeSet<&str> = before
+pub(super) fn merge_throttled_replicas(before: &str, added: &str) -> String {
+    let entries: BTreeSet<&str> = before
         .split(',')
         .chain(added.split(','))
         .map(str::trim)
-        .filter(|mark| !mark.is_empty())
+        .filter(|entry| !entry.is_empty())
         .collect();
-    if marks.contains("*") {
+    if entries.contains("*") {
         return "*".to_owned();
     }
 
-    marks.into_iter().collect::<Vec<_>>().join(",")
+    entries.into_iter().collect::<Vec<_>>().join(",")
 }

@@ -59,7 +59,7 @@ impl Course {
     /// A cancellation could delete the last live in-sync replica, or fails.
     #[boxed]
     pub async fn cancel_running(&mut self, admin: &Admin) -> Result<usize, ApiError> {
-        super::control::turn_back(admin, &mut self.moves).await
+        super::control::perform_by_cancelling(admin, &mut self.moves).await
     }
 
     pub(crate) fn identity(&self) -> &Identity {

@@ -1,7 +1,11 @@
-//! Saves what a mover has to clean up in a file, so that the next command can finish the cleanup after a crash.
+//! Saves what a reassignment has to clean up in a file, the *memo*, so that the next command can finish the cleanup
+//! after a crash.
 //!
-//! The file does not list the moves that have yet to start, because planning again for the same goal finds them. Each
-//! cluster has one file, and a lock keeps two commands on this machine from moving its partitions at once.
+//! The *mover* is the part of `kt` that runs reassignments (*moves*) in batches (*phases*). It has to restore the
+//! throttles that it has changed, look after the phase that is running, and elect the preferred leaders. The file does
+//! not list the moves that have yet to start, because planning again for the same goal finds them.
+//!
+//! Each cluster has one file, and a lock keeps two commands on this machine from moving its partitions at once.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
@@ -23,28 +27,37 @@ const MAX_CLUSTERS_PER_ID: usize = 16;
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Memo {
     version: u32,
-    /// Tells clusters with the same id apart.
+    /// The cluster id and some topic ids. The topic ids tell clusters with the same id apart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) identity: Option<Identity>,
     /// The throttles as they were before.
-    pub throttles: Vec<Saved>,
+    pub throttles: Vec<SavedThrottle>,
     /// The moves that may have been started.
     pub phase: Vec<Move>,
     /// The partitions whose preferred leaders are still to be elected.
     pub moved: BTreeSet<(String, i32)>,
 }
 
+impl Memo {
+    /// Whether no cleanup is left, except on brokers that are not `live`.
+    fn has_nothing_to_do(&self, live: &BTreeSet<i32>) -> bool {
+        self.phase.is_empty()
+            && self.moved.is_empty()
+            && self.throttles.iter().all(|saved| saved.is_of_dead_broker(live))
+    }
+}
+
 /// The value of a throttle config before the mover changed it. `value` is `None` if the config was not set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Saved {
+pub struct SavedThrottle {
     pub resource: ConfigResource,
     pub key: String,
     pub value: Option<String>,
 }
 
-impl Saved {
+impl SavedThrottle {
     /// Whether this is a rate of a broker that is down. A broker's rates can be changed only while it runs.
-    pub fn is_out_of_reach(&self, live: &BTreeSet<i32>) -> bool {
+    pub fn is_of_dead_broker(&self, live: &BTreeSet<i32>) -> bool {
         crate::plan::throttles::broker_id(&self.resource).is_some_and(|id| !live.contains(&id))
     }
 }
@@ -58,7 +71,7 @@ pub struct MemoFile {
 
 /// Why the file could not be opened.
 #[derive(Debug)]
-pub enum Unopened {
+pub enum OpenError {
     /// The state directory is not writable. The move can proceed without a file.
     Unwritable(io::Error),
     /// Another command holds the lock, or the file cannot be understood. The move must not proceed.
@@ -76,6 +89,12 @@ fn path_of(dir: &Path, name: &str) -> PathBuf {
     };
     let escaped: String = name.bytes().map(escape).collect();
     dir.join(format!("moves-{escaped}.json"))
+}
+
+fn is_locked(lock_path: &Path) -> bool {
+    let Ok(lock) = File::open(lock_path) else { return false };
+
+    matches!(lock.try_lock(), Err(TryLockError::WouldBlock))
 }
 
 /// Whether any cluster has a file.
@@ -113,26 +132,21 @@ impl MemoFile {
     /// Whether a command has left cleanup work in this file, and no running command holds the lock.
     pub(super) fn is_abandoned(dir: &Path, name: &str, live: &BTreeSet<i32>) -> bool {
         let path = path_of(dir, name);
-        let is_locked = |lock: File| matches!(lock.try_lock(), Err(TryLockError::WouldBlock));
         let Ok(bytes) = fs::read(&path) else { return false };
 
-        let is_idle = serde_json::from_slice::<Memo>(&bytes).is_ok_and(|memo| {
-            memo.phase.is_empty()
-                && memo.moved.is_empty()
-                && memo.throttles.iter().all(|saved| saved.is_out_of_reach(live))
-        });
-
-        !is_idle && !File::open(path.with_extension("lock")).is_ok_and(is_locked)
+        let is_finished = serde_json::from_slice::<Memo>(&bytes).is_ok_and(|memo| memo.has_nothing_to_do(live));
+        !is_finished && !is_locked(&path.with_extension("lock"))
     }
 
-    pub fn open(dir: &Path, cluster_id: &str) -> Result<(Self, Memo), Unopened> {
+    /// Locks and reads a cluster's file. Returns an empty memo if there is no file.
+    pub fn open(dir: &Path, cluster_id: &str) -> Result<(Self, Memo), OpenError> {
         let path = path_of(dir, cluster_id);
         let lock = create_private_dir(dir).and_then(|()| File::create(path.with_extension("lock")));
-        let lock = lock.map_err(Unopened::Unwritable)?;
+        let lock = lock.map_err(OpenError::Unwritable)?;
         // Other errors are ignored, because some file systems do not support locks.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             let text = "another kt on this machine is moving partitions of this cluster; wait for it, or stop it";
-            return Err(Unopened::Refused(text.to_owned()));
+            return Err(OpenError::Refused(text.to_owned()));
         }
 
         let memo = match fs::read(&path) {
@@ -145,11 +159,11 @@ impl MemoFile {
 
         match memo {
             Ok(memo) if memo.version == VERSION => Ok((Self { path, _lock: lock }, memo)),
-            Ok(_) => Err(Unopened::Refused(format!(
+            Ok(_) => Err(OpenError::Refused(format!(
                 "{} was written by a later kt; use that one",
                 path.display()
             ))),
-            Err(e) => Err(Unopened::Refused(format!(
+            Err(e) => Err(OpenError::Refused(format!(
                 "{}: {e}; it has the throttles from before an earlier move, so check those, and remove it",
                 path.display()
             ))),

@@ -1,5 +1,8 @@
 //! Predicts which records a plan destroys, and which consumer groups have not read them yet.
 //!
+//! Dry runs and confirmation prompts show the result. An [`Edit`] is the effect of a change on one resource (its
+//! `thing`), with the state `before` and `after`.
+//!
 //! [`of`] works in three steps:
 //!
 //! 1. `risk` classifies each edit by what it can destroy.
@@ -76,7 +79,7 @@ struct Threat {
     cause: Cause,
     /// For each affected partition, the first offset that survives, or `None` if that is unknown. Partitions that are
     /// not in the map lose nothing. Without a map, all records are threatened.
-    safe_from: Option<BTreeMap<i32, Option<i64>>>,
+    first_kept: Option<BTreeMap<i32, Option<i64>>>,
 }
 
 impl Threat {
@@ -84,29 +87,30 @@ impl Threat {
         Self {
             topic: topic.to_owned(),
             cause,
-            safe_from: None,
+            first_kept: None,
         }
     }
 
     /// The threatened offsets of a partition. `None` if they are unknown.
     fn offsets(&self, number: i32, partition: &lag::Partition) -> Option<std::ops::Range<i64>> {
-        let Some(by_partition) = &self.safe_from else {
+        let Some(by_partition) = &self.first_kept else {
             return Some(partition.start?..partition.end?);
         };
-        let Some(&safe_from) = by_partition.get(&number) else {
+        let Some(&first_kept) = by_partition.get(&number) else {
             return Some(0..0);
         };
 
-        Some(partition.start?..partition.end?.min(safe_from?))
+        Some(partition.start?..partition.end?.min(first_kept?))
     }
 
     /// Counts the threatened records. `None` if the count is unknown for any partition.
     fn records(&self, report: &Report) -> Option<i64> {
-        let partitions = (0..).zip(&report.topic(&self.topic)?.partitions);
-        partitions
-            .map(|(number, partition)| self.offsets(number, partition))
-            .map(|offsets| offsets.map(|offsets| (offsets.end - offsets.start).max(0)))
-            .sum()
+        let mut records = 0;
+        for (number, partition) in (0..).zip(&report.topic(&self.topic)?.partitions) {
+            let offsets = self.offsets(number, partition)?;
+            records += (offsets.end - offsets.start).max(0);
+        }
+        Some(records)
     }
 
     /// Whether a group has yet to consume any threatened record. `rows` are its partitions of this topic, in order.
@@ -125,6 +129,7 @@ impl Threat {
         })
     }
 
+    /// Counts the records and finds their readers. `report` has the offsets and the groups, if they could be read.
     fn into_loss(mut self, report: Option<&Report>) -> Loss {
         let mut loss = Loss::default();
 
@@ -134,29 +139,23 @@ impl Threat {
 
             // With such a short retention, the remaining records expire soon, too. From here on, all count as
             // threatened.
-            if matches!(self.cause, Cause::RetentionMs(..IMMINENT_MS)) {
-                self.safe_from = None;
-                let newer = self
-                    .records(report)
-                    .zip(loss.records)
-                    .map(|(total, expired)| total - expired);
-                loss.soon_after = newer.filter(|newer| *newer > 0);
+            if matches!(self.cause, Cause::RetentionMs(ms) if ms < IMMINENT_MS) {
+                self.first_kept = None;
+                if let (Some(total), Some(expired)) = (self.records(report), loss.records)
+                    && total > expired
+                {
+                    loss.soon_after = Some(total - expired);
+                }
             }
 
             for group in &report.groups {
-                // A group's partitions are sorted by topic.
-                let start = group
-                    .partitions
-                    .partition_point(|row| *row.partition.topic < *self.topic);
-                let end = group
-                    .partitions
-                    .partition_point(|row| *row.partition.topic <= *self.topic);
-                if start == end {
+                let rows = rows_of_topic(&group.partitions, &self.topic);
+                if rows.is_empty() {
                     continue;
                 }
 
                 loss.readers.push(group.name.clone());
-                if self.is_unread(report, &group.partitions[start..end]) {
+                if self.is_unread(report, rows) {
                     loss.unread_by.push(group.name.clone());
                 }
             }
@@ -168,6 +167,13 @@ impl Threat {
             ..loss
         }
     }
+}
+
+/// Selects one topic's entries among the partitions of a group, which are sorted by topic.
+fn rows_of_topic<'a>(rows: &'a [PartitionLag], topic: &str) -> &'a [PartitionLag] {
+    let start = rows.partition_point(|row| *row.partition.topic < *topic);
+    let end = rows.partition_point(|row| *row.partition.topic <= *topic);
+    &rows[start..end]
 }
 
 /// Whether an edit can destroy records although that is not its purpose, as a shorter retention does.
@@ -186,7 +192,7 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
     let mut threats = Vec::new();
     let mut truncated = BTreeMap::<&str, BTreeMap<i32, Option<i64>>>::new();
     let mut cleanup_edits = Vec::new();
-    let mut grown = BTreeSet::new();
+    let mut gaining_partitions = BTreeSet::new();
 
     for edit in edits {
         match Risk::of(edit) {
@@ -201,7 +207,7 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
             }
             Risk::Cleanup(edit) => cleanup_edits.push(edit),
             Risk::MorePartitions(topic) => {
-                grown.insert(topic);
+                gaining_partitions.insert(topic);
             }
             Risk::Unknown(reason) => {
                 threats.push(Threat::to_all("", Cause::Unknown(format!("{}: {reason}", edit.thing))))
@@ -209,14 +215,14 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
         }
     }
 
-    for (topic, safe_from) in truncated {
+    for (topic, first_kept) in truncated {
         threats.push(Threat {
-            safe_from: Some(safe_from),
+            first_kept: Some(first_kept),
             ..Threat::to_all(topic, Cause::Deletion)
         });
     }
-    if !cleanup_edits.is_empty() || !grown.is_empty() {
-        threats.extend(retention::threats(admin, &cleanup_edits, &grown).await);
+    if !cleanup_edits.is_empty() || !gaining_partitions.is_empty() {
+        threats.extend(retention::threats(admin, &cleanup_edits, &gaining_partitions).await);
     }
     threats.sort_by(|a, b| a.topic.cmp(&b.topic));
 

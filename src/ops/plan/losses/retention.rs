@@ -3,8 +3,12 @@
 //! [`threats`] finds the topics whose cleanup becomes stricter. [`narrow`] then limits each threat to the affected
 //! offsets.
 //!
-//! A `Threat` is to all records of its topic, until its `safe_from` gives the first surviving offset of each affected
-//! partition. There, `i64::MAX` means that no record survives, and `None` that the offset is unknown.
+//! A `Threat` names a topic whose records may be removed, and the `Cause`. At first it covers all records. Once it is
+//! narrowed, its `first_kept` maps each affected partition to the first offset that survives. There, `i64::MAX` means
+//! that no record survives, and `None` that the offset is unknown.
+//!
+//! Example: `retention.ms` drops to one day, and the first record of the last day in partition 0 has offset 500. Then
+//! `first_kept` maps 0 to `Some(500)`.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -25,15 +29,20 @@ use crate::plan::State;
 
 /// The number of topics per DescribeConfigs request. The configs of a topic take about 10 kB with their synonyms.
 const TOPICS_AT_ONCE: usize = 500;
+const NO_LIMIT: i64 = i64::MAX;
 const WITH_SYNONYMS: DescribeConfigsOptions = DescribeConfigsOptions {
     include_synonyms: true,
     include_documentation: false,
 };
 
-/// Returns a threat for each way in which a topic's cleanup becomes stricter. `grown` are the topics that get more
-/// partitions.
-pub(super) async fn threats(admin: &Admin, edits: &[CleanupEdit<'_>], grown: &BTreeSet<&str>) -> Vec<Threat> {
-    let mut topics: BTreeSet<String> = grown.iter().map(|name| (*name).to_owned()).collect();
+/// Returns a threat for each way in which a topic's cleanup becomes stricter. `gaining_partitions` are the topics that
+/// get more partitions.
+pub(super) async fn threats(
+    admin: &Admin,
+    edits: &[CleanupEdit<'_>],
+    gaining_partitions: &BTreeSet<&str>,
+) -> Vec<Threat> {
+    let mut topics: BTreeSet<String> = gaining_partitions.iter().map(|name| (*name).to_owned()).collect();
     topics.extend(
         edits
             .iter()
@@ -45,7 +54,8 @@ pub(super) async fn threats(admin: &Admin, edits: &[CleanupEdit<'_>], grown: &BT
 
     // A broker config is the default for every topic.
     if edits.iter().any(CleanupEdit::is_of_broker) {
-        match admin.list_topics(false).await {
+        let list_internal = false;
+        match admin.list_topics(list_internal).await {
             Ok(listed) => topics.extend(listed.into_iter().map(|topic| topic.name)),
             Err(e) => threats.push(Threat::to_all("", Cause::Unknown(format!("the topics: {}", e.text())))),
         }
@@ -71,7 +81,7 @@ pub(super) async fn threats(admin: &Admin, edits: &[CleanupEdit<'_>], grown: &BT
                         edits,
                     };
 
-                    causes(&settings, grown.contains(topic.name.as_str()))
+                    causes(&settings, gaining_partitions.contains(topic.name.as_str()))
                         .unwrap_or_else(|| vec![Cause::Unknown("the new retention is not known".to_owned())])
                 }
                 Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Vec::new(),
@@ -93,7 +103,8 @@ async fn broker_configs(admin: &Admin, edits: &[CleanupEdit<'_>]) -> Option<Vec<
         let any_id = admin.cluster().await.ok()?.nodes.keys().next()?.to_string();
         ConfigResource::new(ResourceType::Broker, any_id)
     };
-    admin.describe_configs(&[broker], WITH_SYNONYMS).await.pop()?.1.ok()
+    let (_, configs) = admin.describe_configs(&[broker], WITH_SYNONYMS).await.pop()?;
+    configs.ok()
 }
 
 /// Compares a topic's settings before and after, and returns why it loses records. `None` if a needed value is unknown.
@@ -101,35 +112,39 @@ fn causes(settings: &Settings<'_>, gets_partitions: bool) -> Option<Vec<Cause>> 
     let policy_before = settings.before(&POLICY)?;
     let policy_after = settings.after(&POLICY)?;
 
-    // A negative value means no limit. A value that is not a number is harmless too, because the cluster rejects it.
-    let limit = |text: String| text.trim().parse().ok().filter(|limit| *limit >= 0).unwrap_or(i64::MAX);
-    let is_lowered = |key: &Key| Some(limit(settings.after(key)?) < limit(settings.before(key)?));
+    let limit_before = |key: &Key| settings.before(key).map(|text| parse_limit(&text));
+    let limit_after = |key: &Key| settings.after(key).map(|text| parse_limit(&text));
+    let is_lowered = |key: &Key| Some(limit_after(key)? < limit_before(key)?);
     let mut causes = Vec::new();
 
     if policy_after.contains("delete") {
-        for (key, cause) in [
-            (&RETENTION_MS, Cause::RetentionMs as fn(i64) -> Cause),
-            (&RETENTION_BYTES, Cause::RetentionBytes),
-        ] {
-            let after = limit(settings.after(key)?);
-            let before = if policy_before.contains("delete") {
-                limit(settings.before(key)?)
+        // Retention limits had no effect while the policy lacked `delete`.
+        let deleted_before = policy_before.contains("delete");
+        let effective_before = |key: &Key| {
+            if deleted_before {
+                limit_before(key)
             } else {
-                i64::MAX
-            };
-
-            if after < before {
-                causes.push(cause(after));
+                Some(NO_LIMIT)
             }
+        };
+
+        let retention_ms = limit_after(&RETENTION_MS)?;
+        if retention_ms < effective_before(&RETENTION_MS)? {
+            causes.push(Cause::RetentionMs(retention_ms));
+        }
+
+        let retention_bytes = limit_after(&RETENTION_BYTES)?;
+        if retention_bytes < effective_before(&RETENTION_BYTES)? {
+            causes.push(Cause::RetentionBytes(retention_bytes));
         }
     }
 
     if policy_after.contains("compact") {
         // Brokers before Kafka 2.3 do not have `max.compaction.lag.ms`, so an unknown value counts as unchanged.
-        let is_hastened = is_lowered(&MAX_COMPACTION_LAG_MS) == Some(true);
+        let is_max_lag_lowered = is_lowered(&MAX_COMPACTION_LAG_MS) == Some(true);
 
         if !policy_before.contains("compact")
-            || is_hastened
+            || is_max_lag_lowered
             || is_lowered(&TOMBSTONE_MS)?
             || is_lowered(&COMPACTION_LAG_MS)?
         {
@@ -142,28 +157,36 @@ fn causes(settings: &Settings<'_>, gets_partitions: bool) -> Option<Vec<Cause>> 
     Some(causes)
 }
 
+/// A negative value means no limit. A value that is not a number is harmless too, because the cluster rejects it.
+fn parse_limit(text: &str) -> i64 {
+    match text.trim().parse::<i64>() {
+        Ok(limit) if limit >= 0 => limit,
+        _ => NO_LIMIT,
+    }
+}
+
 /// Limits the threats of retention to the records that are too old, and to the partitions that are too large.
 pub(super) async fn narrow(admin: &Admin, report: &Report, threats: &mut [Threat]) {
-    let (first_kept, sizes) = tokio::join!(first_kept_offsets(admin, report, threats), sizes(admin, threats));
+    let (kept_from, sizes) = tokio::join!(first_kept_offsets(admin, report, threats), sizes(admin, threats));
 
     for threat in threats {
         let partitions = partitions_of(report, &threat.topic);
 
         match threat.cause {
             Cause::RetentionMs(ms) => {
-                let safe_from = partitions.map(|partition| (partition.partition, first_kept.get(&partition).copied()));
-                threat.safe_from = Some(safe_from.collect());
+                let first_kept = partitions.map(|partition| (partition.partition, kept_from.get(&partition).copied()));
+                threat.first_kept = Some(first_kept.collect());
 
                 // No record has expired yet, but with such a short retention, all of them will soon.
                 if ms < IMMINENT_MS && threat.records(report) == Some(0) {
-                    threat.safe_from = None;
+                    threat.first_kept = None;
                 }
             }
             Cause::RetentionBytes(limit) => {
                 // It is not known which segments would remain, so all records of a partition count if it is too large,
                 // or if its size is unknown.
                 let too_large = partitions.filter(|partition| sizes.get(partition).is_none_or(|size| *size > limit));
-                threat.safe_from = Some(
+                threat.first_kept = Some(
                     too_large
                         .map(|partition| (partition.partition, Some(i64::MAX)))
                         .collect(),

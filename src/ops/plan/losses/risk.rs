@@ -1,4 +1,5 @@
-//! Classifies edits by what they can do to records.
+//! Classifies edits by what they can do to records, as the first step of predicting what a plan destroys. An [`Edit`]
+//! is the effect of a change on one resource (its `thing`), with the state `before` and `after`.
 //!
 //! No kind of edit is harmless by default. A new [`Resource`] variant does not compile until it is classified here, and
 //! a new kind of [`Resource::Other`] counts as an unknown risk.

@@ -1,4 +1,9 @@
-//! The effective retention and compaction settings of a topic, before and after some edits.
+//! Computes the effective retention and compaction configs of a topic, before and after planned config changes
+//! ("edits"). `retention` compares the two to predict which records brokers will remove.
+//!
+//! The value after a change can come from the broker. Example: a topic has `retention.ms=-1`, and the broker has
+//! `log.retention.hours=168`. If an edit deletes the topic's value (its state becomes `Absent`), [`Settings::after`]
+//! returns 604800000. Kafka calls the configs that can supply a value its *synonyms*.
 
 use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, ResourceType};
 
@@ -73,12 +78,18 @@ impl Settings<'_> {
         self.of_topic.iter().find(|entry| entry.name == key.of_topic)
     }
 
-    /// The edit of this config on a broker if `is_of_broker` is true, and otherwise on the topic.
-    fn edit(&self, key: &Key, is_of_broker: bool) -> Option<&CleanupEdit<'_>> {
+    fn topic_edit(&self, key: &Key) -> Option<&CleanupEdit<'_>> {
         self.edits
             .iter()
             .copied()
-            .find(|edit| edit.key == key && edit.is_of_broker() == is_of_broker)
+            .find(|edit| edit.key == key && !edit.is_of_broker())
+    }
+
+    fn broker_edit(&self, key: &Key) -> Option<&CleanupEdit<'_>> {
+        self.edits
+            .iter()
+            .copied()
+            .find(|edit| edit.key == key && edit.is_of_broker())
     }
 
     pub fn before(&self, key: &Key) -> Option<String> {
@@ -90,11 +101,11 @@ impl Settings<'_> {
 
         // An edit of the topic's own value decides. Without one, an edit of the broker's default matters only if the
         // topic inherits that default.
-        match self.edit(key, false).map(|edit| edit.after) {
+        match self.topic_edit(key).map(|edit| edit.after) {
             Some(value @ State::Is(_)) => Some(value.to_string()),
             Some(State::Absent) => self.inherited(key),
             Some(State::Secret | State::Unknown) => None,
-            None if inherits && self.edit(key, true).is_some() => self.inherited(key),
+            None if inherits && self.broker_edit(key).is_some() => self.inherited(key),
             None => self.before(key),
         }
     }
@@ -103,7 +114,7 @@ impl Settings<'_> {
     fn inherited(&self, key: &Key) -> Option<String> {
         // If a broker's value is deleted, the next synonym in order of precedence takes effect. So the search below
         // skips the source of the deleted value.
-        let deleted_source = match self.edit(key, true).map(|edit| (edit.after, edit.resource)) {
+        let deleted_source = match self.broker_edit(key).map(|edit| (edit.after, edit.resource)) {
             Some((value @ State::Is(_), _)) => return Some(value.to_string()),
             Some((State::Secret | State::Unknown, _)) => return None,
             Some((State::Absent, resource)) => Some(own_source(resource)),

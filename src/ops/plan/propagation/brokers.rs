@@ -1,4 +1,12 @@
-//! Confirms changes to the cluster metadata. Each broker has its own copy, so all brokers are polled concurrently.
+//! Confirms that the brokers show the metadata changes that the controller has accepted. Each broker has its own copy
+//! of the metadata, so all are polled concurrently.
+//!
+//! An `Observation` is what one broker shows of one change. They are combined into one [`Confirmation`] per change:
+//!
+//! - If every broker shows the change, it *holds*.
+//! - If some brokers lack it or do not respond, it is *not confirmed*, for a reason that is called a [`Doubt`].
+//! - If no broker shows it, `diagnose` asks one that has provably caught up with the controller. If that one lacks the
+//!   change too, it *does not hold*.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,11 +20,11 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::metadata_log::{self, Progress};
 use super::{Accepted, Observation, new_topics};
 use crate::plan::confirmation::{Confirmation, Doubt, Mismatch};
-use crate::plan::{Change, Edit, Resource, State, configs, is_silence};
+use crate::plan::{Change, Edit, Resource, State, configs, is_timeout_or_disconnect};
 
 /// Once one broker has responded, the others have this long to respond. A broker that hangs stays in the metadata for
 /// many seconds, and would otherwise delay each command until the deadline.
-const SILENCE_LIMIT: Duration = Duration::from_secs(1);
+const GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 /// On a slow network, the other brokers get this many round trips instead, which a new connection with TLS and SASL
 /// takes.
@@ -31,8 +39,8 @@ type Observations = BTreeMap<i32, Vec<Observation>>;
 pub(super) async fn confirm<C: Change>(admin: &Admin, accepted: &Accepted<C>) -> Vec<Confirmation> {
     let brokers: Vec<i32> = match timeout_at(accepted.deadline, admin.cluster()).await {
         Ok(Ok(cluster)) => cluster.nodes.keys().copied().collect(),
-        Ok(Err(e)) => return accepted.all_in_doubt(e.into()),
-        Err(_) => return accepted.all_in_doubt(Doubt::Timeout),
+        Ok(Err(e)) => return accepted.all_unconfirmed(e.into()),
+        Err(_) => return accepted.all_unconfirmed(Doubt::Timeout),
     };
 
     let mut polls = Vec::new();
@@ -41,8 +49,8 @@ pub(super) async fn confirm<C: Change>(admin: &Admin, accepted: &Accepted<C>) ->
     }
     let observations: Observations = join_all(polls).await.into_iter().collect();
 
-    let changes = 0..accepted.changes.len();
-    let mut confirmations: Vec<_> = changes.map(|index| combine(&brokers, &observations, index)).collect();
+    let indexes = 0..accepted.changes.len();
+    let mut confirmations: Vec<_> = indexes.map(|index| combine(&brokers, &observations, index)).collect();
     let responding: BTreeSet<i32> = observations.into_keys().collect();
 
     if confirmations.iter().any(is_not_shown) {
@@ -63,7 +71,7 @@ pub(super) async fn confirm<C: Change>(admin: &Admin, accepted: &Accepted<C>) ->
     if accepted.edits.iter().flatten().any(replaces_secret) {
         let applied = timeout_at(accepted.deadline, metadata_log::wait_for_all(admin, &responding)).await;
         if applied.is_err() {
-            return accepted.all_in_doubt(Doubt::Timeout);
+            return accepted.all_unconfirmed(Doubt::Timeout);
         }
     }
     confirmations
@@ -86,21 +94,21 @@ async fn first_observations<C: Change>(admin: &Admin, accepted: &Accepted<C>, br
     let mut deadline = accepted.deadline;
     let mut observations = Observations::new();
     while let Ok(Some((id, seen))) = timeout_at(deadline, in_flight.next()).await {
-        // A broker whose reads all ended in a timeout or a disconnect has not responded.
-        if seen
-            .iter()
-            .all(|observation| matches!(observation, Observation::Unknown(Doubt::Unreadable(e)) if is_silence(e)))
-        {
+        if seen.iter().all(is_unanswered) {
             continue;
         }
 
         if observations.is_empty() {
-            let grace_period = SILENCE_LIMIT.max(started.elapsed() * ROUND_TRIPS_TO_CONNECT);
+            let grace_period = GRACE_PERIOD.max(started.elapsed() * ROUND_TRIPS_TO_CONNECT);
             deadline = deadline.min(Instant::now() + grace_period);
         }
         observations.insert(id, seen);
     }
     observations
+}
+
+fn is_unanswered(observation: &Observation) -> bool {
+    matches!(observation, Observation::Unknown(Doubt::Unreadable(e)) if is_timeout_or_disconnect(e))
 }
 
 /// Combines what the brokers show of the change at index `change`. It holds only if every broker shows it.

@@ -4,6 +4,10 @@
 //! event for that. So a broker that lacks a change proves nothing, unless it is known to have caught up with the
 //! controller.
 //!
+//! An [`Edit`] is the effect of a change on one resource (its `thing`), with the state `before` and `after`. To check a
+//! change, its resources are read again and its edits are computed anew. An edit whose `before` still differs from its
+//! `after` has not arrived at that node.
+//!
 //! This file selects the changes to read back, and polls a single node. `brokers` polls all brokers and combines their
 //! results. It uses `metadata_log` to find out whether a broker has caught up, and `new_topics` to check new topics.
 
@@ -56,7 +60,7 @@ pub(super) async fn confirm<C: Change>(
     responses: &[Result<C::Done, ApiError>],
 ) -> Confirmations {
     let mut confirmations = vec![None; responses.len()];
-    let mut positions = Vec::new();
+    let mut indexes_in_plan = Vec::new();
     let mut accepted = Accepted {
         changes: Vec::new(),
         edits: Vec::new(),
@@ -74,14 +78,14 @@ pub(super) async fn confirm<C: Change>(
         edits.retain(|edit| edit.is_change() && !accepted.refused.contains(&edit.thing));
 
         if edits.iter().any(is_read_back) {
-            positions.push(index);
+            indexes_in_plan.push(index);
             accepted.changes.push(change.clone());
             accepted.edits.push(edits);
         } else if edits.iter().all(is_confirmed_by_response) {
             confirmations[index] = Some(Confirmation::Holds);
         }
     }
-    if positions.is_empty() {
+    if indexes_in_plan.is_empty() {
         return confirmations;
     }
 
@@ -89,10 +93,10 @@ pub(super) async fn confirm<C: Change>(
     let read_back = if accepted.edits.iter().flatten().any(is_in_metadata) && !admin.uses_controllers() {
         brokers::confirm(admin, &accepted).await
     } else {
-        accepted.confirm_at_owner(admin).await
+        accepted.confirm_at_single_node(admin).await
     };
 
-    for (index, confirmation) in positions.into_iter().zip(read_back) {
+    for (index, confirmation) in indexes_in_plan.into_iter().zip(read_back) {
         confirmations[index] = Some(confirmation);
     }
     confirmations
@@ -132,7 +136,7 @@ fn is_confirmed_by_response(edit: &Edit) -> bool {
 
 /// Whether a node lacks a change. Here `edit.before` is what the node shows now, and `edit.after` is what was
 /// requested.
-fn is_unmet(edit: &Edit) -> bool {
+fn is_missing_at_node(edit: &Edit) -> bool {
     match (&edit.thing, &edit.before, &edit.after) {
         // These edits have no requested state that a node's could be compared with.
         (Resource::Other { .. } | Resource::Records { .. }, ..) | (.., State::Unknown) => false,
@@ -144,9 +148,9 @@ fn is_unmet(edit: &Edit) -> bool {
 
 impl<C: Change> Accepted<C> {
     /// Confirms state that only one node has, such as the offsets at a group's coordinator.
-    async fn confirm_at_owner(&self, admin: &Admin) -> Vec<Confirmation> {
+    async fn confirm_at_single_node(&self, admin: &Admin) -> Vec<Confirmation> {
         let Ok(first) = timeout_at(self.deadline, self.observe(admin)).await else {
-            return self.all_in_doubt(Doubt::Timeout);
+            return self.all_unconfirmed(Doubt::Timeout);
         };
 
         let observations = self.poll_until_shown(admin, first).await.into_iter();
@@ -161,7 +165,7 @@ impl<C: Change> Accepted<C> {
             .collect()
     }
 
-    fn all_in_doubt(&self, doubt: Doubt) -> Vec<Confirmation> {
+    fn all_unconfirmed(&self, doubt: Doubt) -> Vec<Confirmation> {
         vec![Confirmation::NotConfirmed(doubt); self.changes.len()]
     }
 
@@ -180,6 +184,7 @@ impl<C: Change> Accepted<C> {
         observations
     }
 
+    /// Reads the changes back once, from the node that `admin` addresses.
     async fn observe(&self, admin: &Admin) -> Vec<Observation> {
         let states = C::read(admin, &self.changes).await;
 
@@ -207,7 +212,7 @@ impl<C: Change> Accepted<C> {
             Err(e) => return Observation::Unknown(e.into()),
         };
 
-        edits.retain(|edit| is_unmet(edit) && !self.refused.contains(&edit.thing));
+        edits.retain(|edit| is_missing_at_node(edit) && !self.refused.contains(&edit.thing));
         if edits.is_empty() {
             Observation::Shown
         } else {
@@ -216,11 +221,8 @@ impl<C: Change> Accepted<C> {
     }
 }
 
-fn is_of_offsets(mismatch: &Mismatch) -> bool {
-    mismatch
-        .0
-        .iter()
-        .all(|edit| matches!(edit.thing, Resource::Offset { .. }))
+fn is_of_offsets(Mismatch(edits): &Mismatch) -> bool {
+    edits.iter().all(|edit| matches!(edit.thing, Resource::Offset { .. }))
 }
 
 /// Polls until `is_shown` returns true. Returns false if that does not happen within [`LIMIT`].

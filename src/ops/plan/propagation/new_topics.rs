@@ -2,6 +2,10 @@
 //!
 //! It is not enough that the brokers list a topic. It must also have the requested configs, and its partitions must
 //! have leaders that serve requests.
+//!
+//! This is the last step of reading a change back. Each change comes with its `Edit`s, which name the resources
+//! (`thing`) and their requested states (`after`), and with a `Confirmation`. That is `Holds` if all brokers list the
+//! topic. It becomes `DoesNotHold` if a config is wrong, and `NotConfirmed` if the deadline passes first.
 
 use std::collections::BTreeSet;
 
@@ -59,7 +63,9 @@ async fn check_configs(admin: &Admin, edits: &[Vec<Edit>], confirmations: &mut [
     let mut requested = Vec::new();
     let mut to_check = Vec::new();
     for (edits, confirmation) in edits.iter().zip(confirmations) {
-        if let (Confirmation::Holds, Some(configs)) = (&confirmation, edits.iter().find_map(requested_configs)) {
+        if matches!(confirmation, Confirmation::Holds)
+            && let Some(configs) = edits.iter().find_map(requested_configs)
+        {
             requested.push(configs);
             to_check.push(confirmation);
         }

@@ -1,5 +1,9 @@
 //! Elects the preferred leaders after the moves. A reassignment only changes which replica is preferred, and it takes
 //! an election to make that replica the leader.
+//!
+//! The [`Mover`] runs the reassignments of one command. Its `memo.moved` lists the partitions that still need an
+//! election, and is saved in a file in case of a crash. A *demoted* broker is one that the user wants to lead no
+//! partition.
 
 use std::time::Duration;
 
@@ -40,30 +44,30 @@ impl Mover<'_> {
         let deadline = Instant::now() + ELECTION_LIMIT;
         let mut backoff = self.admin.backoff().for_polling();
         loop {
-            let mut led = ClusterState::read(self.admin, None, Liveness::ByMetadata)
-                .await?
-                .partitions;
-            led.retain(|partition, found| {
+            let state = ClusterState::read(self.admin, None, Liveness::ByMetadata).await?;
+            let mut led_by_demoted = state.partitions;
+            led_by_demoted.retain(|partition, found| {
                 found.leader.is_some_and(|id| demoted.contains(&id)) && self.options.covers(&partition.topic)
             });
-            if led.is_empty() {
+            if led_by_demoted.is_empty() {
                 return Ok(());
             }
 
-            let can_change = led
+            let has_other_candidate = led_by_demoted
                 .values()
                 .flat_map(|found| &found.isr)
                 .any(|id| !demoted.contains(id));
-            if !can_change || Instant::now() >= deadline {
+            if !has_other_candidate || Instant::now() >= deadline {
                 return Err(Stop::Failed(format!(
                     "a demoted broker still leads {}; each needs an in-sync replica on another broker",
-                    brief(&led.keys().collect::<Vec<_>>())
+                    brief(&led_by_demoted.keys().collect::<Vec<_>>())
                 )));
             }
 
             // `elect_leaders` takes the partitions to elect from this list.
             self.memo.moved.extend(
-                led.keys()
+                led_by_demoted
+                    .keys()
                     .map(|partition| (partition.topic.to_string(), partition.partition)),
             );
             self.elect_leaders().await.map_err(Stop::Failed)?;
@@ -104,7 +108,7 @@ impl Mover<'_> {
                 break;
             }
             if Instant::now() >= deadline {
-                self.note(format!(
+                self.tell_user(format!(
                     "the preferred leaders of {} are not in sync, so others lead",
                     brief(&pending)
                 ));

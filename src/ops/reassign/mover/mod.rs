@@ -1,5 +1,5 @@
-//! Executes moves under a replication throttle, and cleans up however the run ends. The moves are split into batches,
-//! called *phases*, which run one after the other.
+//! Executes partition reassignments (*moves*) under a replication throttle, and cleans up however the run ends. The
+//! moves are split into batches, called *phases*, which run one after the other.
 //!
 //! After a stop, the running phase is cancelled where that is safe, because without its throttle it would flood the
 //! network. Finished phases stay. Planning again for the same goal finds the remaining moves, so only what has to be
@@ -28,7 +28,7 @@ use kt_client::wording::brief;
 use kt_formats::boxed;
 
 use self::step::{Step, Task};
-use super::memo::{self, Memo, MemoFile, Unopened};
+use super::memo::{self, Memo, MemoFile, OpenError};
 use super::planner::Move;
 use super::state::{ClusterState, Liveness};
 use super::{control, phases, survey};
@@ -111,7 +111,7 @@ pub struct Report {
     pub left_over: Vec<String>,
 }
 
-/// What a goal demands besides its moves.
+/// How the moves are run, and what else must be true at the end, such as that a decommissioned broker is empty.
 #[doc(hidden)]
 #[derive(Default)]
 #[non_exhaustive]
@@ -153,12 +153,14 @@ impl fmt::Debug for Options<'_> {
 struct Mover<'a> {
     admin: &'a Admin,
     options: &'a Options<'a>,
+    /// The running phase, and those that are still to come.
     task: Task,
     /// Moves of an earlier run that wait for a broker which is down. This run does not wait for them, but keeps their
     /// throttles, and keeps them in the memo.
-    parked: Vec<Move>,
+    blocked_moves: Vec<Move>,
     throttling: throttle::Throttling,
     memo: Memo,
+    /// Where `memo` is saved. `None` if there is no writable directory for it.
     file: Option<MemoFile>,
     on_event: &'a (dyn Fn(Event) + Sync),
     meter: progress::Meter,
@@ -189,7 +191,7 @@ pub async fn await_other_mover(admin: &Admin, dir: &Path) -> Result<(), ApiError
     let deadline = Instant::now() + reconcile::RECHECK_LIMIT + REQUEST_TIMEOUT;
 
     // This polls, because a blocking wait for the lock could not time out.
-    while matches!(MemoFile::open(dir, &name), Err(Unopened::Refused(_))) && Instant::now() < deadline {
+    while matches!(MemoFile::open(dir, &name), Err(OpenError::Refused(_))) && Instant::now() < deadline {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
@@ -222,7 +224,7 @@ pub async fn reach(
         admin,
         options,
         task: Task::default(),
-        parked: Vec::new(),
+        blocked_moves: Vec::new(),
         throttling: throttle::Throttling::default(),
         memo: Memo::default(),
         file: None,
@@ -230,16 +232,15 @@ pub async fn reach(
         meter: progress::Meter::new(moves.len()),
     };
 
-    // The outer `Result` of `end` is an error if the time limit has passed. The inner one is the result of the moves.
     let limit = options.time_limit.unwrap_or(Duration::MAX);
-    let end = tokio::select! {
+    let within_limit = tokio::select! {
         biased;
         () = stop => Ok(Err(Stop::Interrupted)),
-        end = tokio::time::timeout(limit, mover.move_all(moves, dir)) => end,
+        result = tokio::time::timeout(limit, mover.move_all(moves, dir)) => result,
     };
 
-    match end {
-        Ok(end) => mover.finish(end.err()).await,
+    match within_limit {
+        Ok(result_of_moves) => mover.finish(result_of_moves.err()).await,
         Err(_time_is_over) => Report {
             progress: mover.meter.progress,
             stop: Some(Stop::Failed("the time limit is over".to_owned())),
@@ -257,26 +258,30 @@ pub async fn check(admin: &Admin, moves: &[Move]) -> Result<(), Stop> {
     let mut state = ClusterState::read(admin, Some(&topics), Liveness::Probed).await?;
     state.cordoned = survey::cordoned(admin).await?;
 
-    match (step::missing_brokers(moves.iter(), &state), step::start(moves, &state)) {
-        (Some(obstacle), _) | (None, Step::Abort(obstacle)) => Err(obstacle.into()),
+    if let Some(obstacle) = step::missing_brokers(moves.iter(), &state) {
+        return Err(obstacle.into());
+    }
+
+    match step::start(moves, &state) {
+        Step::Abort(obstacle) => Err(obstacle.into()),
         _ => Ok(()),
     }
 }
 
 impl Mover<'_> {
-    fn note(&self, text: String) {
+    fn tell_user(&self, text: String) {
         (self.on_event)(Event::Note(text));
     }
 
     fn continue_without_file(&mut self, why: &dyn fmt::Display) {
         self.file = None;
-        self.note(format!(
+        self.tell_user(format!(
             "warning: the state of this move cannot be saved, so a crash would leave its throttles: {why}"
         ));
     }
 
-    fn save(&mut self) {
-        self.memo.phase = [&self.task.phase[..], &self.parked].concat();
+    fn save_memo(&mut self) {
+        self.memo.phase = [&self.task.phase[..], &self.blocked_moves].concat();
 
         if let Some(Err(e)) = self.file.as_ref().map(|file| file.save(&self.memo)) {
             self.continue_without_file(&e);
@@ -289,13 +294,13 @@ impl Mover<'_> {
         self.task.expected.clone_from(&self.options.expected);
         self.open_memo(dir, &moves)?;
 
-        let cancelled = control::turn_back(self.admin, &mut moves).await?;
+        let cancelled = control::perform_by_cancelling(self.admin, &mut moves).await?;
         self.resume(&moves).await?;
         self.task.pending = phases::split(moves, &self.options.pace).into();
         self.meter.begin(&self.task, cancelled);
 
         if !self.task.phase.is_empty() {
-            self.note(format!(
+            self.tell_user(format!(
                 "resuming: {} of an earlier run still moving",
                 self.task.phase.len()
             ));
@@ -304,7 +309,8 @@ impl Mover<'_> {
         self.reconcile().await
     }
 
-    /// Locks and loads the cluster's file, and parks the moves that an earlier run has left in it.
+    /// Locks and loads the cluster's file, and puts the moves that an earlier run has left in it into `blocked_moves`.
+    /// `resume` then takes out those that can continue.
     fn open_memo(&mut self, dir: Option<&Path>, moves: &[Move]) -> Result<(), Stop> {
         if let Some(dir) = dir {
             match MemoFile::open(dir, &memo::name_for(dir, &self.task.identity)) {
@@ -312,8 +318,8 @@ impl Mover<'_> {
                     self.file = Some(file);
                     self.memo = memo;
                 }
-                Err(Unopened::Refused(why)) => return Err(Stop::Failed(why)),
-                Err(Unopened::Unwritable(e)) => self.continue_without_file(&format!("{}: {e}", dir.display())),
+                Err(OpenError::Refused(why)) => return Err(Stop::Failed(why)),
+                Err(OpenError::Unwritable(e)) => self.continue_without_file(&format!("{}: {e}", dir.display())),
             }
         }
 
@@ -335,23 +341,23 @@ impl Mover<'_> {
             .chain(&self.memo.phase)
             .map(|planned| planned.topic.clone());
         self.memo.identity = Some(self.task.identity.narrowed(&topics.collect()));
-        self.parked.clone_from(&self.memo.phase);
+        self.blocked_moves.clone_from(&self.memo.phase);
         Ok(())
     }
 
     /// Takes over the moves of an earlier run that are still running. If there are new `moves`, any that wait for a
-    /// dead broker stay parked, so that they do not block the new work.
+    /// dead broker stay in `blocked_moves`, so that they do not block the new work.
     async fn resume(&mut self, moves: &[Move]) -> Result<(), Stop> {
-        if self.parked.is_empty() {
+        if self.blocked_moves.is_empty() {
             return Ok(());
         }
 
-        let topics = self.parked.iter().map(|planned| planned.topic.clone()).collect();
+        let topics = self.blocked_moves.iter().map(|planned| planned.topic.clone()).collect();
         let state = ClusterState::read(self.admin, Some(&topics), Liveness::ByMetadata).await?;
-        self.parked
+        self.blocked_moves
             .retain(|planned| state.is_moving_to(&planned.topic_partition(), &planned.to));
 
-        let resumed = self.parked.extract_if(.., |planned| {
+        let resumed = self.blocked_moves.extract_if(.., |planned| {
             moves.is_empty() || !state.is_blocked(&planned.topic_partition())
         });
         self.task.phase = resumed.collect();
@@ -362,8 +368,8 @@ impl Mover<'_> {
     /// moved, it also elects their leaders.
     #[boxed]
     async fn finish(&mut self, mut stop: Option<Stop>) -> Report {
-        let has_moved_all =
-            self.task.current().is_none() && self.meter.has_begun && !matches!(stop, Some(Stop::Interrupted));
+        let was_interrupted = matches!(stop, Some(Stop::Interrupted));
+        let has_moved_all = self.meter.has_begun && self.task.current().is_none() && !was_interrupted;
         let mut left_over = Vec::new();
 
         // With this flag, `reconcile` cancels the moves of the phase. It leaves those in `task.phase` that cannot be
@@ -375,15 +381,15 @@ impl Mover<'_> {
                 Ok(()) if self.task.phase.is_empty() => {}
                 Ok(()) => left_over.push(format!(
                     "the move of {} continues, with its throttle: {}",
-                    names(&self.task.phase),
+                    partition_names(&self.task.phase),
                     control::LAST_COPY
                 )),
             }
         }
-        if !self.parked.is_empty() {
-            self.note(format!(
+        if !self.blocked_moves.is_empty() {
+            self.tell_user(format!(
                 "warning: an earlier move of {} has not finished, so the throttles stay",
-                names(&self.parked)
+                partition_names(&self.blocked_moves)
             ));
         }
 
@@ -392,7 +398,7 @@ impl Mover<'_> {
             left_over.extend(self.elect_leaders().await.err());
             stop = stop.or(self.demote().await.err());
         }
-        self.save();
+        self.save_memo();
 
         Report {
             progress: self.meter.progress,
@@ -402,7 +408,7 @@ impl Mover<'_> {
     }
 }
 
-fn names(moves: &[Move]) -> String {
+fn partition_names(moves: &[Move]) -> String {
     let partitions: Vec<_> = moves.iter().map(Move::topic_partition).collect();
     brief(&partitions)
 }

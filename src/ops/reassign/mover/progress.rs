@@ -1,11 +1,14 @@
 //! Measures how far the moves are, and reports a phase that makes no progress.
+//!
+//! The [`Mover`] runs the reassignments (*moves*) of one command in batches, called *phases*. Its `task.phase` is the
+//! running batch, and `task.pending` has the later ones. It calls `measure` each time it polls the cluster.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::step::Task;
-use super::{Event, Mover, Progress, names};
+use super::{Event, Mover, Progress, partition_names};
 use crate::reassign::planner::Move;
 use crate::reassign::stall::{self, WatchTime};
 use crate::reassign::state::ClusterState;
@@ -56,7 +59,7 @@ impl Meter {
 
     pub fn start_phase(&mut self) {
         self.progress.phase += 1;
-        self.note_progress();
+        self.reset_stall_timer();
     }
 
     pub fn finish_phase(&mut self, phase: &[Move]) {
@@ -76,7 +79,7 @@ impl Meter {
         progress.bytes = self.bytes_done + progress.bytes_left;
     }
 
-    fn note_progress(&mut self) {
+    fn reset_stall_timer(&mut self) {
         self.last_progress = Instant::now();
         self.stall_checks = 0;
     }
@@ -100,22 +103,20 @@ impl Mover<'_> {
         let copied = survey::progress(self.admin, &moving).await;
 
         // Partitions grow while they move. Each counts with at most its planned size, so that progress never goes
-        // backwards.
-        let left = running.iter().map(|planned| {
-            Some(
-                copied
-                    .get(&planned.topic_partition())?
-                    .bytes_left
-                    .min(planned.bytes_to_copy()),
-            )
-        });
+        // backwards. The sum is `None` if the progress of any running move is unknown, which counts as no progress.
+        let bytes_running: Option<i64> = running
+            .iter()
+            .map(|planned| {
+                let progress = copied.get(&planned.topic_partition())?;
+                Some(progress.bytes_left.min(planned.bytes_to_copy()))
+            })
+            .sum();
         let bytes_pending: i64 = self.task.pending.iter().flatten().map(Move::bytes_to_copy).sum();
 
-        // The sum is `None` if the progress of any running move is unknown, which counts as no progress.
-        match left.sum::<Option<i64>>() {
-            Some(left) if bytes_pending + left < self.meter.progress.bytes_left => {
-                self.meter.progress.bytes_left = bytes_pending + left;
-                self.meter.note_progress();
+        match bytes_running.map(|bytes| bytes + bytes_pending) {
+            Some(bytes_left) if bytes_left < self.meter.progress.bytes_left => {
+                self.meter.progress.bytes_left = bytes_left;
+                self.meter.reset_stall_timer();
             }
             _ => self.examine_stall(&running).await,
         }
@@ -132,12 +133,15 @@ impl Mover<'_> {
 
         if let Some(stall) = stall::find(self.admin, WatchTime::Long).await {
             self.meter.stall_checks = STALL_CHECKS;
-            self.note(format!(
+            self.tell_user(format!(
                 "warning: {stall}; raise it for this cluster from another terminal: kt {}",
                 stall.remedy()
             ));
         } else if self.meter.stall_checks == STALL_CHECKS {
-            self.note(format!("no progress for a minute in {}; see kt status", names(running)));
+            self.tell_user(format!(
+                "no progress for a minute in {}; see kt status",
+                partition_names(running)
+            ));
         }
     }
 

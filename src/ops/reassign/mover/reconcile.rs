@@ -1,5 +1,9 @@
 //! The mover's main loop: it reads the cluster, gets the next step from [`next_step`], and performs it. Kafka has no
 //! notification for the end of a reassignment, so the loop polls.
+//!
+//! The [`Mover`] runs the reassignments (*moves*) of one command in batches, called *phases*. Its `task` has the
+//! running phase and the pending ones. Its `memo` is saved in a file, and lists what a later run must clean up after a
+//! crash. A *drained* broker is one that is being decommissioned, and must end without replicas.
 
 use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
@@ -47,11 +51,13 @@ impl Mover<'_> {
                 Step::Done => return Ok(()),
                 Step::Abort(obstacle) => return Err(obstacle.clone().into()),
                 Step::Recheck(obstacle) => {
-                    recheck(obstacle, *rechecking_since.get_or_insert_with(Instant::now)).await?
+                    let since = *rechecking_since.get_or_insert_with(Instant::now);
+                    recheck(obstacle, since).await?;
                 }
                 Step::WaitForOthers(count) => {
-                    if !std::mem::replace(&mut has_announced_others, true) {
-                        self.note(format!(
+                    if !has_announced_others {
+                        has_announced_others = true;
+                        self.tell_user(format!(
                             "waiting for moves that were started elsewhere ({count}); see kt reassign-partitions list"
                         ));
                     }
@@ -63,7 +69,7 @@ impl Mover<'_> {
                 }
                 Step::Skip { deleted, replaced } => {
                     for topic in deleted {
-                        self.note(format!("topic {topic} has been deleted, and needs no move"));
+                        self.tell_user(format!("topic {topic} has been deleted, and needs no move"));
                     }
                     self.forget_throttles(&(deleted | replaced));
                     self.task.advance(&step);
@@ -72,7 +78,7 @@ impl Mover<'_> {
                 Step::Start(moves) => {
                     // If a topic has just been deleted, the next step skips it. Any other failure ends the run.
                     if let Err(stop) = self.start_phase(moves).await
-                        && !self.has_lost_topic().await
+                        && !self.has_topic_to_skip().await
                     {
                         return Err(stop);
                     }
@@ -96,13 +102,13 @@ impl Mover<'_> {
 
         // The moves are saved before they are sent, so that a crash cannot leave a move that the file does not list.
         let partitions: HashSet<_> = moves.iter().map(Move::topic_partition).collect();
-        self.parked
+        self.blocked_moves
             .retain(|planned| !partitions.contains(&planned.topic_partition()));
         self.memo
             .moved
             .extend(moves.iter().map(|planned| (planned.topic.clone(), planned.partition)));
         self.task.advance(&Step::Start(moves.to_vec()));
-        self.save();
+        self.save_memo();
 
         let results = Plan::of(moves.iter().map(Move::change)).apply(self.admin).await;
         self.meter.start_phase();
@@ -114,7 +120,7 @@ impl Mover<'_> {
         Ok(())
     }
 
-    async fn has_lost_topic(&self) -> bool {
+    async fn has_topic_to_skip(&self) -> bool {
         let state = self.read().await;
 
         state.is_ok_and(|state| matches!(next_step(&self.task, self.options, &state), Step::Skip { .. }))
@@ -126,7 +132,8 @@ impl Mover<'_> {
         self.meter.recount(&self.task);
         self.report();
 
-        // What is not restored now is tried again at the end.
+        // Only the topics' lists of throttled replicas (marks) are restored, because later phases need the brokers'
+        // rates. What fails now is tried again at the end.
         self.restore_throttles(|saved| throttles::is_mark(&saved.key)).await;
     }
 
@@ -173,10 +180,13 @@ impl Mover<'_> {
         // All moves are done, and it remains to verify that the drained brokers are empty.
         let drained = &self.options.drained;
         state.disks = survey::disks(admin, drained & &state.live).await;
-        if drained
+
+        // If a broker cannot list all of its log directories, only the metadata shows that it is empty. That is no
+        // proof if ACLs hide topics from this user, and `blind_spot` then says so.
+        let relies_on_metadata = drained
             .iter()
-            .any(|id| state.disks.get(id).is_none_or(|disks| disks.has_offline_dir))
-        {
+            .any(|id| state.disks.get(id).is_none_or(|disks| disks.has_offline_dir));
+        if relies_on_metadata {
             let brokers: Vec<i32> = drained.union(&state.live).copied().collect();
             if let Truth::Unknown(reason) = sees_topics_on(admin, &brokers, |topic| self.options.covers(topic)).await {
                 state.blind_spot = Some(reason);

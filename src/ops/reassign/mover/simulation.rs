@@ -1,5 +1,11 @@
-//! Drives `next_step` through seeded accidents, on a model of the least careful controller: like ZooKeeper's, it drops
-//! the new replicas of a cancelled or redirected move even if they are the only live ones.
+//! Tests `next_step`, which decides what a partition reassignment does next, against random faults on a simulated
+//! cluster.
+//!
+//! Each seed decommissions broker 1 while brokers crash, topics appear and other clients reassign partitions. No step
+//! may remove the last live in-sync replica of a partition, and the run may succeed only if broker 1 is empty.
+//!
+//! The simulated controller is the least careful one: like ZooKeeper's, it drops the new replicas of a cancelled or
+//! redirected move even if they are the only live ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,7 +72,7 @@ impl Cluster {
         cluster
     }
 
-    fn some_of(&mut self, brokers: &[i32]) -> Vec<i32> {
+    fn random_replicas(&mut self, brokers: &[i32]) -> Vec<i32> {
         let mut chosen = brokers.to_vec();
 
         chosen.shuffle(&mut self.rng);
@@ -75,7 +81,7 @@ impl Cluster {
     }
 
     fn create_topic(&mut self) {
-        let replicas = self.some_of(&BROKERS);
+        let replicas = self.random_replicas(&BROKERS);
         let partition = Partition {
             isr: replicas.iter().copied().collect(),
             source: replicas.clone(),
@@ -92,15 +98,19 @@ impl Cluster {
         let broker = self.rng.random_range(1..=5);
         match self.rng.random_range(0..40) {
             // The ranges only set each event's probability. A broker crashes in 4 of 40 ticks, and starts in 8.
-            0 | 1 | 19 | 20 => drop(self.running.remove(&broker)),
-            2..=5 | 21..=24 => drop(self.running.insert(broker)),
+            0 | 1 | 19 | 20 => {
+                self.running.remove(&broker);
+            }
+            2..=5 | 21..=24 => {
+                self.running.insert(broker);
+            }
             // The controller notices the crashes.
             6..=15 => self.unfenced.clone_from(&self.running),
             16 => self.create_topic(),
             17 => self.cordoned = [broker].into(),
             // Another client reassigns a partition.
             18 => {
-                let target = self.some_of(&BROKERS);
+                let target = self.random_replicas(&BROKERS);
                 self.partitions
                     .values_mut()
                     .choose(&mut self.rng)
@@ -165,20 +175,21 @@ impl Cluster {
         state
     }
 
-    /// A drain to random brokers, which also replaces dead ones.
+    /// Plans moves to random brokers for the partitions on the drained broker or on a dead one, two in each phase.
     fn plan(&mut self) -> Task {
         let state = self.observe();
-        let usable = without(&Vec::from_iter(self.unfenced.clone()), &[DRAINED]);
+        let usable: Vec<i32> = self.unfenced.iter().copied().filter(|id| *id != DRAINED).collect();
 
         let mut moves = Vec::new();
         for name in state.partitions.keys() {
             let from = state.placement(name).unwrap().target;
-            if !usable.is_empty() && !without(&from, &usable).is_empty() {
+            let must_move = from.iter().any(|id| !usable.contains(id));
+            if must_move && !usable.is_empty() {
                 moves.push(Move {
                     topic: name.topic.to_string(),
                     partition: 0,
                     from,
-                    to: self.some_of(&usable),
+                    to: self.random_replicas(&usable),
                     size_bytes: 1,
                 });
             }
@@ -190,7 +201,7 @@ impl Cluster {
         }
     }
 
-    fn available(&self) -> usize {
+    fn available_partitions(&self) -> usize {
         self.partitions
             .values()
             .filter(|partition| !partition.isr.is_disjoint(&self.running))
@@ -198,8 +209,8 @@ impl Cluster {
     }
 
     /// Performs a step of the mover, and asserts that it was safe.
-    fn take(&mut self, step: &Step, seed: u64) {
-        let available = self.available();
+    fn perform(&mut self, step: &Step, seed: u64) {
+        let available = self.available_partitions();
 
         match step {
             Step::Start(moves) => {
@@ -230,7 +241,7 @@ impl Cluster {
         }
 
         assert_eq!(
-            self.available(),
+            self.available_partitions(),
             available,
             "seed {seed}: {step:?} removes a last live in-sync replica"
         );
@@ -259,7 +270,7 @@ fn no_step_removes_a_last_copy_and_no_drain_succeeds_too_early() {
             task.is_stopping |= cluster.rng.random_ratio(1, 8);
 
             let step = next_step(&task, &options, &cluster.observe());
-            cluster.take(&step, seed);
+            cluster.perform(&step, seed);
             task.advance(&step);
 
             match step {

@@ -1,5 +1,9 @@
 //! Decides what the mover does next. [`next_step`] is a pure function of the goal and the cluster's state, so the
 //! simulation can test it against faults without a cluster.
+//!
+//! The *mover* runs the reassignments (*moves*) of one command in batches, called *phases*. A run without faults takes
+//! the steps `Start`, `WaitForPhase` and `FinishPhase` for each phase, and then `Done`. The *goal* is that all
+//! partitions are at their targets, and that the *drained* brokers, which are being decommissioned, have no replicas.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -72,7 +76,7 @@ pub(super) enum Obstacle {
     #[error("{}", control::refusal(std::slice::from_ref(.0)).text())]
     LastCopy(TopicPartition),
     #[error("another client has cancelled or changed the move of {}", brief(.0))]
-    Displaced(Vec<TopicPartition>),
+    ChangedByOthers(Vec<TopicPartition>),
     #[error("deleted and created again since the plan was made, and so not moved: {}", list("topic", .0))]
     Replaced(Vec<String>),
     #[error("broker {0} is not empty: it has {all}, which the plan did not include", all = brief(.1))]
@@ -135,7 +139,7 @@ impl Task {
 
 pub(super) fn next_step(task: &Task, options: &Options<'_>, state: &ClusterState) -> Step {
     if task.is_stopping {
-        return stop(task, state);
+        return step_while_stopping(task, state);
     }
 
     // The moves of deleted or recreated topics are dropped first.
@@ -174,7 +178,7 @@ pub(super) fn next_step(task: &Task, options: &Options<'_>, state: &ClusterState
 }
 
 /// The next step while stopping: cancel what is safe to cancel, and then leave the rest.
-fn stop(task: &Task, state: &ClusterState) -> Step {
+fn step_while_stopping(task: &Task, state: &ClusterState) -> Step {
     // A move that another client has redirected is no longer this mover's to cancel.
     let running = task
         .phase
@@ -217,14 +221,14 @@ fn watch_phase(phase: &[Move], state: &ClusterState) -> Step {
     if elsewhere.is_empty() {
         Step::FinishPhase
     } else {
-        Step::Recheck(Obstacle::Displaced(elsewhere))
+        Step::Recheck(Obstacle::ChangedByOthers(elsewhere))
     }
 }
 
 /// Checks that the brokers of all target replicas are live, and that each partition has a replica to copy from.
 pub(super) fn missing_brokers<'a>(moves: impl Iterator<Item = &'a Move>, state: &ClusterState) -> Option<Obstacle> {
     let mut down = BTreeSet::new();
-    let mut stranded = Vec::new();
+    let mut without_source = Vec::new();
 
     for planned in moves {
         let partition = planned.topic_partition();
@@ -236,13 +240,18 @@ pub(super) fn missing_brokers<'a>(moves: impl Iterator<Item = &'a Move>, state: 
         }
 
         down.extend(planned.to.iter().filter(|id| !state.live.contains(id)));
-        if !state.has_source(&partition, running.map_or(&planned.from, |running| &running.replicas)) {
-            stranded.push(partition);
+
+        let current_replicas = match running {
+            Some(running) => &running.replicas,
+            None => &planned.from,
+        };
+        if !state.has_source(&partition, current_replicas) {
+            without_source.push(partition);
         }
     }
 
-    if !stranded.is_empty() {
-        return Some(Obstacle::NoSource(stranded));
+    if !without_source.is_empty() {
+        return Some(Obstacle::NoSource(without_source));
     }
     (!down.is_empty()).then_some(Obstacle::BrokersDown(down))
 }
@@ -252,12 +261,13 @@ pub(super) fn start(phase: &[Move], state: &ClusterState) -> Step {
     let mut moves = Vec::new();
     for planned in phase {
         let partition = planned.topic_partition();
-        let Some(now) = state
-            .placement(&partition)
-            .filter(|now| now.target == planned.from || now.target == planned.to)
-        else {
+        let Some(now) = state.placement(&partition) else {
             return Step::Recheck(Obstacle::Outdated(partition));
         };
+        let is_as_planned = now.target == planned.from || now.target == planned.to;
+        if !is_as_planned {
+            return Step::Recheck(Obstacle::Outdated(partition));
+        }
         if !state.may_redirect(&partition, &planned.to) {
             return Step::Abort(Obstacle::LastCopy(partition));
         }
@@ -311,18 +321,19 @@ fn verify(task: &Task, options: &Options<'_>, state: &ClusterState) -> Step {
         }
     }
     if !elsewhere.is_empty() {
-        return Step::Recheck(Obstacle::Displaced(elsewhere));
+        return Step::Recheck(Obstacle::ChangedByOthers(elsewhere));
     }
 
-    let remains = options
-        .drained
-        .iter()
-        .find_map(|broker| remains_on(*broker, options, state));
-    remains.map_or(Step::Done, Step::Recheck)
+    for broker in &options.drained {
+        if let Some(obstacle) = why_not_empty(*broker, options, state) {
+            return Step::Recheck(obstacle);
+        }
+    }
+    Step::Done
 }
 
 /// Returns why a drained broker is not known to be empty, or `None` if it is.
-fn remains_on(broker: i32, options: &Options<'_>, state: &ClusterState) -> Option<Obstacle> {
+fn why_not_empty(broker: i32, options: &Options<'_>, state: &ClusterState) -> Option<Obstacle> {
     let assigned = state
         .partitions
         .iter()

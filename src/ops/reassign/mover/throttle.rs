@@ -1,7 +1,10 @@
 //! Sets the replication throttles for a move, and afterwards restores their previous values.
 //!
+//! The [`Mover`] runs the reassignments (*moves*) of one command in batches, called *phases*. It calls `set_throttles`
+//! before each phase, and `restore_throttles` after each phase and at the end.
+//!
 //! A throttle has two parts: a *rate* on each broker, and *marks*, which are each topic's lists of throttled replicas.
-//! Every previous value is saved in the mover's file before it is changed.
+//! Every previous value is saved in `memo.throttles`, and so in a file, before it is changed.
 //!
 //! Each broker gets its rate only once, so that a rate that the user changes from another terminal stays in effect.
 //! Only the marks change from phase to phase.
@@ -14,25 +17,32 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use indexmap::IndexMap;
 use kt_client::ApiError;
-use kt_client::admin::{AlterConfigOp, ConfigResource, ResourceType};
+use kt_client::admin::{Admin, AlterConfigOp, ConfigResource, ResourceType};
 use kt_formats::wire::ErrorCode;
 
 use super::{Mover, REQUEST_TIMEOUT, Stop};
 use crate::health::answer_limit;
 use crate::plan::configs::{AlterConfigs, Found, Setting};
-use crate::plan::{Change, Plan, Resource, throttles};
-use crate::reassign::control::with_marks;
-use crate::reassign::memo::Saved;
+use crate::plan::{Change, Outcome, Plan, Resource, throttles};
+use crate::reassign::control::merge_throttled_replicas;
+use crate::reassign::memo::SavedThrottle;
 use crate::reassign::planner::Move;
 use crate::reassign::state::{ClusterState, Liveness};
 use crate::reassign::survey::live_brokers;
+
+/// Some configs of one broker or topic, as they were at one time.
+struct ConfigSnapshot {
+    /// Names the resource and its configs. This change is only used for reading, and is never sent.
+    keys: AlterConfigs,
+    values: Vec<Found>,
+}
 
 #[derive(Default)]
 pub(super) struct Throttling {
     /// The brokers on which this mover has set the rate.
     brokers_with_rate: BTreeSet<i32>,
     /// Throttles that this mover does not set, as they were before the phase. `control::throttle` may change them.
-    watched: Vec<(AlterConfigs, Vec<Found>)>,
+    watched: Vec<ConfigSnapshot>,
     /// Whether another command has throttled this move. The mover then marks the replicas of later phases too.
     is_adopted: bool,
 }
@@ -41,52 +51,64 @@ impl Mover<'_> {
     /// Throttles a phase, if the run has a throttle or has adopted one.
     pub(super) async fn set_throttles(&mut self, phase: &[Move]) -> Result<(), Stop> {
         let live: BTreeSet<i32> = live_brokers(self.admin).await?.into_keys().collect();
-        let mut marks = marks_of(phase, &live);
+        let marks = marks_of(phase, &live);
         if marks.is_empty() {
             return Ok(());
         }
 
-        let mut desired = Vec::new();
+        let mut to_set = Vec::new();
         let mut brokers_with_rate = self.throttling.brokers_with_rate.clone();
         if let Some(rate) = self.options.pace.throttle {
-            let moves = self.task.pending.iter().flatten().chain(phase);
-            brokers_with_rate.extend(
-                moves
-                    .flat_map(|planned| planned.from.iter().chain(&planned.to))
-                    .filter(|id| live.contains(id)),
-            );
-            desired.extend_from_slice(
-                throttles::rates(&(&brokers_with_rate - &self.throttling.brokers_with_rate), rate).changes(),
-            );
-        }
-        if self.options.pace.throttle.is_some() || self.throttling.is_adopted {
-            desired.append(&mut marks);
+            for planned in self.task.pending.iter().flatten().chain(phase) {
+                let brokers = planned.from.iter().chain(&planned.to);
+                brokers_with_rate.extend(brokers.filter(|id| live.contains(id)));
+            }
+
+            let new_brokers = &brokers_with_rate - &self.throttling.brokers_with_rate;
+            to_set.extend_from_slice(throttles::rates(&new_brokers, rate).changes());
         }
 
-        // The configs that this mover does not set are watched for changes. `marks` is empty here if they were moved to
-        // `desired` above. The configs are only read, so the rate 0 is a placeholder.
-        let others = [throttles::rates(&(&live - &brokers_with_rate), 0).changes(), &marks].concat();
-        self.throttling.watched = self.read_if_possible(others).await;
+        // The configs that this mover does not set are watched for changes. They are only read, so any rate will do.
+        let brokers_without_rate = &live - &brokers_with_rate;
+        let placeholder_rate = 0;
+        let mut to_watch = throttles::rates(&brokers_without_rate, placeholder_rate)
+            .changes()
+            .to_vec();
 
-        self.save_and_set(desired).await?;
+        if self.is_throttled() {
+            to_set.extend(marks);
+        } else {
+            to_watch.extend(marks);
+        }
+
+        self.throttling.watched = self.read_if_possible(to_watch).await;
+        self.save_and_set(to_set).await?;
         self.throttling.brokers_with_rate = brokers_with_rate;
         Ok(())
     }
 
+    /// Whether the run was started with a throttle, or has adopted one.
+    fn is_throttled(&self) -> bool {
+        self.options.pace.throttle.is_some() || self.throttling.is_adopted
+    }
+
     /// Reads configs, and omits any that cannot be read: a move without a throttle must work without permissions on
     /// configs.
-    async fn read_if_possible(&self, configs: Vec<AlterConfigs>) -> Vec<(AlterConfigs, Vec<Found>)> {
+    async fn read_if_possible(&self, configs: Vec<AlterConfigs>) -> Vec<ConfigSnapshot> {
         if configs.is_empty() {
             return Vec::new();
         }
 
         let quick_admin = self.admin.with_timeout(answer_limit(self.admin)).once();
         let found = AlterConfigs::read(&quick_admin, &configs).await;
-        configs
-            .into_iter()
-            .zip(found)
-            .filter_map(|(keys, found)| Some((keys, found.ok()?)))
-            .collect()
+
+        let mut snapshots = Vec::new();
+        for (keys, values) in configs.into_iter().zip(found) {
+            if let Ok(values) = values {
+                snapshots.push(ConfigSnapshot { keys, values });
+            }
+        }
+        snapshots
     }
 
     fn saved_values(&self) -> HashMap<(ConfigResource, String), Option<String>> {
@@ -111,7 +133,7 @@ impl Mover<'_> {
             for (op, found) in ops.iter().zip(found.map_err(|e| throttle_error(resource, &e))?) {
                 if !saved.contains_key(&(resource.clone(), op.name.clone())) {
                     let Some(before) = to_saved(resource, &found) else {
-                        self.note(format!(
+                        self.tell_user(format!(
                             "warning: broker {} keeps its own {}, whose value it does not show",
                             resource.name, op.name
                         ));
@@ -122,7 +144,9 @@ impl Mover<'_> {
 
                 let value = op.value.as_deref().unwrap_or_default();
                 change = match found.setting.value() {
-                    Some(marks) if throttles::is_mark(&op.name) => change.set(&op.name, with_marks(marks, value)),
+                    Some(marks) if throttles::is_mark(&op.name) => {
+                        change.set(&op.name, merge_throttled_replicas(marks, value))
+                    }
                     _ => change.set(&op.name, value),
                 };
             }
@@ -130,14 +154,9 @@ impl Mover<'_> {
                 changes.push(change);
             }
         }
-        self.save();
+        self.save_memo();
 
-        for outcome in Plan::of(changes)
-            .with_present(&admin)
-            .await
-            .apply_and_settle(&admin)
-            .await
-        {
+        for outcome in apply(&admin, changes).await {
             if let (Resource::Config { resource, .. }, Some(e)) = (&outcome.edit.thing, &outcome.error) {
                 return Err(throttle_error(resource, e));
             }
@@ -149,21 +168,25 @@ impl Mover<'_> {
     /// and are restored at the end.
     async fn adopt_throttles(&mut self) {
         let watched = std::mem::take(&mut self.throttling.watched);
-        let now = self
-            .read_if_possible(watched.iter().map(|(keys, _)| keys.clone()).collect())
-            .await;
-        let now: HashMap<_, _> = now.into_iter().map(|(keys, found)| (keys.resource, found)).collect();
+        let keys: Vec<_> = watched.iter().map(|before| before.keys.clone()).collect();
+        let snapshots = self.read_if_possible(keys).await;
+        let current: HashMap<_, _> = snapshots
+            .into_iter()
+            .map(|now| (now.keys.resource, now.values))
+            .collect();
 
+        // These are the earlier values of the configs that somebody else has changed.
         let mut changed = Vec::new();
-        for (AlterConfigs { resource, .. }, before) in &watched {
-            if now.get(resource).is_some_and(|found| found != before) {
-                changed.extend(before.iter().filter_map(|found| to_saved(resource, found)));
+        for before in &watched {
+            let resource = &before.keys.resource;
+            if current.get(resource).is_some_and(|values| *values != before.values) {
+                changed.extend(before.values.iter().filter_map(|found| to_saved(resource, found)));
             }
         }
 
         // A rate without throttled replicas was not meant for this move.
         self.throttling.is_adopted |= changed.iter().any(|saved| throttles::is_mark(&saved.key));
-        if self.throttling.is_adopted || self.options.pace.throttle.is_some() {
+        if self.is_throttled() {
             let known = self.saved_values();
             changed.retain(|saved| !known.contains_key(&(saved.resource.clone(), saved.key.clone())));
             self.memo.throttles.append(&mut changed);
@@ -177,25 +200,27 @@ impl Mover<'_> {
         };
 
         self.memo.throttles.retain(|saved| is_kept(&saved.resource));
-        self.throttling.watched.retain(|(keys, _)| is_kept(&keys.resource));
+        self.throttling
+            .watched
+            .retain(|snapshot| is_kept(&snapshot.keys.resource));
     }
 
     /// Restores the chosen throttles, except any that a running move needs. Returns a sentence for each broker or topic
     /// on which that fails.
-    pub(super) async fn restore_throttles(&mut self, is_chosen: impl Fn(&Saved) -> bool) -> BTreeSet<String> {
+    pub(super) async fn restore_throttles(&mut self, is_chosen: impl Fn(&SavedThrottle) -> bool) -> BTreeSet<String> {
         self.adopt_throttles().await;
 
         let mut moving: BTreeSet<_> = self
             .task
             .phase
             .iter()
-            .chain(&self.parked)
+            .chain(&self.blocked_moves)
             .map(|planned| planned.topic.clone())
             .collect();
         if !self.memo.throttles.is_empty() {
             let others = self.topics_being_copied().await;
             if self.task.is_stopping && moving.is_empty() && !others.is_empty() {
-                self.note(
+                self.tell_user(
                     "the throttles stay for another client's move; the next move that kt waits for restores them"
                         .to_owned(),
                 );
@@ -219,7 +244,7 @@ impl Mover<'_> {
         } else {
             self.restore(chosen).await
         };
-        self.save();
+        self.save_memo();
         failures
     }
 
@@ -237,7 +262,8 @@ impl Mover<'_> {
         copied.map(|(partition, _)| partition.topic.to_string()).collect()
     }
 
-    async fn restore(&mut self, mut chosen: Vec<Saved>) -> BTreeSet<String> {
+    /// Sets these configs back, and removes them from the memo. Returns a sentence for each failure.
+    async fn restore(&mut self, mut chosen: Vec<SavedThrottle>) -> BTreeSet<String> {
         let admin = self.admin.with_timeout(REQUEST_TIMEOUT);
         let live = match live_brokers(&admin).await {
             Ok(brokers) => brokers.into_keys().collect(),
@@ -246,46 +272,34 @@ impl Mover<'_> {
 
         // The rate of a broker that is down cannot be restored. That is no failure, because a rate has no effect
         // without throttled replicas, and the broker may be gone for good.
-        let down = chosen.extract_if(.., |saved| saved.is_out_of_reach(&live));
-        for broker in down.map(|saved| saved.resource.name).collect::<BTreeSet<_>>() {
-            if broker
+        let dead_brokers: BTreeSet<String> = chosen
+            .extract_if(.., |saved| saved.is_of_dead_broker(&live))
+            .map(|saved| saved.resource.name)
+            .collect();
+        for broker in dead_brokers {
+            let has_rate_of_this_run = broker
                 .parse()
-                .is_ok_and(|id| self.throttling.brokers_with_rate.contains(&id))
-            {
-                self.note(format!(
+                .is_ok_and(|id| self.throttling.brokers_with_rate.contains(&id));
+            if has_rate_of_this_run {
+                self.tell_user(format!(
                     "broker {broker} keeps an unused throttle rate; the first move after its return removes it"
                 ));
             }
         }
 
-        let mut changes: IndexMap<ConfigResource, Vec<AlterConfigOp>> = IndexMap::new();
-        for Saved { resource, key, value } in chosen {
-            changes.entry(resource).or_default().push(match value {
-                Some(value) => AlterConfigOp::set(key, value),
-                None => AlterConfigOp::delete(key),
-            });
-        }
-        let changes = changes
-            .into_iter()
-            .map(|(resource, ops)| AlterConfigs { resource, ops });
-
         let mut failures = BTreeSet::new();
         let mut restored = BTreeSet::new();
-        for outcome in Plan::of(changes)
-            .with_present(&admin)
-            .await
-            .apply_and_settle(&admin)
-            .await
-        {
+        for outcome in apply(&admin, changes_that_restore(chosen)).await {
             let owner = outcome.edit.thing.owner();
             let Resource::Config { resource, key } = outcome.edit.thing else {
                 continue;
             };
 
-            match outcome
+            // A deleted topic has no throttle any more, so it counts as restored.
+            let error = outcome
                 .error
-                .filter(|e| e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
-            {
+                .filter(|e| e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+            match error {
                 None => restored.insert((resource, key)),
                 Some(e) if e.is_retriable() => {
                     failures.insert(format!("{owner} does not respond, and keeps its throttle"))
@@ -299,6 +313,30 @@ impl Mover<'_> {
             .retain(|saved| !restored.contains(&(saved.resource.clone(), saved.key.clone())));
         failures
     }
+}
+
+/// Changes configs, and waits until the brokers show them. The mover reverts its throttles itself, so they are kept out
+/// of the journal that `kt undo` reads.
+async fn apply(admin: &Admin, changes: Vec<AlterConfigs>) -> Vec<Outcome> {
+    let plan = Plan::of(changes).with_present(admin).await;
+    plan.apply_without_gate(admin).await
+}
+
+/// Returns one change for each broker or topic, which sets its saved values again.
+fn changes_that_restore(saved: Vec<SavedThrottle>) -> Vec<AlterConfigs> {
+    let mut ops_by_resource: IndexMap<ConfigResource, Vec<AlterConfigOp>> = IndexMap::new();
+    for SavedThrottle { resource, key, value } in saved {
+        let op = match value {
+            Some(value) => AlterConfigOp::set(key, value),
+            None => AlterConfigOp::delete(key),
+        };
+        ops_by_resource.entry(resource).or_default().push(op);
+    }
+
+    ops_by_resource
+        .into_iter()
+        .map(|(resource, ops)| AlterConfigs { resource, ops })
+        .collect()
 }
 
 /// The lists of throttled replicas for each topic that is copied.
@@ -317,14 +355,14 @@ fn marks_of(phase: &[Move], live: &BTreeSet<i32>) -> Vec<AlterConfigs> {
 
 /// The previous value of a throttle config. `None` if it could not be restored, because this Kafka release hides the
 /// value of a rate that is set.
-fn to_saved(resource: &ConfigResource, found: &Found) -> Option<Saved> {
+fn to_saved(resource: &ConfigResource, found: &Found) -> Option<SavedThrottle> {
     let value = match &found.setting {
         Setting::Own(value) => Some(value.clone()),
         Setting::Inherited(_) => None,
         Setting::Secret => return None,
     };
 
-    Some(Saved {
+    Some(SavedThrottle {
         resource: resource.clone(),
         key: found.name.clone(),
         value,
