@@ -3,7 +3,7 @@
 //!
 //! 1. `earlier_ends` looks up the end offset at the time of each past commit, which gives the lag at that time.
 //!    Example: a group committed offset 70 at 12:00, and the first record after 12:00 has offset 100. So its lag was
-//!    30.
+//!    30 records.
 //! 2. `judge` judges every row, searches for the oldest unread record where that matters, and judges those rows again.
 //!
 //! A *row* is one partition of one group, and its *window* holds its recent commits. A *monitor* is a tracker that runs
