@@ -3,6 +3,9 @@
 //! librdkafka joins the group and commits, on a thread of its own, while the consumer fetches the records itself. The
 //! caller processes records while it holds a [`Turn`], and rebalances wait for the turn to end. So a position is only
 //! committed after its records have been processed.
+//!
+//! Each position records its topic's *incarnation*, which identifies a topic from its creation to its deletion. The
+//! consumer's *catalog* tracks the topics and their incarnations, so no offset of a deleted topic is committed.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,7 +22,7 @@ use super::polling::Consumer;
 use super::settings::{Policy, REFRESH_INTERVAL, Settings};
 use super::topics::Topics;
 use crate::error::ApiError;
-use crate::librdkafka::membership::{self, Member, Rules};
+use crate::librdkafka::membership::{self, Member, MemberSettings};
 use crate::props::Properties;
 
 #[derive(Clone, Copy, Debug)]
@@ -39,7 +42,7 @@ impl Default for GroupSettings {
     }
 }
 
-/// Records that the caller has passed on, but that have not reached their final reader yet.
+/// Records that the caller has passed on, but that have not arrived yet, for example at the other end of a pipe.
 #[doc(hidden)]
 pub trait Unprocessed: std::fmt::Debug + Send + Sync {
     /// The offset of the first such record in each partition.
@@ -119,13 +122,13 @@ impl Consumer {
         let fallback = settings.fetch.reset;
         let policy = settings.policy;
         let background = Background::start(settings, catalog, pattern)?;
-        let rules = Rules {
+        let member_settings = MemberSettings {
             fallback,
             policy,
             group,
-            consumer: Some(background.shared.clone()),
+            reader: Some(background.shared.clone()),
         };
-        let member = Member::join_with(&props, &names, rules)?;
+        let member = Member::join_with(&props, &names, member_settings)?;
 
         // librdkafka's regular expressions have another syntax than Java's. So the background thread matches the
         // pattern, and subscribes the member to the names that it finds.
@@ -136,7 +139,8 @@ impl Consumer {
         }));
 
         let mut consumer = Self::new(background, Coverage::Group);
-        consumer.refresh_task = Some(consumer.background.spawn_refresh_loop(true));
+        let refresh_immediately = true;
+        consumer.refresh_task = Some(consumer.background.spawn_refresh_loop(refresh_immediately));
         consumer.member = Some(member);
         Ok(consumer)
     }
@@ -146,10 +150,13 @@ impl Consumer {
         let Some(member) = &mut self.member else {
             return Poll::Pending;
         };
-        let stopped = || Err(ApiError::kafka("The group's thread has stopped."));
-        let new_assignment = ready!(member.poll_assignment(context)).unwrap_or_else(stopped);
+        let new_assignment = match ready!(member.poll_assignment(context)) {
+            Some(assignment) => assignment,
+            None => Err(ApiError::kafka("The group's thread has stopped.")),
+        };
 
-        self.reading = None;
+        // The old partitions must not be read any further, even if the member has failed.
+        self.fetches = None;
         self.ledger.positions.clear();
 
         let mut assignments = Vec::new();
@@ -203,9 +210,10 @@ impl Consumer {
     /// # Errors
     /// The coordinator refuses them, or does not respond in time.
     pub fn commit(&self, offsets: &[(TopicPartition, i64)]) -> Result<(), ApiError> {
-        self.member
-            .as_ref()
-            .map_or(Ok(()), |member| member.commit_sync(offsets))
+        match &self.member {
+            Some(member) => member.commit_sync(offsets),
+            None => Ok(()),
+        }
     }
 
     /// Like [`Consumer::commit`], with a metadata string for each offset.
@@ -214,9 +222,10 @@ impl Consumer {
         &self,
         offsets: &[(TopicPartition, crate::admin::OffsetAndMetadata)],
     ) -> Result<(), ApiError> {
-        self.member
-            .as_ref()
-            .map_or(Ok(()), |member| member.commit_with_metadata(offsets))
+        match &self.member {
+            Some(member) => member.commit_with_metadata(offsets),
+            None => Ok(()),
+        }
     }
 
     /// Commits the positions if [`Consumer::commits`], and leaves the group. Blocks while the coordinator is
@@ -237,8 +246,12 @@ impl Consumer {
     }
 
     fn leave(mut self, close: fn(Member) -> Result<(), ApiError>) -> Result<(), ApiError> {
-        self.reading = None;
+        self.fetches = None;
         self.refresh_task = None;
-        self.member.take().map_or(Ok(()), close)
+
+        match self.member.take() {
+            Some(member) => close(member),
+            None => Ok(()),
+        }
     }
 }

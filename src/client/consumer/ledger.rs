@@ -1,7 +1,8 @@
 //! Accounts for every offset that a consumer was told to read: each one is either received or reported as a [`Gap`].
 //!
 //! The ledger compares the offsets that arrive with the offsets that it expected, and applies topic changes to the
-//! positions. It does no I/O and reads no clock.
+//! positions. It does no I/O and reads no clock. For example, if a partition's position is 10 and a fetch returns the
+//! offsets 14 to 18, the ledger queues a gap for 10 to 13, and moves the position to 19.
 //!
 //! A position belongs to an *incarnation* of a topic, which lasts from its creation to its deletion. Later incarnations
 //! compare as greater. A *range* is a read that stops at a fixed end offset in each partition.
@@ -81,7 +82,8 @@ impl Ledger {
         let expected = previous.next.offset().unwrap_or(offsets.start);
 
         // The log was truncated. A range never returns an offset twice, so the partition ends here.
-        if previous.end.is_some() && offsets.start < expected {
+        let is_range = previous.end.is_some();
+        if is_range && offsets.start < expected {
             self.skip_from(partition, expected, Cause::Truncated);
             return None;
         }
@@ -131,15 +133,17 @@ impl Ledger {
             return;
         };
 
+        let Some(end) = position.end else { return };
+
         let next = position.next.offset().unwrap_or(0);
-        // A partition without an end gets an empty range here, so nothing is skipped.
-        let skipped = offset.max(next)..position.end.unwrap_or(i64::MIN);
+        let skipped = offset.max(next)..end;
         if skipped.is_empty() {
             return;
         }
 
         position.end = Some(skipped.start);
-        if skipped.start == next {
+        let is_finished = skipped.start == next;
+        if is_finished {
             self.positions.remove(partition);
         }
 
@@ -170,6 +174,7 @@ impl Ledger {
 
         let topic = &change.topic;
         let previous_positions = self.positions.clone();
+        // These are the added partitions if the topic has grown, and otherwise all of its partitions.
         let partitions = match change.kind {
             ChangeKind::Grown { from } => from..topic.partitions,
             ChangeKind::Created | ChangeKind::Recreated | ChangeKind::Deleted => 0..topic.partitions,
@@ -230,7 +235,8 @@ impl Ledger {
 
             // Not every position is outdated: a group may have assigned a partition of the new incarnation already.
             let is_outdated = position.incarnation < change.incarnation;
-            // If the consumer was waiting for the partition to be created, all its records are new to the consumer.
+            // A position that still says `Latest` in a new partition was waiting for that partition to be created. All
+            // of its records were written after the consumer started, so none may be skipped.
             let was_awaited = position.next == Start::Latest && new_partitions.contains(&partition.partition);
 
             if self.policy == Policy::SkipNothing && (is_outdated || was_awaited) {
@@ -282,21 +288,26 @@ impl Ledger {
             ChangeKind::Deleted => return format!("topic {name} was deleted; waiting for it to be created again"),
         };
 
-        let is_assigned = partitions
+        format!("{what}; {}", self.describe_reaction(change, &partitions))
+    }
+
+    /// Says whether and from where the consumer reads the new partitions of a change.
+    fn describe_reaction(&self, change: &Change, new_partitions: &[TopicPartition]) -> &'static str {
+        let has_grown = matches!(change.kind, ChangeKind::Grown { .. });
+        let reads_any = new_partitions
             .iter()
             .any(|partition| self.positions.contains_key(partition));
-        let reaction = match (self.policy, change.kind) {
-            (_, ChangeKind::Grown { .. }) if self.coverage == Coverage::Assigned && !is_assigned => {
-                "reading only the partitions that were chosen"
-            }
-            (Policy::SkipNothing, _) => "reading from the start",
-            (Policy::AsKafka, ChangeKind::Recreated) => {
+        if has_grown && self.coverage == Coverage::Assigned && !reads_any {
+            return "reading only the partitions that were chosen";
+        }
+
+        match self.policy {
+            Policy::SkipNothing => "reading from the start",
+            Policy::AsKafka if matches!(change.kind, ChangeKind::Recreated) => {
                 "resuming at the old offsets, as Kafka's consumer does, so its first records may be skipped"
             }
-            (Policy::AsKafka, _) => "starting where auto.offset.reset says, so the first records may be skipped",
-        };
-
-        format!("{what}; {reaction}")
+            Policy::AsKafka => "starting where auto.offset.reset says, so the first records may be skipped",
+        }
     }
 }
 

@@ -1,10 +1,17 @@
 //! The part of a [`Consumer`] that runs on the caller's thread.
 //!
 //! The background thread sends fetched records and topic changes as messages. Each poll passes those messages to the
-//! ledger, which advances the positions and queues the events that the caller receives. Whenever positions change for
-//! another reason than a fetch, the consumer drops its running fetches and starts new ones.
+//! *ledger*, which holds the position in each partition, and queues the events that the caller receives:
 //!
-//! A *reading* is one such set of running fetches. A consumer of a *range* stops at a fixed offset in each partition.
+//! ```text
+//! background thread --Message--> handle_message --> ledger --Event--> Consumer::next
+//! ```
+//!
+//! Whenever positions change for another reason than a fetch, such as a seek, the consumer drops its running fetches,
+//! and the next poll starts new ones. The consumer of a *range* stops at a fixed offset in each partition.
+//!
+//! The *catalog* has the topics that the consumer knows. It numbers their *incarnations*: a topic that is deleted and
+//! created again is a new incarnation, in which the old offsets mean nothing.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -39,9 +46,9 @@ pub struct Consumer {
     pub(super) member: Option<crate::librdkafka::membership::Member>,
     pub(super) ledger: Ledger,
     /// The running fetches. `None` after positions have changed or an error has occurred, until the next poll.
-    pub(super) reading: Option<Reading>,
-    /// Counts the readings, so that late messages from a replaced reading can be ignored.
-    reading_id: u64,
+    pub(super) fetches: Option<Reading>,
+    /// Counts how often fetches were started, so that late messages from replaced fetches can be ignored.
+    fetch_generation: u64,
     /// Refreshes the topics' metadata periodically. The consumer of a range has no such task.
     pub(super) refresh_task: Option<Task<()>>,
     /// Only the consumer of a range has this.
@@ -85,9 +92,11 @@ impl Consumer {
             Scope::Topics => (Coverage::Topics, None),
             Scope::Matching(pattern) => (Coverage::Pattern, Some(pattern)),
         };
-        let catalog = Catalog::new(known, pattern.is_some());
+        let knows_all_topics = pattern.is_some();
+        let catalog = Catalog::new(known, knows_all_topics);
+
         let mut consumer = Self::new(Background::start(settings, catalog, pattern)?, coverage);
-        consumer.refresh_task = Some(consumer.background.spawn_refresh_loop(false));
+        consumer.start_refresh_loop();
         consumer.start_reading(assignments);
         Ok(consumer)
     }
@@ -123,11 +132,15 @@ impl Consumer {
         known: &[KnownTopic],
         leader_timeout: Duration,
     ) -> Result<Self, ApiError> {
-        let background = Background::start(settings, Catalog::new(known, false), None)?;
+        let knows_all_topics = false;
+        let background = Background::start(settings, Catalog::new(known, knows_all_topics), None)?;
+
+        // A timer belongs to a runtime, and the caller may not have one.
         let idle_timer = {
             let _runtime_guard = background.shared.runtime.enter();
             Box::pin(tokio::time::sleep(IDLE_TIME))
         };
+
         let mut consumer = Self::new(background, Coverage::Range);
         consumer.end_check = Some(EndCheck {
             leader_timeout,
@@ -143,24 +156,32 @@ impl Consumer {
             #[cfg(feature = "librdkafka")]
             member: None,
             ledger: Ledger::new(coverage, background.shared.settings.policy),
-            reading: None,
-            reading_id: 0,
+            fetches: None,
+            fetch_generation: 0,
             refresh_task: None,
             end_check: None,
             background,
         }
     }
 
+    fn start_refresh_loop(&mut self) {
+        let refresh_immediately = false;
+        self.refresh_task = Some(self.background.spawn_refresh_loop(refresh_immediately));
+    }
+
     fn start_reading(&mut self, assignments: Vec<Assignment>) {
         for assignment in assignments {
             self.set_position(assignment);
         }
-        self.ensure_reading();
+        self.ensure_fetching();
     }
 
     fn set_position(&mut self, Assignment { partition, start, end }: Assignment) {
-        let is_empty = start.offset().zip(end).is_some_and(|(start, end)| start >= end);
-        if is_empty {
+        // An empty range needs no position.
+        if let Some(first) = start.offset()
+            && let Some(end) = end
+            && first >= end
+        {
             return;
         }
 
@@ -174,11 +195,11 @@ impl Consumer {
     }
 
     /// Starts fetching from the current positions, unless fetches are already running.
-    fn ensure_reading(&mut self) {
-        if self.reading.is_none() && !self.ledger.positions.is_empty() {
-            self.reading_id += 1;
+    fn ensure_fetching(&mut self) {
+        if self.fetches.is_none() && !self.ledger.positions.is_empty() {
+            self.fetch_generation += 1;
             let shared = self.background.shared.clone();
-            self.reading = Some(Reading::start(shared, self.reading_id, &self.ledger.positions));
+            self.fetches = Some(Reading::start(shared, self.fetch_generation, &self.ledger.positions));
         }
     }
 
@@ -203,7 +224,7 @@ impl Consumer {
             if let Poll::Ready(event) = self.poll_event(context) {
                 return Poll::Ready(event);
             }
-            self.ensure_reading();
+            self.ensure_fetching();
             // A finished check may have queued gaps or ended the range, so the loop looks for events again.
             ready!(self.poll_end_check(context));
         }
@@ -231,26 +252,30 @@ impl Consumer {
 
     fn handle_message(&mut self, message: Message) -> Result<(), ApiError> {
         match message {
-            // A reading that has been dropped fetched from outdated positions.
-            Message::Read(reading_id, _) if self.reading.is_none() || reading_id != self.reading_id => {}
+            Message::Read(generation, _) if self.is_outdated(generation) => {}
             Message::Read(_, Ok(fetched)) => self.handle_fetched(fetched),
             Message::Read(_, Err(e)) => {
-                self.reading = None;
+                self.fetches = None;
                 return Err(e);
             }
             Message::Changed(change) => {
                 let positions_changed = self.ledger.apply(&change);
                 if positions_changed {
-                    self.reading = None;
+                    self.fetches = None;
                 }
             }
             Message::Failed(e) => {
                 // The refresh loop has ended with this error. The caller may poll again, so start a new loop.
-                self.refresh_task = Some(self.background.spawn_refresh_loop(false));
+                self.start_refresh_loop();
                 return Err(e);
             }
         }
         Ok(())
+    }
+
+    /// Whether the fetches of this generation have been dropped. Their results belong to outdated positions.
+    fn is_outdated(&self, generation: u64) -> bool {
+        self.fetches.is_none() || generation != self.fetch_generation
     }
 
     fn handle_fetched(&mut self, fetched: Fetched) {
@@ -314,12 +339,9 @@ impl Consumer {
     #[boxed]
     pub async fn refresh(&self) -> Result<(), ApiError> {
         let shared = self.background.shared.clone();
-        let mut task = Task(
-            self.background
-                .shared
-                .runtime
-                .spawn(async move { shared.refresh_topics().await }),
-        );
+        let refreshing = async move { shared.refresh_topics().await };
+        let mut task = Task(self.background.shared.runtime.spawn(refreshing));
+
         match (&mut task.0).await {
             Ok(refreshed) => refreshed.map(drop),
             Err(e) => Err(ApiError::kafka(format!("The fetch thread has stopped: {e}"))),
@@ -329,16 +351,18 @@ impl Consumer {
     /// Stops fetching, and drops the records that were fetched ahead. The next poll resumes at the same positions.
     #[doc(hidden)]
     pub fn pause(&mut self) {
-        self.reading = None;
+        self.fetches = None;
     }
 
     /// Resumes at an offset of a partition. The partition is added if the consumer has not been reading it.
     pub fn seek(&mut self, partition: &TopicPartition, offset: i64) {
-        self.reading = None;
+        self.fetches = None;
         self.background.shared.catalog().forget_fetches(partition);
         self.set_position(Assignment::new(partition.clone(), Start::Offset(offset)));
-        let is_outdated = |event: &Event| matches!(event, Event::Records(chunk) if chunk.partition() == partition);
-        self.ledger.events.retain(|event| !is_outdated(event));
+
+        // Records that are already queued come from the old position.
+        let is_of_partition = |event: &Event| matches!(event, Event::Records(chunk) if chunk.partition() == partition);
+        self.ledger.events.retain(|event| !is_of_partition(event));
     }
 
     /// Whether the topic that a chunk comes from has not been deleted since, as far as is known.
@@ -373,6 +397,7 @@ impl Consumer {
     }
 }
 
+/// Requests the end offsets of these partitions, on the background thread.
 fn spawn_end_lookup(
     background: &Background,
     partitions: Vec<TopicPartition>,
@@ -398,10 +423,10 @@ fn spawn_end_lookup(
         // The time is split between two attempts, because a timeout closes the connection. If the connection was
         // half-open, for example after a VPN has reconnected, the second attempt succeeds on a new one.
         let mut ends = list_ends(leader_timeout / 2).await;
-        if ends
+        let is_worth_retrying = ends
             .iter()
-            .any(|(_, end)| end.as_ref().is_err_and(ApiError::is_retriable))
-        {
+            .any(|(_, end)| end.as_ref().is_err_and(ApiError::is_retriable));
+        if is_worth_retrying {
             ends = list_ends(leader_timeout / 2).await;
         }
 

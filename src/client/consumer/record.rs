@@ -84,10 +84,10 @@ impl<'a> From<Received<'a>> for Record<'a> {
 }
 
 impl<'a> Record<'a> {
-    /// Calls `then` with a record of a batch. Allocates only for headers.
-    pub fn of<T>(partition: &TopicPartition, raw: &record::Record<'_>, then: impl FnOnce(Record<'_>) -> T) -> T {
+    /// Calls `visit` with a record of a batch. Allocates only for headers.
+    pub fn of<T>(partition: &TopicPartition, raw: &record::Record<'_>, visit: impl FnOnce(Record<'_>) -> T) -> T {
         let received = Self::without_headers(partition, raw);
-        Record::with_headers(received, raw.headers.map(|h| (h.key, h.value)), then)
+        Record::with_headers(received, raw.headers.map(|h| (h.key, h.value)), visit)
     }
 
     /// Like [`Record::of`], but reuses the allocation in `spare` for the headers, so that only the first records
@@ -96,22 +96,25 @@ impl<'a> Record<'a> {
         spare: &mut HeaderList<'static>,
         partition: &TopicPartition,
         raw: &record::Record<'_>,
-        then: impl FnOnce(&Record<'_>) -> T,
+        visit: impl FnOnce(&Record<'_>) -> T,
     ) -> T {
         let mut record = Record::from(Self::without_headers(partition, raw));
         if raw.headers.is_empty() {
-            return then(&record);
+            return visit(&record);
         }
+
         record.received.headers = std::mem::take(spare);
         for header in raw.headers {
             let Ok(name) = std::str::from_utf8(header.key) else {
-                return Self::of(partition, raw, |record| then(&record));
+                // Such names are rare, so they take the path that allocates.
+                return Self::of(partition, raw, |record| visit(&record));
             };
             record.received.headers.push((name, header.value));
         }
-        let result = then(&record);
+        let result = visit(&record);
 
-        // This empties the list and changes its lifetime to `'static`. Collecting in place keeps the allocation.
+        // The list borrows from this record, so even when cleared it cannot be stored as a `HeaderList<'static>`. This
+        // builds an empty list of that type instead, and the standard library reuses the allocation for it.
         *spare = record.received.headers.into_iter().map_while(|_| None).collect();
         result
     }
@@ -133,16 +136,17 @@ impl<'a> Record<'a> {
         }
     }
 
-    /// Calls `then` with a record that has these headers.
+    /// Calls `visit` with a record that has these headers.
     pub fn with_headers<T>(
         mut received: Received<'a>,
         headers: impl Iterator<Item = Header<'a>> + Clone,
-        then: impl FnOnce(Record<'_>) -> T,
+        visit: impl FnOnce(Record<'_>) -> T,
     ) -> T {
         let with_utf8_name = |(name, value): Header<'a>| Some((std::str::from_utf8(name).ok()?, value));
-        if let Some(headers) = headers.clone().map(with_utf8_name).collect() {
+        let utf8_headers: Option<HeaderList<'a>> = headers.clone().map(with_utf8_name).collect();
+        if let Some(headers) = utf8_headers {
             received.headers = headers;
-            return then(received.into());
+            return visit(received.into());
         }
 
         // At least one name is not UTF-8, so the record needs both the original and a printable form of the names.
@@ -156,7 +160,7 @@ impl<'a> Record<'a> {
             headers: headers.collect(),
             ..received
         };
-        then(Record {
+        visit(Record {
             received,
             header_names,
             is_aborted: false,
@@ -171,8 +175,14 @@ impl<'a> Record<'a> {
 
     /// The bytes of a header's name. Empty if there is no such header.
     pub fn header_name(&self, index: usize) -> &'a [u8] {
-        let text = || self.received.headers.get(index).map(|(name, _)| name.as_bytes());
-        self.header_names.get(index).copied().or_else(text).unwrap_or_default()
+        if let Some(&original) = self.header_names.get(index) {
+            return original;
+        }
+
+        match self.received.headers.get(index) {
+            Some(&(name, _)) => name.as_bytes(),
+            None => &[],
+        }
     }
 }
 
@@ -191,8 +201,12 @@ pub struct OwnedRecord {
 impl OwnedRecord {
     pub fn new(record: &Record<'_>) -> Self {
         let received = &record.received;
-        let names = (0..).map(|index| record.header_name(index).to_vec());
-        let values = received.headers.iter().map(|(_, value)| value.map(<[u8]>::to_vec));
+
+        let mut headers = Vec::with_capacity(received.headers.len());
+        for (index, (_, value)) in received.headers.iter().enumerate() {
+            let name = record.header_name(index).to_vec();
+            headers.push((name, value.map(<[u8]>::to_vec)));
+        }
 
         Self {
             topic: received.topic.to_owned(),
@@ -201,12 +215,12 @@ impl OwnedRecord {
             timestamp: received.timestamp,
             key: received.key.map(<[u8]>::to_vec),
             value: received.value.map(<[u8]>::to_vec),
-            headers: names.zip(values).collect(),
+            headers,
         }
     }
 
-    /// Calls `then` with the record.
-    pub fn with<T>(&self, then: impl FnOnce(Record<'_>) -> T) -> T {
+    /// Calls `visit` with the record.
+    pub fn with<T>(&self, visit: impl FnOnce(Record<'_>) -> T) -> T {
         let received = Received {
             topic: &self.topic,
             partition: self.partition,
@@ -217,7 +231,7 @@ impl OwnedRecord {
             ..Received::default()
         };
         let headers = self.headers.iter().map(|(name, value)| (&name[..], value.as_deref()));
-        Record::with_headers(received, headers, then)
+        Record::with_headers(received, headers, visit)
     }
 }
 

@@ -35,8 +35,7 @@ impl ProducerContext<Partitioner> for Context {
     type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
-        let (rules, _) = &self.own;
-        Some(&rules.partitioner)
+        Some(&self.rules().partitioner)
     }
 
     fn delivery(&self, result: &DeliveryResult<'_>, tag: usize) {
@@ -45,7 +44,7 @@ impl ProducerContext<Partitioner> for Context {
             Err((e, _)) => Err(to_api_error(e)),
         };
 
-        let (_, report_sender) = &self.own;
+        let report_sender = self.extra();
         // Fails only if the receiver of the reports has been dropped.
         let _ = report_sender.send(Report { tag, result });
     }
@@ -71,25 +70,22 @@ impl AckedProducer {
     pub fn new(props: &Properties) -> Result<(Self, Reports), ApiError> {
         let mut config = librdkafka::producer(props)?;
         let (report_sender, reports) = mpsc::unbounded_channel();
-        let context = Context {
-            data: config.context()?,
-            own: (SendRules::new(&mut config), report_sender.clone()),
-        };
+
+        let context = Context::new(config.context()?, SendRules::new(&mut config), report_sender.clone());
         let inner = config.create(context, |producer: &ThreadedProducer<Context, Partitioner>| {
             producer.client()
         })?;
-        Ok((
-            Self {
-                inner: Arc::new(inner),
-                report_sender,
-            },
-            reports,
-        ))
+
+        let producer = Self {
+            inner: Arc::new(inner),
+            report_sender,
+        };
+        Ok((producer, reports))
     }
 
     /// Keeps batches within the limit of a topic. To be called before the first record.
     pub fn fit_batches(&self, destination: Destination) {
-        let (rules, _) = &self.inner.context().own;
+        let rules = self.inner.context().rules();
         rules.fit_batches(self.inner.client(), destination);
     }
 

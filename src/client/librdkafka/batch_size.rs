@@ -25,7 +25,9 @@ const DESCRIBE_CONFIGS: i32 = 1 << 10;
 /// `operations` are the topic's authorized operations, or `i32::MIN` if the broker did not report them. They are
 /// checked first, because a denied request would show up in the cluster's audit log.
 pub(crate) async fn limit_of(admin: &Admin, topic: &str, operations: i32) -> Option<usize> {
-    if operations != i32::MIN && operations & DESCRIBE_CONFIGS == 0 {
+    let is_reported = operations != i32::MIN;
+    let may_describe_configs = operations & DESCRIBE_CONFIGS != 0;
+    if is_reported && !may_describe_configs {
         return None;
     }
 

@@ -21,7 +21,7 @@ use rdkafka::types::RDKafkaRespErr;
 use rdkafka_sys::rd_kafka_message_t;
 
 use self::buffer::Buffer;
-use self::events::{Events, Listeners};
+use self::events::{EventSinks, EventThread};
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
 use crate::librdkafka::partitioner::{METADATA_TIMEOUT, Partitioner, Strategy};
@@ -48,18 +48,24 @@ pub trait Completions: Send + Sync + 'static {
 }
 
 /// Adapts reports about runs of records to [`Completions`], which expects one report for each record.
-struct EachRecord<C>(Arc<C>);
+struct PerRecordReports<C>(Arc<C>);
 
-impl<C: Completions> EachRecord<C> {
+impl<C: Completions> PerRecordReports<C> {
     fn report(&self, runs: &[Run], error: Option<&ApiError>) {
         let labels = runs.iter().flat_map(|run| std::iter::repeat_n(run.label, run.records));
-        let mut reports = labels.map(|label| (label.tag as usize, error.cloned().map_or(Ok(label.value_bytes), Err)));
+        let mut reports = labels.map(|label| {
+            let result = match error {
+                Some(error) => Err(error.clone()),
+                None => Ok(label.value_bytes),
+            };
+            (label.tag as usize, result)
+        });
 
         self.0.completed(&mut reports);
     }
 }
 
-impl<C: Completions> Reports for EachRecord<C> {
+impl<C: Completions> Reports for PerRecordReports<C> {
     fn acknowledged(&self, runs: &[Run]) {
         self.report(runs, None);
     }
@@ -88,22 +94,25 @@ impl ProducerContext<Partitioner> for Context {
     type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
-        let (rules, partitioning) = &self.own;
-        (*partitioning == Partitioning::Java).then_some(&rules.partitioner)
+        match self.extra() {
+            Partitioning::Java => Some(&self.rules().partitioner),
+            Partitioning::Librdkafka => None,
+        }
     }
 
-    /// Only called for records that are purged on close. [`Events`] polls all other reports.
+    /// Only called for records that are purged on close. [`EventThread`] polls all other reports.
     fn delivery(&self, _: &DeliveryResult<'_>, _: usize) {}
 }
 
 /// A producer for a single topic.
 pub struct BulkProducer {
     // These two must be dropped before `inner`, the producer they belong to.
-    _events: Events,
+    _event_thread: EventThread,
     topic: NativeTopic,
     inner: Arc<Client>,
     topic_name: String,
-    listeners: Arc<Listeners>,
+    /// What the event thread updates: the buffer, the caller's receiver of reports, and the statistics.
+    sinks: Arc<EventSinks>,
     has_statistics: bool,
 }
 
@@ -140,10 +149,11 @@ impl BulkProducer {
         }
 
         let rules = SendRules::new(&mut config);
-        let buffer = Buffer::new(usize::MAX, options.max_unacked_bytes);
-        let listeners = Listeners::new(buffer, Arc::new(EachRecord(completions)));
+        let max_records = usize::MAX;
+        let buffer = Buffer::new(max_records, options.max_unacked_bytes);
+        let sinks = EventSinks::new(buffer, Arc::new(PerRecordReports(completions)));
 
-        Self::create(&config, rules, Partitioning::Java, topic, listeners)
+        Self::create(&config, rules, Partitioning::Java, topic, sinks)
     }
 
     /// Creates a producer with librdkafka's own defaults, and blocks until it is connected.
@@ -165,8 +175,10 @@ impl BulkProducer {
             Strategy::Sticky | Strategy::RoundRobin => Partitioning::Java,
         };
         let rules = SendRules::new(&mut config);
+
+        // This removes Java's defaults. Unless kt's partitioner is used, it also undoes what `SendRules::new` has set.
         own_defaults::restore(&mut config);
-        let buffer = take_over_buffer(&mut config)?;
+        let buffer = replace_queue_limits(&mut config)?;
 
         // A statistics report has a section for each partition. The interval is therefore 2 ms for each partition, so
         // that making the reports does not distort the measurement.
@@ -179,18 +191,9 @@ impl BulkProducer {
         // `destination` shows that the topic exists. If it is deleted later, this producer must not create it again.
         config.rdkafka.set("allow.auto.create.topics", "false");
 
-        let producer = Self::create(&config, rules, partitioning, topic, Listeners::new(buffer, reports))?;
+        let producer = Self::create(&config, rules, partitioning, topic, EventSinks::new(buffer, reports))?;
         producer.fit_batches(destination);
-
-        // Two Metadata requests serve as the wait for the connections. The first response names the brokers, and the
-        // second request takes about as long as connecting to them. An error is ignored here, because the records will
-        // fail with the same cause.
-        let client = producer.inner.client();
-        for _ in 0..2 {
-            if client.fetch_metadata(Some(topic), METADATA_TIMEOUT).is_err() {
-                break;
-            }
-        }
+        producer.wait_for_connections();
 
         if props.contains_key("transactional.id") {
             producer.init_transactions()?;
@@ -198,32 +201,45 @@ impl BulkProducer {
         Ok(producer)
     }
 
+    /// Gives librdkafka the time to connect to the brokers, by waiting for two Metadata responses. The first response
+    /// names the brokers, and the second request takes about as long as connecting to them.
+    fn wait_for_connections(&self) {
+        let client = self.inner.client();
+
+        for _ in 0..2 {
+            // An error is not returned, because the records will fail with the same cause.
+            if client
+                .fetch_metadata(Some(self.topic_name.as_str()), METADATA_TIMEOUT)
+                .is_err()
+            {
+                break;
+            }
+        }
+    }
+
     fn create(
         config: &DataConfig,
         rules: SendRules,
         partitioning: Partitioning,
         topic: &str,
-        listeners: Listeners,
+        sinks: EventSinks,
     ) -> Result<Self, ApiError> {
         crate::allocator::keep_freed_memory();
 
-        let context = Context {
-            data: config.context()?,
-            own: (rules, partitioning),
-        };
+        let context = Context::new(config.context()?, rules, partitioning);
         let inner = Arc::new(config.create(context, |producer: &Client| producer.client())?);
         let handle = NativeTopic::new(inner.client(), topic)?;
 
-        let listeners = Arc::new(listeners);
-        let events = Events::start(inner.clone(), listeners.clone())
+        let sinks = Arc::new(sinks);
+        let event_thread = EventThread::start(inner.clone(), sinks.clone())
             .map_err(|e| ApiError::kafka(format!("Cannot start the thread for delivery reports: {e}")))?;
 
         Ok(Self {
-            _events: events,
+            _event_thread: event_thread,
             topic: handle,
             inner,
             topic_name: topic.to_owned(),
-            listeners,
+            sinks,
             has_statistics: config.rdkafka.get("statistics.interval.ms").is_some(),
         })
     }
@@ -238,7 +254,7 @@ impl BulkProducer {
     pub fn send(&self, partition: Option<i32>, payloads: Payloads<'_>, tag: usize, mut rejected: impl FnMut(ApiError)) {
         let mut rejected = |_: &[Run], error: ApiError| rejected(error);
         let burst = Burst::new(tag as u64, payloads);
-        let mut messages = self.admit(&burst, &mut rejected);
+        let mut messages = self.make_messages(&burst, &mut rejected);
 
         let copy_flag = copy_flag(payloads);
         if let Some(partition) = partition {
@@ -246,34 +262,35 @@ impl BulkProducer {
         }
 
         // librdkafka reveals which partitions have a leader only while it calls the partitioner, and that is too slow
-        // for every record. So only the first record goes through the partitioner, and the others follow it.
-        // `announce` tells the partitioner the first record's size, and `place` returns the partition for the others.
+        // for every record. So only the first record goes through the partitioner, and the others join its partition.
         let partitioner = &self.rules().partitioner;
         let client = self.inner.client();
         let topic = &self.topic_name;
         let Some((first, rest)) = messages.split_at_mut_checked(1) else {
             return;
         };
+
+        // The partitioner switches partitions when a batch is full, so it has to be told the sizes of the records.
         partitioner.announce(client, topic, 1, value_bytes(first));
         self.produce(ANY_PARTITION, first, copy_flag, &mut rejected);
         if !rest.is_empty() {
-            let partition = partitioner.place(client, topic, rest.len(), value_bytes(rest));
+            let partition = partitioner.partition_for_rest(client, topic, rest.len(), value_bytes(rest));
             self.produce(partition, rest, copy_flag, &mut rejected);
         }
     }
 
     /// Returns the messages of the records that are not too large, once the buffer has room for them.
-    fn admit(&self, burst: &Burst<'_>, rejected: &mut dyn FnMut(&[Run], ApiError)) -> Vec<rd_kafka_message_t> {
+    fn make_messages(&self, burst: &Burst<'_>, rejected: &mut dyn FnMut(&[Run], ApiError)) -> Vec<rd_kafka_message_t> {
         let mut messages = Vec::with_capacity(burst.values.as_slice().len());
 
         for record in burst.records() {
             match self.size_error(&record) {
-                Some(error) => rejected(&[single(Label::of(burst.tag, &record))], error),
+                Some(error) => rejected(&[run_of_one(Label::of(burst.tag, &record))], error),
                 None => messages.push(topic::message(record.key, Some(record.value), burst.tag as usize)),
             }
         }
 
-        self.listeners.buffer.acquire(messages.len(), value_bytes(&messages));
+        self.sinks.buffer.acquire(messages.len(), value_bytes(&messages));
         messages
     }
 
@@ -297,7 +314,7 @@ impl BulkProducer {
             .headers(headers);
         message.key = record.key;
 
-        let buffer = &self.listeners.buffer;
+        let buffer = &self.sinks.buffer;
         buffer.acquire(1, record.value.len());
         self.inner.send(message).map_err(|(e, _)| {
             buffer.release(1, record.value.len());
@@ -306,10 +323,10 @@ impl BulkProducer {
     }
 
     fn rules(&self) -> &SendRules {
-        &self.inner.context().own.0
+        self.inner.context().rules()
     }
 
-    /// Queues admitted messages in one call.
+    /// Queues messages in one call. The buffer must have counted them already.
     fn produce(
         &self,
         partition: i32,
@@ -333,10 +350,10 @@ impl BulkProducer {
 
         for message in messages {
             if message.err != RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR {
-                self.listeners.buffer.release(1, message.len);
+                self.sinks.buffer.release(1, message.len);
 
                 let error = to_api_error(&KafkaError::MessageProduction(message.err.into()));
-                rejected(&[single(label_of(message))], error);
+                rejected(&[run_of_one(label_of(message))], error);
             }
         }
     }
@@ -353,7 +370,7 @@ impl BulkProducer {
             // SAFETY: the client is alive. An error only means that this step timed out. The event thread polls.
             unsafe { rdkafka_sys::rd_kafka_flush(self.inner.client().native_ptr(), STEP_MS) };
         }
-        self.listeners.buffer.wait_until_empty();
+        self.sinks.buffer.wait_until_empty();
     }
 
     /// Waits for librdkafka's next statistics and returns the totals, which then cover everything completed before the
@@ -363,7 +380,7 @@ impl BulkProducer {
             return Statistics::default();
         }
 
-        self.listeners
+        self.sinks
             .next_statistics(2 * Duration::from_millis(MAX_STATISTICS_INTERVAL_MS as u64))
     }
 
@@ -394,7 +411,7 @@ impl BulkProducer {
 
 impl BurstProducer for BulkProducer {
     fn send_burst(&self, burst: &Burst<'_>) {
-        let mut rejected = |runs: &[Run], error: ApiError| self.listeners.reports.failed(runs, &error);
+        let mut rejected = |runs: &[Run], error: ApiError| self.sinks.reports.failed(runs, &error);
 
         if let Some(partitioner) = self.inner.context().get_custom_partitioner() {
             let values = burst.values.as_slice();
@@ -403,13 +420,13 @@ impl BurstProducer for BulkProducer {
         }
 
         if burst.headers.is_empty() {
-            let mut messages = self.admit(burst, &mut rejected);
+            let mut messages = self.make_messages(burst, &mut rejected);
             return self.produce(ANY_PARTITION, &mut messages, copy_flag(burst.values), &mut rejected);
         }
 
         for record in burst.records() {
             if let Err(e) = self.send_with_headers(&record, burst.tag) {
-                rejected(&[single(Label::of(burst.tag, &record))], e);
+                rejected(&[run_of_one(Label::of(burst.tag, &record))], e);
             }
         }
     }
@@ -427,17 +444,17 @@ impl BurstProducer for BulkProducer {
     }
 
     fn withdraw_unsent(&self) {
-        self.listeners.expect_withdrawal();
+        self.sinks.expect_withdrawal();
         self.inner.purge(PurgeConfig::default().queue().non_blocking());
     }
 
     fn obstacles(&self) -> Obstacles {
-        self.listeners.obstacles()
+        self.sinks.obstacles()
     }
 
     fn statistics(&self) -> Statistics {
         let mut statistics = Self::statistics(self);
-        statistics.buffer_bytes = self.listeners.buffer.max_bytes as u64;
+        statistics.buffer_bytes = self.sinks.buffer.max_bytes as u64;
         statistics
     }
 
@@ -447,9 +464,23 @@ impl BurstProducer for BulkProducer {
 }
 
 /// Moves the limits of librdkafka's queue to a [`Buffer`], which costs less and knows how long it was full.
-fn take_over_buffer(config: &mut DataConfig) -> Result<Buffer, ApiError> {
-    let records = take_limit(config, "queue.buffering.max.messages", DEFAULT_QUEUE_RECORDS, 0)?;
-    let kbytes = take_limit(config, "queue.buffering.max.kbytes", DEFAULT_QUEUE_KBYTES, i32::MAX)?;
+fn replace_queue_limits(config: &mut DataConfig) -> Result<Buffer, ApiError> {
+    // librdkafka writes "no limit" differently for the two settings.
+    const UNLIMITED_RECORDS: i32 = 0;
+    const UNLIMITED_KBYTES: i32 = i32::MAX;
+
+    let records = take_limit(
+        config,
+        "queue.buffering.max.messages",
+        DEFAULT_QUEUE_RECORDS,
+        UNLIMITED_RECORDS,
+    )?;
+    let kbytes = take_limit(
+        config,
+        "queue.buffering.max.kbytes",
+        DEFAULT_QUEUE_KBYTES,
+        UNLIMITED_KBYTES,
+    )?;
 
     Ok(Buffer::new(records, kbytes.saturating_mul(1024)))
 }
@@ -468,6 +499,7 @@ fn take_limit(config: &mut DataConfig, key: &str, default: usize, unlimited: i32
     Ok(if limit == 0 { usize::MAX } else { limit })
 }
 
+/// The flag that makes librdkafka copy the payloads, unless they live for ever.
 fn copy_flag(payloads: Payloads<'_>) -> i32 {
     match payloads {
         Payloads::Copied(_) => rdkafka_sys::RD_KAFKA_MSG_F_COPY,
@@ -488,6 +520,6 @@ fn label_of(message: &rd_kafka_message_t) -> Label {
     }
 }
 
-fn single(label: Label) -> Run {
+fn run_of_one(label: Label) -> Run {
     Run { label, records: 1 }
 }

@@ -18,27 +18,27 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 pub(super) fn resume<C: ConsumerContext>(
     consumer: &impl Consumer<C>,
     partitions: &mut TopicPartitionList,
-    ms: i64,
+    max_age_ms: i64,
 ) -> Result<(), ApiError> {
     if partitions.count() > 0 {
         let committed = consumer.committed_offsets(partitions.clone(), TIMEOUT);
-        *partitions = committed.and_then(without_errors).map_err(failed)?;
+        *partitions = committed.and_then(without_errors).map_err(lookup_failed)?;
     }
-    reset(consumer, partitions, ms)
+    reset(consumer, partitions, max_age_ms)
 }
 
-/// Replaces each offset that is missing or out of range with that of the first record that is at most `ms` old, or with
-/// the partition's end if there is no such record.
+/// Replaces each offset that is missing or out of range with that of the first record that is at most `max_age_ms` old,
+/// or with the partition's end if there is no such record.
 pub(super) fn reset<C: ConsumerContext>(
     consumer: &impl Consumer<C>,
     partitions: &mut TopicPartitionList,
-    ms: i64,
+    max_age_ms: i64,
 ) -> Result<(), ApiError> {
     if partitions.count() == 0 {
         return Ok(());
     }
 
-    let since = now_ms().saturating_sub(ms);
+    let since = now_ms().saturating_sub(max_age_ms);
     // `offsets_for_times` sends `Beginning` and `End` as ListOffsets' special timestamps for earliest and latest.
     let look_up = |time| {
         let mut times = TopicPartitionList::new();
@@ -49,24 +49,30 @@ pub(super) fn reset<C: ConsumerContext>(
     };
 
     // The end offsets are requested first, so that a record that arrives between the requests is not skipped.
-    let ends = look_up(Offset::End).map_err(failed)?;
-    let log_starts = look_up(Offset::Beginning).map_err(failed)?;
-    let recent = look_up(Offset::Offset(since.max(0))).map_err(failed)?;
+    let ends = look_up(Offset::End).map_err(lookup_failed)?;
+    let log_starts = look_up(Offset::Beginning).map_err(lookup_failed)?;
+    let recent = look_up(Offset::Offset(since.max(0))).map_err(lookup_failed)?;
 
     for mut element in partitions.elements() {
         let log_start = offset_in(&log_starts, &element);
         let end = offset_in(&ends, &element);
         let is_valid = match element.offset() {
             Offset::Beginning | Offset::End => true,
-            // The bounds are options, and `None` is less than any `Some`. So an unknown log start rules out no offset,
-            // and an unknown end rules out all offsets.
-            Offset::Offset(offset) => (log_start..=end).contains(&Some(offset)),
+            Offset::Offset(offset) => {
+                let is_deleted = log_start.is_some_and(|log_start| offset < log_start);
+                let is_within_end = end.is_some_and(|end| offset <= end);
+                !is_deleted && is_within_end
+            }
             _ => false,
         };
 
         if !is_valid {
-            let start = offset_in(&recent, &element).or(end).map_or(Offset::End, Offset::Offset);
-            element.set_offset(start).map_err(failed)?;
+            let first_recent = offset_in(&recent, &element);
+            let start = match first_recent.or(end) {
+                Some(offset) => Offset::Offset(offset),
+                None => Offset::End,
+            };
+            element.set_offset(start).map_err(lookup_failed)?;
         }
     }
     Ok(())
@@ -85,7 +91,7 @@ fn without_errors(list: TopicPartitionList) -> KafkaResult<TopicPartitionList> {
     Ok(list)
 }
 
-fn failed(e: KafkaError) -> ApiError {
+fn lookup_failed(e: KafkaError) -> ApiError {
     ApiError::kafka(format!(
         "Cannot find out where to start for auto.offset.reset=by_duration: {e}"
     ))

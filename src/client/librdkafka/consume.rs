@@ -146,7 +146,8 @@ impl Consumer {
         let mut config = librdkafka::consumer(props)?;
         librdkafka::own_defaults::restore(&mut config);
 
-        let mut consumer = Self::create(config, true)?;
+        let report_ends = true;
+        let mut consumer = Self::create(config, report_ends)?;
         // Only Java commits a position in a partition from which it has read nothing.
         consumer.unread = None;
         Ok(consumer)
@@ -228,6 +229,7 @@ impl Consumer {
     /// # Errors
     /// librdkafka rejects a partition.
     pub fn assign(&self, partitions: &[(TopicPartition, Position)]) -> Result<(), ApiError> {
+        // The observer checks these leaders in the background, to tell the user if one of them is down.
         let needs = partitions
             .iter()
             .map(|(partition, _)| Need::Partition(partition.clone()));
@@ -266,10 +268,11 @@ impl Consumer {
                     continue;
                 }
             };
+
             return match received {
                 Ok(message) => Ok(Event::Record(Record(message))),
-                Err(KafkaError::PartitionEOF(p)) => Ok(Event::End(p)),
-                Err(e) => match self.fatal(&e) {
+                Err(KafkaError::PartitionEOF(partition)) => Ok(Event::End(partition)),
+                Err(e) => match self.fatal_error(&e) {
                     Some(error) => Err(error),
                     None => continue,
                 },
@@ -277,7 +280,8 @@ impl Consumer {
         }
     }
 
-    fn fatal(&self, e: &KafkaError) -> Option<ApiError> {
+    /// Returns the error that ends the consumer, or `None` if librdkafka recovers from `e`.
+    fn fatal_error(&self, e: &KafkaError) -> Option<ApiError> {
         if let Some(seen) = self.context.fatal() {
             return Some(seen);
         }
@@ -315,16 +319,15 @@ pub(super) fn subscribed_topics<C: ConsumerContext>(consumer: &impl rdkafka::con
 
 /// Converts an error that is fatal to Java's consumer. Returns `None` for those that librdkafka recovers from.
 pub(crate) fn to_fatal_error(e: &KafkaError, group: &str, topics: impl FnOnce() -> Vec<String>) -> Option<ApiError> {
-    let with = |code, text: String| Some(ApiError::with_text(code, text));
     match e.rdkafka_error_code()? {
-        RDKafkaErrorCode::GroupAuthorizationFailed => with(
+        RDKafkaErrorCode::GroupAuthorizationFailed => Some(ApiError::with_text(
             ErrorCode::GROUP_AUTHORIZATION_FAILED,
             format!("Not authorized to access group: {group}"),
-        ),
-        RDKafkaErrorCode::TopicAuthorizationFailed => with(
+        )),
+        RDKafkaErrorCode::TopicAuthorizationFailed => Some(ApiError::with_text(
             ErrorCode::TOPIC_AUTHORIZATION_FAILED,
             format!("Not authorized to access topics: [{}]", topics().join(", ")),
-        ),
+        )),
         RDKafkaErrorCode::AutoOffsetReset => Some(ApiError::with_class(
             "org.apache.kafka.clients.consumer.NoOffsetForPartitionException",
             "Undefined offset with no reset policy for partitions",

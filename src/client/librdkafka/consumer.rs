@@ -1,4 +1,7 @@
 //! Maps Java's `ConsumerConfig` to librdkafka's settings, with the defaults of Kafka.
+//!
+//! Where librdkafka accepts a narrower range than Java, the value is moved into that range. In the calls of
+//! `copy_clamped` and `copy_clamped_to`, the number after Java's key is Java's default, and the range is librdkafka's.
 
 use super::{DataConfig, Mapper, common_config};
 use crate::config_def::{self, Client};
@@ -23,6 +26,7 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
         let why = "The configured group.id should not be an empty string or whitespace.";
         return Err(ApiError::with_text(ErrorCode::INVALID_GROUP_ID, why));
     }
+
     let mut map = Mapper {
         props,
         out: config.rdkafka,
@@ -31,6 +35,7 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
         map.copy(key);
     }
     map.set("isolation.level", map.value("isolation.level", "read_uncommitted"));
+
     let reset = match OffsetReset::of(props) {
         // With `by_duration`, kt looks up the start itself. This value only applies if retention overtakes the
         // consumer.
@@ -40,22 +45,20 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
         OffsetReset::None => "error",
     };
     map.set("auto.offset.reset", reset);
+
     map.set("enable.auto.commit", map.is_true("enable.auto.commit", true));
     // With an interval of 0, Java commits at every poll, but librdkafka never commits. So the minimum is 10 ms.
-    // `clamp` takes Java's key, Java's default, librdkafka's key, and the range to which the value is limited.
-    map.clamp(
-        "auto.commit.interval.ms",
-        5000,
-        "auto.commit.interval.ms",
-        10..=86_400_000,
-    );
+    map.copy_clamped("auto.commit.interval.ms", 5000, 10..=86_400_000);
+
     map.set(
         "allow.auto.create.topics",
         map.is_true("allow.auto.create.topics", true),
     );
     map.set("check.crcs", map.is_true("check.crcs", true));
+
     set_group_protocol(&mut map)?;
     set_fetch_sizes(&mut map);
+
     config.rdkafka = map.out;
     Ok(config)
 }
@@ -76,24 +79,25 @@ fn set_group_protocol(map: &mut Mapper<'_>) -> Result<(), ApiError> {
     let is_classic = protocol == "classic";
     check_unsupported_keys(map.props, &protocol)?;
 
-    let mut least_poll_ms = 1;
+    let mut min_poll_interval_ms = 1;
     if is_classic {
         let session_ms = map.number("session.timeout.ms", 45_000);
         if map.props.contains_key("group.id") {
             check_heartbeat(map.number("heartbeat.interval.ms", 3000), session_ms)?;
         }
+
         // librdkafka requires `max.poll.interval.ms` to be at least the session timeout. The poll interval is raised,
         // because a shorter session could fall below the broker's minimum.
         let clamped_session_ms = session_ms.clamp(1, 3_600_000);
-        least_poll_ms = clamped_session_ms;
+        min_poll_interval_ms = clamped_session_ms;
         map.set("session.timeout.ms", clamped_session_ms);
-        map.clamp("heartbeat.interval.ms", 3000, "heartbeat.interval.ms", 1..=3_600_000);
+        map.copy_clamped("heartbeat.interval.ms", 3000, 1..=3_600_000);
         map.set("partition.assignment.strategy", assignors(map.props)?);
     } else {
         map.copy("group.remote.assignor");
     }
-    let poll = "max.poll.interval.ms";
-    map.clamp(poll, 300_000, poll, least_poll_ms..=86_400_000);
+
+    map.copy_clamped("max.poll.interval.ms", 300_000, min_poll_interval_ms..=86_400_000);
     Ok(())
 }
 
@@ -141,13 +145,13 @@ fn check_heartbeat(interval_ms: i64, session_ms: i64) -> Result<(), ApiError> {
 /// Returns librdkafka's `partition.assignment.strategy`.
 fn assignors(props: &Properties) -> Result<String, ApiError> {
     let mut eager = Vec::new();
-    let mut is_sticky = false;
+    let mut has_sticky = false;
     for class in config_def::list(props.get("partition.assignment.strategy").unwrap_or_default()) {
         let name = match java_class::assignor(&class)? {
             Assignor::Range => "range",
             Assignor::RoundRobin => "roundrobin",
             Assignor::Sticky => {
-                is_sticky = true;
+                has_sticky = true;
                 continue;
             }
         };
@@ -155,11 +159,12 @@ fn assignors(props: &Properties) -> Result<String, ApiError> {
             eager.push(name);
         }
     }
+
     // librdkafka cannot mix eager and cooperative assignors, so the eager ones win. Java's default list is such a mix,
     // of which only `range` remains.
     if !eager.is_empty() {
         Ok(eager.join(","))
-    } else if is_sticky {
+    } else if has_sticky {
         Ok("cooperative-sticky".to_owned())
     } else {
         Ok("range".to_owned())
@@ -171,17 +176,14 @@ fn assignors(props: &Properties) -> Result<String, ApiError> {
 /// `fetch.max.bytes` ends at `i32::MAX - 512`.
 fn set_fetch_sizes(map: &mut Mapper<'_>) {
     let fetch_max = map.number("fetch.max.bytes", 52_428_800).clamp(1, 2_147_483_135);
-    map.clamp("fetch.min.bytes", 1, "fetch.min.bytes", 1..=100_000_000);
-    map.clamp("fetch.max.wait.ms", 500, "fetch.wait.max.ms", 0..=300_000);
-    map.clamp(
-        "max.partition.fetch.bytes",
-        1_048_576,
-        "max.partition.fetch.bytes",
-        1..=1_000_000_000,
-    );
+    map.copy_clamped("fetch.min.bytes", 1, 1..=100_000_000);
+    map.copy_clamped_to("fetch.max.wait.ms", 500, "fetch.wait.max.ms", 0..=300_000);
+    map.copy_clamped("max.partition.fetch.bytes", 1_048_576, 1..=1_000_000_000);
+
     map.set("message.max.bytes", fetch_max.clamp(1000, 1_000_000));
     map.set("fetch.max.bytes", fetch_max.max(1000));
     map.set("receive.message.max.bytes", (fetch_max + 512).max(100_000_000));
+
     // librdkafka stops fetching for this long when 100,000 records are queued. Its default of one second is longer than
     // it takes to read them.
     map.set("fetch.queue.backoff.ms", 10);

@@ -3,7 +3,8 @@
 //! measure librdkafka itself.
 //!
 //! This file has what all these clients share: a [`DataConfig`] holds the settings, and a [`DataContext`] receives the
-//! callbacks. "Data" sets these producers and consumers apart from the admin client.
+//! callbacks. "Data" sets these producers and consumers apart from the admin client. The clients report to the
+//! [`Observer`] in their properties, through which a command learns whether the cluster responds.
 //!
 //! The other files, in reading order:
 //!
@@ -46,6 +47,7 @@ pub(super) mod topic;
 mod tunnel;
 pub(super) mod unread;
 
+use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -92,8 +94,9 @@ pub struct DataConfig {
     /// `bootstrap.servers`, as librdkafka expects it.
     servers: String,
     /// The same servers and their connection settings, as they are reported to the [`Observer`].
-    reported: Servers,
-    /// `None` for direct connections with PLAINTEXT.
+    servers_for_observer: Servers,
+    /// The settings of the thread that adds TLS, SASL and routes to librdkafka's connections. `None` for direct
+    /// connections with PLAINTEXT.
     tunnel: Option<TunnelSettings>,
 }
 
@@ -118,8 +121,8 @@ impl DataConfig {
         Ok(DataContext {
             tunnel,
             callback_errors,
-            start: Arc::default(),
-            reset_ms: match OffsetReset::of(&self.props) {
+            initial_offset: Arc::default(),
+            reset_by_duration_ms: match OffsetReset::of(&self.props) {
                 OffsetReset::ByDuration { ms } => Some(ms),
                 _ => None,
             },
@@ -142,10 +145,10 @@ impl DataConfig {
             Some(tunnel) => tunnel.route.clone(),
             None => Route::default(),
         };
-        route.prepare(&self.reported.addresses)?;
+        route.prepare(&self.servers_for_observer.addresses)?;
 
         let observer = self.props.observer();
-        observer.started(&self.reported, &route);
+        observer.started(&self.servers_for_observer, &route);
         let transactional_id = self.rdkafka.get("transactional.id");
         observer.need(transactional_id.map(|id| Need::Transaction(id.to_owned())));
 
@@ -164,14 +167,15 @@ pub struct DataContext {
     tunnel: Option<Arc<Tunnel>>,
     callback_errors: Arc<Mutex<CallbackErrors>>,
     /// Where a group member starts in the first partitions it gets, if not at the group's offsets.
-    start: Arc<Mutex<Option<Offset>>>,
+    initial_offset: Arc<Mutex<Option<Offset>>>,
     /// The duration of `auto.offset.reset=by_duration`.
-    reset_ms: Option<i64>,
+    reset_by_duration_ms: Option<i64>,
     /// Signals that a member could not take its partitions, because of a fatal error.
     assignment_failed: Arc<Notify>,
     first_assigned_at: Arc<OnceLock<Instant>>,
 }
 
+/// The errors that librdkafka's callbacks and the tunnel have seen, kept until the client asks for them.
 #[derive(Debug, Default)]
 struct CallbackErrors {
     observer: Observer,
@@ -193,7 +197,7 @@ impl DataContext {
 
     /// Makes a group member start at `offset` in the first partitions it gets, instead of at the group's offsets.
     pub fn start_at(&self, offset: Offset) {
-        *self.start.lock() = Some(offset);
+        *self.initial_offset.lock() = Some(offset);
     }
 
     /// With `auto.offset.reset=by_duration`, replaces the offsets in `partitions` that are missing or out of range.
@@ -202,8 +206,10 @@ impl DataContext {
         consumer: &impl rdkafka::consumer::Consumer<C>,
         partitions: &mut TopicPartitionList,
     ) -> Result<(), ApiError> {
-        self.reset_ms
-            .map_or(Ok(()), |ms| by_duration::reset(consumer, partitions, ms))
+        match self.reset_by_duration_ms {
+            Some(max_age_ms) => by_duration::reset(consumer, partitions, max_age_ms),
+            None => Ok(()),
+        }
     }
 
     /// Waits until a member fails to find out where to start.
@@ -214,6 +220,34 @@ impl DataContext {
                 return error;
             }
         }
+    }
+
+    /// Records the time of the first assignment, and tells the observer which leaders the consumer now depends on.
+    fn note_assigned(&self, partitions: &TopicPartitionList) {
+        self.first_assigned_at.get_or_init(Instant::now);
+
+        let elements = partitions.elements().into_iter();
+        let assigned = elements.map(|element| TopicPartition::new(element.topic(), element.partition()));
+        self.observer().need(assigned.map(Need::Partition));
+    }
+
+    /// Returns newly assigned partitions with the offsets to start at. If the offsets cannot be looked up, this records
+    /// a fatal error and returns no partitions, because reading from any other offset would repeat or skip records.
+    fn start_offsets(&self, consumer: &BaseConsumer<Self>, partitions: &mut TopicPartitionList) -> TopicPartitionList {
+        if let Some(offset) = self.initial_offset.lock().take() {
+            // This fails only for an offset that librdkafka cannot represent.
+            let _ = partitions.set_all_offsets(offset);
+        }
+
+        let mut starts = partitions.clone();
+        if let Some(max_age_ms) = self.reset_by_duration_ms
+            && let Err(e) = by_duration::resume(consumer, &mut starts, max_age_ms)
+        {
+            self.callback_errors.lock().fatal.get_or_insert(e);
+            self.assignment_failed.notify_one();
+            return TopicPartitionList::new();
+        }
+        starts
     }
 
     /// Returns the retriable errors since the last call.
@@ -266,39 +300,22 @@ impl ClientContext for DataContext {
 impl ConsumerContext for DataContext {
     /// Like the default implementation, but applies [`DataContext::start_at`] and `auto.offset.reset=by_duration`.
     fn rebalance(&self, consumer: &BaseConsumer<Self>, event: RDKafkaRespErr, partitions: &mut TopicPartitionList) {
-        let is_assigned = event == RDKafkaRespErr::RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
-        let cooperative = matches!(consumer.rebalance_protocol(), RebalanceProtocol::Cooperative);
-
-        if is_assigned {
-            if let Some(start) = self.start.lock().take() {
-                // This fails only for an offset that librdkafka cannot represent.
-                let _ = partitions.set_all_offsets(start);
-            }
-
-            self.first_assigned_at.get_or_init(Instant::now);
-
-            let elements = partitions.elements().into_iter();
-            let assigned = elements.map(|element| TopicPartition::new(element.topic(), element.partition()));
-            self.observer().need(assigned.map(Need::Partition));
-        }
-
-        let mut starts = partitions.clone();
-        if is_assigned
-            && let Some(ms) = self.reset_ms
-            && let Err(e) = by_duration::resume(consumer, &mut starts, ms)
-        {
-            // Reading from any other offset would repeat or skip records.
-            starts = TopicPartitionList::new();
-            self.callback_errors.lock().fatal.get_or_insert(e);
-            self.assignment_failed.notify_one();
-        }
+        let is_assignment = event == RDKafkaRespErr::RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+        let is_cooperative = matches!(consumer.rebalance_protocol(), RebalanceProtocol::Cooperative);
 
         // The result can be ignored, because librdkafka also reports errors through the consumer.
-        let _ = match (is_assigned, cooperative) {
-            (true, true) => consumer.incremental_assign(&starts),
-            (true, false) => consumer.assign(&starts),
-            (false, true) => consumer.incremental_unassign(partitions),
-            (false, false) => consumer.unassign(),
+        let _ = if is_assignment {
+            self.note_assigned(partitions);
+            let starts = self.start_offsets(consumer, partitions);
+            if is_cooperative {
+                consumer.incremental_assign(&starts)
+            } else {
+                consumer.assign(&starts)
+            }
+        } else if is_cooperative {
+            consumer.incremental_unassign(partitions)
+        } else {
+            consumer.unassign()
         };
     }
 }
@@ -367,14 +384,19 @@ impl Mapper<'_> {
             .map_or(default, |v| v.trim().eq_ignore_ascii_case("true"))
     }
 
-    /// Copies the number of the key `java` to the key `rdkafka`, limited to the range that librdkafka accepts.
-    fn clamp(&mut self, java: &str, default: i64, rdkafka: &str, range: std::ops::RangeInclusive<i64>) {
-        let value = self.number(java, default).clamp(*range.start(), *range.end());
-        self.set(rdkafka, value);
+    /// Copies a number that has the same key in both, limited to the range that librdkafka accepts.
+    fn copy_clamped(&mut self, key: &str, java_default: i64, range: RangeInclusive<i64>) {
+        self.copy_clamped_to(key, java_default, key, range);
+    }
+
+    /// Like [`Self::copy_clamped`], for a number that has another key in librdkafka.
+    fn copy_clamped_to(&mut self, java_key: &str, java_default: i64, rdkafka_key: &str, range: RangeInclusive<i64>) {
+        let value = self.number(java_key, java_default).clamp(*range.start(), *range.end());
+        self.set(rdkafka_key, value);
     }
 
     /// Sets a time in milliseconds, limited to the range that librdkafka accepts.
-    fn set_ms(&mut self, key: &str, time: Duration, range: std::ops::RangeInclusive<u128>) {
+    fn set_ms(&mut self, key: &str, time: Duration, range: RangeInclusive<u128>) {
         self.set(key, time.as_millis().clamp(*range.start(), *range.end()));
     }
 
@@ -414,7 +436,7 @@ fn common_config(props: &Properties, client: Client, default_id: &str) -> Result
     map.set("enable.metrics.push", map.is_true("enable.metrics.push", true));
     map.set("log.connection.close", false);
 
-    let reported = Servers {
+    let servers_for_observer = Servers {
         addresses,
         are_controllers: false,
         settings: ConnSettings {
@@ -452,7 +474,7 @@ fn common_config(props: &Properties, client: Client, default_id: &str) -> Result
         unknown_keys,
         props: props.clone(),
         servers,
-        reported,
+        servers_for_observer,
         tunnel,
     })
 }
@@ -471,7 +493,7 @@ fn set_connections(map: &mut Mapper<'_>, waits: &Waits) {
         waits.connection_setup_timeout,
         1000..=2_147_483_647,
     );
-    map.clamp("request.timeout.ms", 30_000, "socket.timeout.ms", 10..=300_000);
+    map.copy_clamped_to("request.timeout.ms", 30_000, "socket.timeout.ms", 10..=300_000);
 
     // To keep idle connections open for ever, Java takes a negative value and librdkafka takes 0.
     let idle_ms = match map.number("connections.max.idle.ms", 540_000) {
@@ -486,18 +508,21 @@ fn set_connections(map: &mut Mapper<'_>, waits: &Waits) {
     ] {
         // If unset, the kernel sizes the buffer, which is never slower.
         if map.props.contains_key(java) {
-            map.clamp(java, 0, rdkafka, 0..=100_000_000);
+            map.copy_clamped_to(java, 0, rdkafka, 0..=100_000_000);
         }
     }
 }
 
 fn set_metadata_refresh(map: &mut Mapper<'_>) {
     map.copy("metadata.recovery.strategy");
-    let trigger = "metadata.recovery.rebootstrap.trigger.ms";
-    map.clamp(trigger, 300_000, trigger, 1000..=2_147_483_647);
+    map.copy_clamped(
+        "metadata.recovery.rebootstrap.trigger.ms",
+        300_000,
+        1000..=2_147_483_647,
+    );
 
     // librdkafka's own `metadata.max.age.ms` only limits its cache, and is derived from the refresh interval.
-    map.clamp(
+    map.copy_clamped_to(
         "metadata.max.age.ms",
         300_000,
         "topic.metadata.refresh.interval.ms",

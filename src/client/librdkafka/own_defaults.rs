@@ -37,7 +37,7 @@ const LENIENT_KEYS: [&str; 2] = ["delivery.timeout.ms", "linger.ms"];
 /// Each librdkafka setting that kt gives a Java default, with the Java properties that it is derived from. The setting
 /// is kept only if one of those properties is set, so a setting with an empty list is always removed.
 #[rustfmt::skip] // one per line
-const MAPPED: &[(&str, &[&str])] = &[
+const JAVA_DEFAULTED_KEYS: &[(&str, &[&str])] = &[
     ("batch.size", &["batch.size"]),
     ("check.crcs", &["check.crcs"]),
     ("connections.max.idle.ms", &["connections.max.idle.ms"]),
@@ -68,25 +68,31 @@ pub fn version() -> String {
 /// Kafka's `ConfigException`.
 pub(super) fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
     let mut props = props.clone();
-    props.set_default("enable.idempotence", props.contains_key("transactional.id").to_string());
+
+    // librdkafka's producer is idempotent by default only if it uses transactions.
+    let is_transactional = props.contains_key("transactional.id");
+    props.set_default("enable.idempotence", is_transactional.to_string());
 
     // These two are set as if the user had set them, so `restore` keeps them. kt lowers the batch size to the topic's
     // limit, so it has to know the initial size.
     props.set_default("batch.size", BATCH_BYTES.to_string());
     props.set_default("max.request.size", REQUEST_BYTES.to_string());
 
-    // If Java's validation fails, validate again without the lenient keys, and let librdkafka judge those.
-    super::producer(&props).or_else(|java_error| {
-        let lenient = take_lenient_keys(&mut props);
-        let mut config = super::producer(&props)?;
+    let java_error = match super::producer(&props) {
+        Ok(config) => return Ok(config),
+        Err(e) => e,
+    };
 
-        for (key, value) in lenient.iter() {
-            config.props.set(key, value);
-            config.rdkafka.set(key, value);
-        }
-        config.rdkafka.create_native_config().map_err(|_| java_error)?;
-        Ok(config)
-    })
+    // Java's validation has failed. It is repeated without the lenient keys, which librdkafka then validates itself.
+    let lenient = take_lenient_keys(&mut props);
+    let mut config = super::producer(&props)?;
+    for (key, value) in lenient.iter() {
+        config.props.set(key, value);
+        config.rdkafka.set(key, value);
+    }
+
+    config.rdkafka.create_native_config().map_err(|_| java_error)?;
+    Ok(config)
 }
 
 /// Removes the properties that only librdkafka should validate, and returns them.
@@ -116,8 +122,9 @@ pub fn check_producer(props: &Properties) -> Result<(), ApiError> {
 
 /// Removes Java's defaults from a configuration, and adds librdkafka's own settings from its properties.
 pub(super) fn restore(config: &mut DataConfig) {
-    for (key, sources) in MAPPED {
-        if !sources.iter().any(|source| config.props.contains_key(source)) {
+    for (key, java_keys) in JAVA_DEFAULTED_KEYS {
+        let is_set_by_user = java_keys.iter().any(|java_key| config.props.contains_key(java_key));
+        if !is_set_by_user {
             config.rdkafka.remove(key);
         }
     }

@@ -54,23 +54,46 @@ pub struct Partitioner {
     strategy: Strategy,
     /// How many bytes of keyless records go to one partition before another is chosen.
     sticky_bytes: AtomicUsize,
-    topics: Mutex<HashMap<String, Topic>>,
+    topics: Mutex<HashMap<String, TopicState>>,
     /// How many partitions each topic had when a key was last hashed for it.
     partition_counts: Mutex<HashMap<String, i32>>,
 }
 
+/// The partitions that had a leader before the first record. They count as available for [`LEADER_HANDOVER`], because
+/// librdkafka may still report them as unavailable during that time.
+#[derive(Debug)]
+struct InitialLeaders {
+    partitions: Vec<i32>,
+    valid_until: Instant,
+}
+
+/// What the partitioner remembers about a topic, for the records that are not partitioned by their key.
 #[derive(Debug, Default)]
-struct Topic {
-    /// The partitions that had a leader before the first record, and until when to rely on that. They count as
-    /// available during `LEADER_HANDOVER`, while librdkafka may still report them as unavailable.
-    first_leaders: Option<(Vec<i32>, Instant)>,
+struct TopicState {
+    initial_leaders: Option<InitialLeaders>,
     /// The records that were announced, but for which librdkafka has not called the partitioner yet.
     announced_records: usize,
     announced_bytes: usize,
     /// The partition that was chosen last.
     current: Option<i32>,
     /// How many more bytes the current partition gets.
-    left_bytes: usize,
+    bytes_until_switch: usize,
+}
+
+impl TopicState {
+    fn add_announced(&mut self, records: usize, bytes: usize) {
+        self.announced_records += records;
+        self.announced_bytes += bytes + records * RECORD_OVERHEAD;
+    }
+
+    /// Removes one of the announced records, and returns its size. That is assumed to be their average size.
+    fn take_announced(&mut self) -> usize {
+        let average_bytes = self.announced_bytes / self.announced_records.max(1);
+
+        self.announced_bytes -= average_bytes;
+        self.announced_records = self.announced_records.saturating_sub(1);
+        average_bytes
+    }
 }
 
 impl Partitioner {
@@ -102,19 +125,16 @@ impl Partitioner {
     /// To be called before librdkafka gets records that may go to any partition. The first call for a topic waits for
     /// its metadata.
     pub fn announce<C: ClientContext>(&self, client: &Client<C>, topic: &str, records: usize, bytes: usize) {
-        let add = |state: &mut Topic| {
-            state.announced_records += records;
-            state.announced_bytes += bytes + records * RECORD_OVERHEAD;
-        };
         if let Some(state) = self.topics.lock().get_mut(topic) {
-            return add(state);
+            state.add_announced(records, bytes);
+            return;
         }
 
-        let first_leaders = fetch_first_leaders(client, topic);
+        let initial_leaders = fetch_initial_leaders(client, topic);
         let mut topics = self.topics.lock();
         let state = topics.entry(topic.to_owned()).or_default();
-        state.first_leaders = first_leaders;
-        add(state);
+        state.initial_leaders = initial_leaders;
+        state.add_announced(records, bytes);
     }
 
     /// Returns the partition of the last announced record, so that more records can join its batch, and counts those
@@ -126,12 +146,21 @@ impl Partitioner {
         if self.strategy == Strategy::RoundRobin || state.announced_records > 0 {
             return None;
         }
-        state.left_bytes = state.left_bytes.saturating_sub(bytes + records * RECORD_OVERHEAD);
+        state.bytes_until_switch = state
+            .bytes_until_switch
+            .saturating_sub(bytes + records * RECORD_OVERHEAD);
         state.current
     }
 
-    /// Like [`Partitioner::follow`]. If that returns no partition, announces the records and returns `ANY_PARTITION`.
-    pub(crate) fn place<C: ClientContext>(&self, client: &Client<C>, topic: &str, records: usize, bytes: usize) -> i32 {
+    /// Returns the partition for the rest of a group of records, whose first record librdkafka has just got. If they
+    /// cannot [follow](Partitioner::follow) that record, this announces them and returns `ANY_PARTITION`.
+    pub(crate) fn partition_for_rest<C: ClientContext>(
+        &self,
+        client: &Client<C>,
+        topic: &str,
+        records: usize,
+        bytes: usize,
+    ) -> i32 {
         self.follow(topic, records, bytes).unwrap_or_else(|| {
             self.announce(client, topic, records, bytes);
             super::topic::ANY_PARTITION
@@ -144,50 +173,55 @@ impl Partitioner {
     }
 
     /// Chooses one of `count` partitions for a record that is not partitioned by its key.
-    fn choose(&self, state: &mut Topic, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
-        // This record is one of the announced records, and is assumed to have their average size.
-        let average_bytes = state.announced_bytes / state.announced_records.max(1);
-        state.announced_bytes -= average_bytes;
-        state.announced_records = state.announced_records.saturating_sub(1);
+    fn choose(&self, state: &mut TopicState, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
+        let record_bytes = state.take_announced();
 
         // After the handover time, only librdkafka's `is_available` says which partitions have a leader.
-        state.first_leaders.take_if(|(_, until)| *until < Instant::now());
-        let first_leaders = state
-            .first_leaders
-            .as_ref()
-            .map_or(&[][..], |(partitions, _)| partitions);
+        state
+            .initial_leaders
+            .take_if(|leaders| leaders.valid_until < Instant::now());
+        let initially_led: &[i32] = match &state.initial_leaders {
+            Some(leaders) => &leaders.partitions,
+            None => &[],
+        };
         let has_leader =
-            |partition: &i32| *partition < count && (is_available(*partition) || first_leaders.contains(partition));
+            |partition: &i32| *partition < count && (is_available(*partition) || initially_led.contains(partition));
 
         let partition = if self.strategy == Strategy::RoundRobin {
+            // This takes the next partition that has a leader, and wraps around after the last.
             let next = state.current.map_or(0, |current| (current + 1) % count);
             (next..count).chain(0..next).find(has_leader).unwrap_or(next)
         } else if let Some(current) = state.current
-            && state.left_bytes > 0
+            && state.bytes_until_switch > 0
             && has_leader(&current)
         {
             current
         } else {
-            state.left_bytes = self.sticky_bytes();
-
-            let candidates: Vec<_> = (0..count).filter(has_leader).collect();
-            if candidates.is_empty() {
-                // As in Java, the record then waits for a leader.
-                rand::random_range(0..count)
-            } else {
-                candidates[rand::random_range(0..candidates.len())]
-            }
+            state.bytes_until_switch = self.sticky_bytes();
+            random_partition(count, has_leader)
         };
 
         state.current = Some(partition);
-        state.left_bytes = state.left_bytes.saturating_sub(average_bytes);
+        state.bytes_until_switch = state.bytes_until_switch.saturating_sub(record_bytes);
         partition
+    }
+}
+
+/// Draws one of `count` partitions, if possible one with a leader.
+fn random_partition(count: i32, has_leader: impl Fn(&i32) -> bool) -> i32 {
+    let candidates: Vec<i32> = (0..count).filter(has_leader).collect();
+
+    if candidates.is_empty() {
+        // As in Java, the record then waits for a leader.
+        rand::random_range(0..count)
+    } else {
+        candidates[rand::random_range(0..candidates.len())]
     }
 }
 
 /// Returns the partitions that have a leader, and until when to rely on that. Without a response, the partitioner
 /// relies only on what librdkafka reports later.
-fn fetch_first_leaders<C: ClientContext>(client: &Client<C>, topic: &str) -> Option<(Vec<i32>, Instant)> {
+fn fetch_initial_leaders<C: ClientContext>(client: &Client<C>, topic: &str) -> Option<InitialLeaders> {
     // The metadata is requested twice, to get the producer id sooner. librdkafka requests that id right after a
     // Metadata response if a broker is connected, and otherwise half a second later. No broker is connected after the
     // first response, because librdkafka then closes the connection to the bootstrap server.
@@ -198,7 +232,10 @@ fn fetch_first_leaders<C: ClientContext>(client: &Client<C>, topic: &str) -> Opt
     let with_leader = partitions
         .filter(|partition| partition.leader() >= 0)
         .map(|partition| partition.id());
-    Some((with_leader.collect(), Instant::now() + LEADER_HANDOVER))
+    Some(InitialLeaders {
+        partitions: with_leader.collect(),
+        valid_until: Instant::now() + LEADER_HANDOVER,
+    })
 }
 
 /// Returns the partition that Java's producer chooses for a key, in a topic with `count` partitions.
@@ -223,9 +260,10 @@ impl rdkafka::producer::Partitioner for Partitioner {
             }
             return partition_of(key, count);
         }
+
         match self.topics.lock().get_mut(topic) {
             Some(state) => self.choose(state, count, is_available),
-            None => self.choose(&mut Topic::default(), count, is_available),
+            None => self.choose(&mut TopicState::default(), count, is_available),
         }
     }
 }
@@ -235,7 +273,7 @@ mod tests {
     use super::*;
 
     /// The partitions, of eight, for records of 10 bytes in batches of 30.
-    fn chosen(strategy: Strategy, state: &mut Topic, records: usize, available: &[i32]) -> Vec<i32> {
+    fn chosen(strategy: Strategy, state: &mut TopicState, records: usize, available: &[i32]) -> Vec<i32> {
         let partitioner = Partitioner {
             strategy,
             sticky_bytes: 30.into(),
@@ -249,7 +287,7 @@ mod tests {
 
     #[test]
     fn a_partition_with_a_leader_is_kept_until_its_batch_is_full() {
-        let mut all = chosen(Strategy::Sticky, &mut Topic::default(), 300, &[2, 5]);
+        let mut all = chosen(Strategy::Sticky, &mut TopicState::default(), 300, &[2, 5]);
         assert!(all.chunks(3).all(|batch| batch == [batch[0]; 3]), "{all:?}");
         all.sort_unstable();
         all.dedup();
@@ -258,25 +296,31 @@ mod tests {
 
     #[test]
     fn a_partition_that_loses_its_leader_is_left_at_once() {
-        let mut state = Topic::default();
+        let mut state = TopicState::default();
         assert_eq!(chosen(Strategy::Sticky, &mut state, 1, &[2]), [2]);
         assert_eq!(chosen(Strategy::Sticky, &mut state, 1, &[5]), [5]);
     }
 
     #[test]
     fn round_robin_skips_partitions_without_a_leader() {
-        let all = chosen(Strategy::RoundRobin, &mut Topic::default(), 5, &[1, 2, 7]);
+        let all = chosen(Strategy::RoundRobin, &mut TopicState::default(), 5, &[1, 2, 7]);
         assert_eq!(all, [1, 2, 7, 1, 2]);
     }
 
     #[test]
     fn the_first_metadata_counts_only_during_the_handover() {
-        let mut state = Topic {
-            first_leaders: Some((vec![3], Instant::now() + Duration::from_secs(3600))),
-            ..Topic::default()
+        let mut state = TopicState {
+            initial_leaders: Some(InitialLeaders {
+                partitions: vec![3],
+                valid_until: Instant::now() + Duration::from_secs(3600),
+            }),
+            ..TopicState::default()
         };
         assert_eq!(chosen(Strategy::RoundRobin, &mut state, 2, &[]), [3, 3]);
-        state.first_leaders = Some((vec![3], Instant::now() - LEADER_HANDOVER));
+        state.initial_leaders = Some(InitialLeaders {
+            partitions: vec![3],
+            valid_until: Instant::now() - LEADER_HANDOVER,
+        });
         assert_eq!(chosen(Strategy::RoundRobin, &mut state, 2, &[4]), [4, 4]);
     }
 }

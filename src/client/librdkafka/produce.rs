@@ -1,12 +1,15 @@
 //! A producer built on librdkafka, with the errors of Java's producer. Feature `librdkafka`.
 //!
 //! Sending only queues a record. librdkafka's thread reports the outcome later, and the caller collects the failures
-//! with [`Producer::take_failed`]. This file has the [`Producer`], and the helpers that all producers on librdkafka
-//! share. The other files add to it:
+//! with [`Producer::take_failed`]. The caller may give each record a *line number*, usually its line of input, by which
+//! the reports identify it.
+//!
+//! This file has the [`Producer`], and the helpers that all producers on librdkafka share. The other files add to it:
 //!
 //! - `reports` collects the delivery reports.
 //! - `many` queues many records in one call.
-//! - `in_order` resends batches that were too large for the topic, without changing the order of records.
+//! - `in_order` resends batches that were too large for the topic, without changing the order of records. While the
+//!   topic's size limit is unknown, it holds records back and sends them in *rounds* of one batch for each partition.
 //! - `deadline` enforces `delivery.timeout.ms` without writing records twice.
 
 mod deadline;
@@ -33,7 +36,7 @@ use crate::librdkafka::backlog::Backlog;
 use crate::librdkafka::batch_size::BatchSize;
 use crate::librdkafka::partitioner::Partitioner;
 use crate::librdkafka::record_size;
-use crate::librdkafka::{self, Callbacks, DataConfig};
+use crate::librdkafka::{self, Callbacks, DataConfig, DataContext};
 use crate::producer::record::{Failure, KAFKAS_BATCH_BYTES, Receipt, buffer_exhausted, checked_size, expired};
 use crate::props::Properties;
 
@@ -52,7 +55,7 @@ pub(crate) struct SendRules {
     batch_size: BatchSize,
     is_transactional: bool,
     /// False with `acks=0`.
-    is_acknowledged: bool,
+    expects_acks: bool,
     /// `max.block.ms`
     max_block: Duration,
 }
@@ -62,7 +65,7 @@ impl SendRules {
     pub fn new(config: &mut DataConfig) -> Self {
         let is_transactional = config.props.contains_key("transactional.id");
         Self {
-            is_acknowledged: config.props.get("acks").map(str::trim) != Some("0"),
+            expects_acks: config.props.get("acks").map(str::trim) != Some("0"),
             partitioner: Partitioner::new(config),
             limits: record_size::Limits::new(&config.props),
             batch_size: BatchSize::new(&config.props),
@@ -81,14 +84,15 @@ impl SendRules {
     /// Whether the records of a batch that was too large can be sent again. In a transaction they cannot, because the
     /// transaction has failed by then. With `acks=0`, the broker does not report the error at all.
     fn can_resend(&self) -> bool {
-        self.is_acknowledged && !self.is_transactional
+        self.expects_acks && !self.is_transactional
     }
 
     /// Whether a record whose batch was too large may succeed in a smaller batch. A record that fills a batch of the
     /// current size by itself cannot.
-    fn may_split(&self, message: &BorrowedMessage<'_>, header_bytes: usize) -> bool {
-        self.can_resend()
-            && record_size::of_value(message.key_len() + message.payload_len() + header_bytes) < self.batch_size.bytes()
+    fn may_fit_smaller_batch(&self, message: &BorrowedMessage<'_>, header_bytes: usize) -> bool {
+        let record_bytes = record_size::of_value(message.key_len() + message.payload_len() + header_bytes);
+
+        self.can_resend() && record_bytes < self.batch_size.bytes()
     }
 
     /// Waits briefly for room in the buffer. Fails if the buffer has been full for longer than `max.block.ms`.
@@ -115,8 +119,33 @@ impl SendRules {
     }
 }
 
-/// The callbacks of a producer. `T` is the state that its delivery callback needs.
-pub(crate) type ProducerCallbacks<T> = Callbacks<(SendRules, T)>;
+/// The state of a producer that librdkafka's callbacks can reach.
+#[derive(Debug)]
+pub(crate) struct ProducerState<T> {
+    rules: SendRules,
+    /// What only one kind of producer needs, such as the place where it collects its delivery reports.
+    extra: T,
+}
+
+/// The context of a producer, on which librdkafka calls the partitioner and the delivery callback.
+pub(crate) type ProducerCallbacks<T> = Callbacks<ProducerState<T>>;
+
+impl<T> ProducerCallbacks<T> {
+    pub(crate) fn new(data: DataContext, rules: SendRules, extra: T) -> Self {
+        Self {
+            data,
+            own: ProducerState { rules, extra },
+        }
+    }
+
+    pub(crate) fn rules(&self) -> &SendRules {
+        &self.own.rules
+    }
+
+    pub(crate) fn extra(&self) -> &T {
+        &self.own.extra
+    }
+}
 
 type Context = ProducerCallbacks<Arc<Reports>>;
 
@@ -125,29 +154,29 @@ impl ProducerContext<Partitioner> for Context {
     type DeliveryOpaque = usize;
 
     fn get_custom_partitioner(&self) -> Option<&Partitioner> {
-        let (rules, _) = &self.own;
-        Some(&rules.partitioner)
+        Some(&self.rules().partitioner)
     }
 
     fn delivery(&self, result: &DeliveryResult<'_>, opaque: usize) {
-        let (rules, reports) = &self.own;
+        use RDKafkaErrorCode::{MessageSizeTooLarge, PurgeInflight, PurgeQueue};
+
+        let reports = self.extra();
         let tag = Tag::unpack(opaque);
 
-        match result {
-            Ok(message) => reports.acknowledge(message, tag),
-            Err((KafkaError::MessageProduction(RDKafkaErrorCode::MessageSizeTooLarge), message))
-                if rules.may_split(message, tag.header_bytes) =>
-            {
-                reports.queue_for_resend(message, tag);
-            }
+        let (error, message) = match result {
+            Ok(message) => return reports.acknowledge(message, tag),
+            Err((error, message)) => (error, message),
+        };
+        let was_too_large = matches!(error, KafkaError::MessageProduction(MessageSizeTooLarge));
+        let was_purged = matches!(error, KafkaError::MessageProduction(PurgeQueue | PurgeInflight));
+
+        if was_too_large && self.rules().may_fit_smaller_batch(message, tag.header_bytes) {
+            reports.queue_for_resend(message, tag);
+        } else if was_purged && reports.has_expired() {
             // `deadline` purges the records when `delivery.timeout.ms` has passed, so such a purge is a timeout.
-            Err((
-                KafkaError::MessageProduction(RDKafkaErrorCode::PurgeQueue | RDKafkaErrorCode::PurgeInflight),
-                message,
-            )) if reports.has_expired() => {
-                reports.fail(message, tag, expired(), may_be_written(message));
-            }
-            Err((e, message)) => reports.fail(message, tag, to_api_error(e), may_be_written(message)),
+            reports.fail(message, tag, expired(), may_be_written(message));
+        } else {
+            reports.fail(message, tag, to_api_error(error), may_be_written(message));
         }
     }
 }
@@ -207,10 +236,7 @@ impl Producer {
             .rdkafka
             .set("queue.buffering.max.messages", buffer_records.to_string());
 
-        let context = Context {
-            data: config.context()?,
-            own: (SendRules::new(&mut config), reports.clone()),
-        };
+        let context = Context::new(config.context()?, SendRules::new(&mut config), reports.clone());
         let inner = config.create(context, |producer: &ThreadedProducer<Context, Partitioner>| {
             producer.client()
         })?;
@@ -236,19 +262,21 @@ impl Producer {
 
     /// Like [`Producer::send`], with these headers instead of the record's. Their names may be any bytes.
     pub fn send_with_headers<N: AsRef<[u8]>>(&self, record: OutgoingRecord<'_>, headers: &[(N, Option<Vec<u8>>)]) {
-        self.send_line(record, headers, 0);
+        let no_line = 0;
+        self.send_line(record, headers, no_line);
     }
 
     /// Like [`Producer::send_with_headers`], with the line number that [`Producer::take_failures`] reports for the
     /// record.
     #[doc(hidden)]
     pub fn send_line<N: AsRef<[u8]>>(&self, record: OutgoingRecord<'_>, headers: &[(N, Option<Vec<u8>>)], line: u64) {
-        self.resend_refused();
+        self.resend_oversized_batches();
 
         let header_bytes = record_size::of_headers(headers);
         self.add_to_round(&record, header_bytes);
 
-        if let Err(e) = enqueue(&self.inner, &record, headers, Tag { line, header_bytes }.pack()) {
+        let tag = Tag { line, header_bytes };
+        if let Err(e) = enqueue(&self.inner, &record, headers, tag.pack()) {
             let failure = Failure::not_written(record.topic, (record.key, record.value), line, e);
             self.reports.push_failure(failure);
         }
@@ -259,7 +287,7 @@ impl Producer {
     pub fn flush(&self) {
         self.send_held();
         flush_until(&self.inner, || self.is_doomed());
-        self.resend_refused();
+        self.resend_oversized_batches();
     }
 
     /// Whether a record of a transaction has failed, so that it can only be aborted.
@@ -281,7 +309,7 @@ impl Producer {
     }
 
     fn rules(&self) -> &SendRules {
-        &self.inner.context().own.0
+        self.inner.context().rules()
     }
 
     /// Ends without waiting for librdkafka's threads, which would take up to 100 ms. For a process that is about to
@@ -298,7 +326,7 @@ impl Producer {
     pub fn close(self) -> Result<(), ApiError> {
         let data = &self.inner.context().data;
         // Only with `acks=0` can the tunnel still hold records after a flush. Otherwise there is nothing to wait for.
-        if self.rules().is_acknowledged || data.tunnel.is_none() {
+        if self.rules().expects_acks || data.tunnel.is_none() {
             // Dropping the producer would wait for librdkafka's threads.
             std::mem::forget(self);
             return Ok(());
@@ -309,7 +337,10 @@ impl Producer {
         drop(self);
 
         let drain_error = errors.lock().drain_error.take();
-        drain_error.map_or(Ok(()), |e| Err(e.about("records may not have reached the broker")))
+        match drain_error {
+            Some(e) => Err(e.about("records may not have reached the broker")),
+            None => Ok(()),
+        }
     }
 
     /// Begins a transaction. Needs `transactional.id`.
@@ -317,10 +348,10 @@ impl Producer {
     /// # Errors
     /// The coordinator refuses the transactional id.
     pub fn begin_transaction(&self) -> Result<(), ApiError> {
-        let begun = self.inner.init_transactions(self.transaction_timeout());
-        begun
-            .and_then(|()| self.inner.begin_transaction())
-            .map_err(|e| to_api_error(&e))
+        self.inner
+            .init_transactions(self.transaction_timeout())
+            .map_err(|e| to_api_error(&e))?;
+        self.inner.begin_transaction().map_err(|e| to_api_error(&e))
     }
 
     /// Ends the transaction. Nothing becomes visible unless it commits.
@@ -354,11 +385,10 @@ impl Producer {
 
     #[doc(hidden)]
     pub fn take_receipts(&self) -> Vec<Receipt> {
-        let receipts = self.reports.receipts.get();
-
-        receipts
-            .map(|receipts| std::mem::take(&mut *receipts.lock()))
-            .unwrap_or_default()
+        match self.reports.receipts.get() {
+            Some(receipts) => std::mem::take(&mut *receipts.lock()),
+            None => Vec::new(),
+        }
     }
 
     /// Returns a function that tells any thread how many records have been acknowledged.
@@ -398,7 +428,7 @@ impl Producer {
     /// Like [`Producer::take_failed`], with their line numbers.
     #[doc(hidden)]
     pub fn take_failures(&self) -> Vec<Failure> {
-        self.resend_refused();
+        self.resend_oversized_batches();
         let mut failed = std::mem::take(&mut *self.reports.failed.lock());
         if !failed.is_empty() && self.was_denied_producer_id() {
             // librdkafka only reports that it has dropped the records, so the real cause is filled in here.
@@ -435,8 +465,10 @@ pub(crate) fn enqueue<T, O: IntoOpaque>(
 where
     ProducerCallbacks<T>: ProducerContext<Partitioner, DeliveryOpaque = O> + 'static,
 {
-    let rules = &producer.context().own.0;
+    let rules = producer.context().rules();
     let size = checked_size(&rules.limits, record, headers)?;
+
+    // The partitioner switches partitions when a batch is full, but librdkafka does not tell it the record's size.
     if record.partition.is_none() && rules.partitioner.may_use_any_partition(record.key) {
         let bytes = [record.key, record.value].iter().flatten().map(|b| b.len()).sum();
         rules.partitioner.announce(producer.client(), record.topic, 1, bytes);
@@ -472,13 +504,15 @@ fn queue<T, O: IntoOpaque>(
 where
     ProducerCallbacks<T>: ProducerContext<Partitioner, DeliveryOpaque = O> + 'static,
 {
-    let rules = &producer.context().own.0;
+    let rules = producer.context().rules();
     let mut full_since = None;
     while let Err((e, returned)) = producer.send(native_record) {
         if e.rdkafka_error_code() != Some(RDKafkaErrorCode::QueueFull) {
             return Err(to_api_error(&e));
         }
-        rules.wait_for_room(producer.client(), *full_since.get_or_insert_with(Instant::now), size)?;
+
+        let since = *full_since.get_or_insert_with(Instant::now);
+        rules.wait_for_room(producer.client(), since, size)?;
         native_record = returned;
     }
     Ok(())

@@ -1,4 +1,7 @@
 //! Maps Java's `ProducerConfig` to librdkafka's settings, with the defaults of Kafka.
+//!
+//! Where librdkafka accepts a narrower range than Java, the value is moved into that range. In the calls of
+//! `copy_clamped` and `copy_clamped_to`, the number after Java's key is Java's default, and the range is librdkafka's.
 
 use super::partitioner::Strategy;
 use super::{DataConfig, Mapper, common_config};
@@ -17,14 +20,7 @@ pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
     let id = format!("producer-{}", props.get("transactional.id").unwrap_or("1"));
     let mut config = common_config(props, Client::PRODUCER, &id)?;
     let idempotent = is_idempotent(props)?;
-    let is_rack_aware = props
-        .get("partitioner.rack.aware")
-        .is_some_and(|value| value.eq_ignore_ascii_case("true"));
-    if is_rack_aware && props.get("client.rack").is_none_or(str::is_empty) {
-        return Err(ApiError::config(
-            "client.rack must be provided if partitioner.rack.aware is enabled",
-        ));
-    }
+    check_rack(props)?;
 
     let mut map = Mapper {
         props,
@@ -32,34 +28,46 @@ pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
     };
     set_timeouts(&mut map)?;
     map.set("acks", map.value("acks", "all"));
-    // `clamp` takes Java's key, Java's default, librdkafka's key, and the range to which the value is limited.
-    map.clamp("batch.size", 16_384, "batch.size", 1..=2_147_483_647);
-    map.clamp("max.request.size", 1_048_576, "message.max.bytes", 1000..=1_000_000_000);
-    map.clamp("retries", i64::from(i32::MAX), "retries", 0..=2_147_483_647);
-    map.clamp(
-        "max.in.flight.requests.per.connection",
-        5,
-        "max.in.flight.requests.per.connection",
-        1..=1_000_000,
-    );
+    map.copy_clamped("batch.size", 16_384, 1..=2_147_483_647);
+    map.copy_clamped_to("max.request.size", 1_048_576, "message.max.bytes", 1000..=1_000_000_000);
+    map.copy_clamped("retries", i64::from(i32::MAX), 0..=2_147_483_647);
+    map.copy_clamped("max.in.flight.requests.per.connection", 5, 1..=1_000_000);
 
     let buffer_kb = map.number("buffer.memory", 33_554_432).unsigned_abs().div_ceil(1024);
     map.set("queue.buffering.max.kbytes", buffer_kb.clamp(1, 2_147_483_647));
     // Java limits the buffer only in bytes. For librdkafka, 0 means any number of records.
     map.set("queue.buffering.max.messages", 0);
+
     map.set("enable.idempotence", idempotent);
+
     // This applies to callers that create a librdkafka producer themselves. kt's producers use `Partitioner` instead.
     let partitioner = match Strategy::of(props) {
         Strategy::ByKey => "murmur2_random",
         Strategy::Sticky | Strategy::RoundRobin => "random",
     };
     map.set("partitioner", partitioner);
+
     set_compression(&mut map);
     map.copy("transactional.id");
     // Java's metadata requests create missing topics if the broker allows it.
     map.set("allow.auto.create.topics", true);
+
     config.rdkafka = map.out;
     Ok(config)
+}
+
+fn check_rack(props: &Properties) -> Result<(), ApiError> {
+    let is_rack_aware = props
+        .get("partitioner.rack.aware")
+        .is_some_and(|value| value.eq_ignore_ascii_case("true"));
+    let lacks_rack = props.get("client.rack").is_none_or(str::is_empty);
+
+    if is_rack_aware && lacks_rack {
+        return Err(ApiError::config(
+            "client.rack must be provided if partitioner.rack.aware is enabled",
+        ));
+    }
+    Ok(())
 }
 
 /// Applies Java's rules for `enable.idempotence`: on by default, unless `acks` or `retries` rule it out.
@@ -82,15 +90,18 @@ fn is_idempotent(props: &Properties) -> Result<bool, ApiError> {
             "Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee idempotence.",
         ));
     }
+
     // Java checks this even if `acks` or `retries` turn idempotence off.
-    if let Some(max_in_flight) =
-        number("max.in.flight.requests.per.connection").filter(|&max_in_flight| is_requested && max_in_flight > 5)
+    if is_requested
+        && let Some(max_in_flight) = number("max.in.flight.requests.per.connection")
+        && max_in_flight > 5
     {
         return Err(ApiError::config(format!(
             "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. \
              Current value is {max_in_flight}."
         )));
     }
+
     let idempotent = is_requested && all_acks && may_retry;
     if !idempotent && props.contains_key("transactional.id") {
         return Err(ApiError::config(
@@ -113,17 +124,17 @@ fn set_timeouts(map: &mut Mapper<'_>) -> Result<(), ApiError> {
 
     let linger_ms = map.number("linger.ms", 5);
     let request_ms = map.number("request.timeout.ms", 30_000);
-    let least_ms = linger_ms.saturating_add(request_ms).min(MAX_MS);
+    let min_delivery_ms = linger_ms.saturating_add(request_ms).min(MAX_MS);
     let delivery_ms = map.number("delivery.timeout.ms", 120_000);
     // As in Java, a delivery timeout that is too short is an error if the user has set it. The default is raised.
-    if delivery_ms < least_ms && map.props.contains_key("delivery.timeout.ms") {
+    if delivery_ms < min_delivery_ms && map.props.contains_key("delivery.timeout.ms") {
         return Err(ApiError::config(
             "delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms",
         ));
     }
 
     let mut linger_ms = linger_ms.min(900_000);
-    let mut delivery_ms = delivery_ms.max(least_ms).max(linger_ms + 1);
+    let mut delivery_ms = delivery_ms.max(min_delivery_ms).max(linger_ms + 1);
     if map.props.contains_key("transactional.id") {
         // librdkafka adds 100 to this timeout, which must not overflow 32 bits.
         let transaction_ms = map.number("transaction.timeout.ms", 60_000).clamp(1000, MAX_MS - 100);
@@ -135,6 +146,7 @@ fn set_timeouts(map: &mut Mapper<'_>) -> Result<(), ApiError> {
             linger_ms = linger_ms.min(transaction_ms / 2);
         }
     }
+
     map.set("linger.ms", linger_ms);
     map.set("delivery.timeout.ms", delivery_ms);
     map.set("request.timeout.ms", request_ms.clamp(1, 900_000));
@@ -144,17 +156,23 @@ fn set_timeouts(map: &mut Mapper<'_>) -> Result<(), ApiError> {
 fn set_compression(map: &mut Mapper<'_>) {
     let codec = map.value("compression.type", "none");
     map.set("compression.type", &codec);
-    let (key, max) = match codec.as_str() {
+
+    let (level_key, max_level) = match codec.as_str() {
         "gzip" => ("compression.gzip.level", 9),
         "lz4" => ("compression.lz4.level", 12),
         "zstd" => ("compression.zstd.level", 12),
         _ => return,
     };
-    let level = match (codec.as_str(), map.number(key, 0)) {
-        // librdkafka's -1 selects the codec's default. Here 0 stands for an unset level, and -1 is gzip's default.
-        (_, 0) | ("gzip", -1) => -1,
+
+    // 0 stands for a level that is not set, and -1 is Java's value for gzip's default.
+    let java_level = map.number(level_key, 0);
+    let wants_default = java_level == 0 || (codec == "gzip" && java_level == -1);
+    let level = if wants_default {
+        // For librdkafka, -1 selects the default of any codec.
+        -1
+    } else {
         // librdkafka lacks zstd's negative levels, which are the fastest.
-        (_, level) => level.clamp(1, max),
+        java_level.clamp(1, max_level)
     };
     map.set("compression.level", level);
 }

@@ -3,6 +3,12 @@
 //!
 //! librdkafka's connect callback replaces each new socket with one end of a socket pair. The tunnel's thread opens the
 //! real connection, and relays the bytes between it and the other end, as `kt proxy` does.
+//!
+//! ```text
+//! librdkafka <-- plaintext, socket pair --> tunnel thread <-- TLS and SASL, TCP --> broker
+//! ```
+//!
+//! When the client closes, the tunnel *drains*: it waits until its connections have passed on their last bytes.
 
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::io;
@@ -44,15 +50,15 @@ pub(super) struct TunnelSettings {
 /// The thread that relays a client's connections. Dropping it waits until the last bytes are sent.
 #[derive(Debug)]
 pub(super) struct Tunnel {
-    requests: Option<mpsc::UnboundedSender<Request>>,
+    requests: Option<mpsc::UnboundedSender<ConnectRequest>>,
     thread: Option<JoinHandle<()>>,
 }
 
 /// A connection that librdkafka wants to open. `local` is the tunnel's end of the socket pair.
-struct Request {
+struct ConnectRequest {
     local: local::NewStream,
     /// The IP address to which librdkafka has resolved `address`, the broker's host name and port.
-    socket: SocketAddr,
+    resolved: SocketAddr,
     address: Address,
 }
 
@@ -71,18 +77,18 @@ impl Tunnel {
         })
     }
 
-    /// Replaces `fd`, a socket that is not connected yet, with a tunnel to `socket`.
-    fn open(&self, fd: c_int, socket: SocketAddr, address: Address) -> io::Result<()> {
-        let request = Request {
-            local: local::replace(fd, socket)?,
-            socket,
+    /// Replaces `fd`, a socket that is not connected yet, with a tunnel to the broker at `address`.
+    fn open(&self, fd: c_int, resolved: SocketAddr, address: Address) -> io::Result<()> {
+        let request = ConnectRequest {
+            local: local::replace(fd, resolved)?,
+            resolved,
             address,
         };
-        let sent = self.requests.as_ref().map(|requests| requests.send(request));
-        match sent {
-            Some(Ok(())) => Ok(()),
-            _ => Err(io::ErrorKind::NotConnected.into()),
-        }
+
+        let Some(requests) = &self.requests else {
+            return Err(io::ErrorKind::NotConnected.into());
+        };
+        requests.send(request).map_err(|_| io::ErrorKind::NotConnected.into())
     }
 }
 
@@ -99,13 +105,13 @@ impl Drop for Tunnel {
 
 /// Opens a connection for each request. Once the client is closed, waits for the connections to drain.
 async fn serve(
-    mut requests: mpsc::UnboundedReceiver<Request>,
+    mut requests: mpsc::UnboundedReceiver<ConnectRequest>,
     settings: Arc<TunnelSettings>,
     callback_errors: Arc<Mutex<CallbackErrors>>,
 ) {
     let mut connections = JoinSet::new();
     while let Some(request) = requests.recv().await {
-        connections.spawn(connect(request, settings.clone(), callback_errors.clone()));
+        connections.spawn(connect_and_relay(request, settings.clone(), callback_errors.clone()));
         // Remove the connections that have ended, so that the set does not keep growing.
         while connections.try_join_next().is_some() {}
     }
@@ -124,7 +130,11 @@ async fn serve(
 }
 
 /// Opens a connection and relays it until it closes. If that fails, librdkafka sees it closed and tries again.
-async fn connect(request: Request, settings: Arc<TunnelSettings>, callback_errors: Arc<Mutex<CallbackErrors>>) {
+async fn connect_and_relay(
+    request: ConnectRequest,
+    settings: Arc<TunnelSettings>,
+    callback_errors: Arc<Mutex<CallbackErrors>>,
+) {
     let Ok(local) = local::Stream::from_std(request.local) else {
         return;
     };
@@ -135,11 +145,16 @@ async fn connect(request: Request, settings: Arc<TunnelSettings>, callback_error
         return;
     }
 
-    let opening = open(request.socket, &request.address, &settings);
-    let opened = tokio::time::timeout(settings.setup_timeout, opening).await;
-    match opened.unwrap_or_else(|_| Err(unreachable(&request.address, "timed out"))) {
+    let opening = connect_to_broker(request.resolved, &request.address, &settings);
+    let opened = match tokio::time::timeout(settings.setup_timeout, opening).await {
+        Ok(opened) => opened,
+        Err(_) => Err(unreachable(&request.address, "timed out")),
+    };
+
+    match opened {
         Ok((handshake, renewal)) => {
-            if let Err(e) = relay::run(Box::new(local), handshake, renewal, settings.has_unacknowledged_records).await {
+            let must_drain = settings.has_unacknowledged_records;
+            if let Err(e) = relay::run(Box::new(local), handshake, renewal, must_drain).await {
                 callback_errors.lock().drain_error = Some(e);
             }
         }
@@ -150,13 +165,14 @@ async fn connect(request: Request, settings: Arc<TunnelSettings>, callback_error
     }
 }
 
-async fn open(
-    socket: SocketAddr,
+/// Opens an encrypted and authenticated connection. The [`Renewal`] says when its SASL session must be renewed.
+async fn connect_to_broker(
+    resolved: SocketAddr,
     address: &Address,
     settings: &TunnelSettings,
 ) -> Result<(Handshake, Option<Renewal>), ApiError> {
     let tcp = if settings.route.is_direct() {
-        connect_socket(socket, address).await?
+        connect_socket(resolved, address).await?
     } else {
         connect_tcp(&settings.route, address, settings.setup_timeout).await?
     };
@@ -229,7 +245,7 @@ unsafe extern "C" fn on_resolve(
 /// librdkafka's connect callback. Returns 0 or an errno.
 unsafe extern "C" fn on_connect<C: Tunnelled>(
     fd: c_int,
-    socket: *const libc::sockaddr,
+    sockaddr: *const libc::sockaddr,
     length: c_int,
     node: *const c_char,
     context: *mut c_void,
@@ -238,13 +254,19 @@ unsafe extern "C" fn on_connect<C: Tunnelled>(
     let context = unsafe { &*context.cast::<C>() };
     let length = usize::try_from(length).unwrap_or(0);
     // SAFETY: librdkafka passes an address of this length and a null-terminated `HOST:PORT`.
-    let (socket, node) = unsafe { (slice::from_raw_parts(socket.cast(), length), CStr::from_ptr(node)) };
-    let socket = socket_addr(socket);
-    let address = parse_address(&node.to_string_lossy()).ok();
-    let (Some(socket), Some(address), Some(tunnel)) = (socket, address, &context.data().tunnel) else {
+    let (sockaddr_bytes, node) = unsafe { (slice::from_raw_parts(sockaddr.cast(), length), CStr::from_ptr(node)) };
+
+    let Some(resolved) = socket_addr(sockaddr_bytes) else {
         return libc::EINVAL;
     };
-    match tunnel.open(fd, socket, address) {
+    let Ok(address) = parse_address(&node.to_string_lossy()) else {
+        return libc::EINVAL;
+    };
+    let Some(tunnel) = &context.data().tunnel else {
+        return libc::EINVAL;
+    };
+
+    match tunnel.open(fd, resolved, address) {
         Ok(()) => 0,
         Err(e) => e.raw_os_error().unwrap_or(libc::EIO),
     }
@@ -252,6 +274,11 @@ unsafe extern "C" fn on_connect<C: Tunnelled>(
 
 /// Reads C's `sockaddr_in` (16 bytes) or `sockaddr_in6` (28 bytes). The length tells them apart, because the first two
 /// bytes, which have the address family, differ between systems.
+///
+/// ```text
+/// sockaddr_in:   0 family | 2 port | 4 address
+/// sockaddr_in6:  0 family | 2 port | 4 flow info | 8 address | 24 scope id
+/// ```
 fn socket_addr(bytes: &[u8]) -> Option<SocketAddr> {
     let port = u16::from_be_bytes(*bytes.get(2..)?.first_chunk()?);
     match bytes.len() {

@@ -1,8 +1,12 @@
 //! Commits a position for partitions from which nothing has been read. Java's consumer commits a position for every
 //! assigned partition, but librdkafka only for partitions that have returned a record.
 //!
-//! Each position takes two calls of [`Unread::store`]. The first looks up the start offset. The second stores it if the
-//! partition is still unread, which shows that no earlier record was in flight.
+//! librdkafka's next commit includes any offset that has been *stored* in it. So the consumer in `consume` calls
+//! [`Unread::store`] while no records arrive, and each partition takes two calls:
+//!
+//! 1. The first call looks up where reading starts, for example at the end offset 100.
+//! 2. The second call stores 100, if the partition is still unread. If the consumer has really started at 99, and that
+//!    record has arrived in the meantime, nothing is stored.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -29,6 +33,7 @@ enum Reset {
     Latest,
 }
 
+/// How far the commit for an unread partition has got.
 #[derive(Clone, Copy, Debug)]
 enum Position {
     /// The start offset that the previous call found. It has not been stored yet.
@@ -56,7 +61,11 @@ impl Unread {
             OffsetReset::Latest => Reset::Latest,
             OffsetReset::None | OffsetReset::ByDuration { .. } => return None,
         };
-        (commits && is_member).then(|| Self {
+        if !commits || !is_member {
+            return None;
+        }
+
+        Some(Self {
             reset,
             positions: Mutex::default(),
         })
@@ -66,14 +75,7 @@ impl Unread {
     /// the other unread partitions.
     pub fn store(&self, consumer: &StreamConsumer<DataContext>) -> Result<(), KafkaError> {
         let mut positions = self.positions.lock();
-        let assigned = consumer.position()?;
-        let unread = assigned
-            .elements()
-            .into_iter()
-            .filter(|element| element.offset() == Offset::Invalid);
-        let unread: Vec<(String, i32)> = unread
-            .map(|element| (element.topic().to_owned(), element.partition()))
-            .collect();
+        let unread = unread_partitions(consumer)?;
         positions.retain(|partition, _| unread.contains(partition));
 
         let mut newly_unread = TopicPartitionList::new();
@@ -94,18 +96,36 @@ impl Unread {
             return Ok(());
         }
 
-        // A partition that already has a committed offset needs nothing. For the others, find where reading starts.
-        for element in consumer.committed_offsets(newly_unread, REQUEST_TIMEOUT)?.elements() {
-            let position = match element.offset() {
-                Offset::Invalid => {
-                    let (low, high) =
-                        consumer.fetch_watermarks(element.topic(), element.partition(), REQUEST_TIMEOUT)?;
-                    Position::Found(if self.reset == Reset::Earliest { low } else { high })
+        for committed in consumer.committed_offsets(newly_unread, REQUEST_TIMEOUT)?.elements() {
+            let topic = committed.topic();
+            let partition = committed.partition();
+
+            let has_commit = committed.offset() != Offset::Invalid;
+            let position = if has_commit {
+                Position::Stored
+            } else {
+                let (log_start, end) = consumer.fetch_watermarks(topic, partition, REQUEST_TIMEOUT)?;
+                match self.reset {
+                    Reset::Earliest => Position::Found(log_start),
+                    Reset::Latest => Position::Found(end),
                 }
-                _ => Position::Stored,
             };
-            positions.insert((element.topic().to_owned(), element.partition()), position);
+            positions.insert((topic.to_owned(), partition), position);
         }
         Ok(())
     }
+}
+
+/// The topic and number of each assigned partition that has not returned a record yet.
+fn unread_partitions(consumer: &StreamConsumer<DataContext>) -> Result<Vec<(String, i32)>, KafkaError> {
+    let assigned = consumer.position()?;
+
+    let mut unread = Vec::new();
+    for element in assigned.elements() {
+        // `Offset::Invalid` is librdkafka's value for "no offset".
+        if element.offset() == Offset::Invalid {
+            unread.push((element.topic().to_owned(), element.partition()));
+        }
+    }
+    Ok(unread)
 }

@@ -1,4 +1,7 @@
-//! The thread that handles a producer's events: delivery reports, statistics and errors.
+//! The thread that handles the events of a `BulkProducer`: delivery reports, statistics and errors.
+//!
+//! It polls librdkafka's main queue through the C API, and passes the events on to the [`EventSinks`]. Delivery reports
+//! are passed on as *runs*: consecutive records that have the same tag and size are counted instead of listed.
 
 use std::ffi::CStr;
 use std::ptr::NonNull;
@@ -22,29 +25,30 @@ use crate::producer::burst::{Reports, Run, extend_runs};
 use crate::producer::statistics::Obstacles;
 
 /// The receivers of the events, shared by the producer and the event thread.
-pub(super) struct Listeners {
+pub(super) struct EventSinks {
     pub buffer: Buffer,
     pub reports: Arc<dyn Reports>,
-    /// Whether purged records are reported as withdrawn. Otherwise a purge comes from a signal, and fails the records.
+    /// Whether the caller has asked to take back the unsent records. Records that librdkafka purges are then reported
+    /// as withdrawn. Otherwise a purge means that the process got a signal, and the records are reported as failed.
     is_withdrawing: AtomicBool,
-    latest: Mutex<Latest>,
-    has_statistics: Condvar,
+    latest: Mutex<LatestStatistics>,
+    statistics_arrived: Condvar,
 }
 
 #[derive(Default)]
-struct Latest {
+struct LatestStatistics {
     statistics: Statistics,
     retried_records: u64,
 }
 
-impl Listeners {
+impl EventSinks {
     pub fn new(buffer: Buffer, reports: Arc<dyn Reports>) -> Self {
         Self {
             buffer,
             reports,
             is_withdrawing: AtomicBool::new(false),
             latest: Mutex::default(),
-            has_statistics: Condvar::new(),
+            statistics_arrived: Condvar::new(),
         }
     }
 
@@ -55,10 +59,10 @@ impl Listeners {
     /// Waits for librdkafka's next statistics. After `timeout`, returns the last ones.
     pub fn next_statistics(&self, timeout: Duration) -> Statistics {
         let mut latest = self.latest.lock();
-        let before = latest.statistics.reports;
+        let reports_before = latest.statistics.reports;
 
-        let is_old = |latest: &mut Latest| latest.statistics.reports == before;
-        self.has_statistics.wait_while_for(&mut latest, is_old, timeout);
+        let is_old = |latest: &mut LatestStatistics| latest.statistics.reports == reports_before;
+        self.statistics_arrived.wait_while_for(&mut latest, is_old, timeout);
         latest.statistics.clone()
     }
 
@@ -95,7 +99,7 @@ impl Listeners {
 }
 
 /// The thread that polls librdkafka's events.
-pub(super) struct Events {
+pub(super) struct EventThread {
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
@@ -103,30 +107,30 @@ pub(super) struct Events {
 /// How often the event thread checks whether to stop.
 const POLL_TIMEOUT_MS: i32 = 100;
 
-impl Events {
-    pub fn start(producer: Arc<Client>, listeners: Arc<Listeners>) -> std::io::Result<Self> {
+impl EventThread {
+    pub fn start(producer: Arc<Client>, sinks: Arc<EventSinks>) -> std::io::Result<Self> {
         let stop = Arc::new(AtomicBool::new(false));
         let stopped = stop.clone();
         let thread = std::thread::Builder::new().name("deliveries".into()).spawn(move || {
             let queue = NativeQueue::main(&producer);
             while !stopped.load(Ordering::Relaxed) {
                 if let Some(event) = queue.poll(POLL_TIMEOUT_MS) {
-                    event.handle(&producer, &listeners);
+                    event.handle(&producer, &sinks);
                 }
             }
         })?;
-        Ok(Events {
+        Ok(EventThread {
             stop,
             thread: Some(thread),
         })
     }
 }
 
-impl Drop for Events {
+impl Drop for EventThread {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
-            // Panics only if a listener did. That panic has already been printed.
+            // Panics only if the receiver of the reports did. That panic has already been printed.
             let _ = thread.join();
         }
     }
@@ -164,47 +168,50 @@ impl Drop for NativeEvent {
 }
 
 impl NativeEvent {
-    fn handle(&self, producer: &Client, listeners: &Listeners) {
+    fn handle(&self, producer: &Client, sinks: &EventSinks) {
         // SAFETY: the event lives as long as `self`.
         match unsafe { rdkafka_sys::rd_kafka_event_type(self.0.as_ptr()) } {
-            rdkafka_sys::RD_KAFKA_EVENT_DR => self.deliveries(listeners),
-            rdkafka_sys::RD_KAFKA_EVENT_ERROR => self.error(producer),
-            rdkafka_sys::RD_KAFKA_EVENT_STATS => self.statistics(listeners),
+            rdkafka_sys::RD_KAFKA_EVENT_DR => self.handle_deliveries(sinks),
+            rdkafka_sys::RD_KAFKA_EVENT_ERROR => self.handle_error(producer),
+            rdkafka_sys::RD_KAFKA_EVENT_STATS => self.handle_statistics(sinks),
             _ => (),
         }
     }
 
     /// Groups consecutive messages with the same result into runs, and reports them.
-    fn deliveries(&self, listeners: &Listeners) {
+    fn handle_deliveries(&self, sinks: &EventSinks) {
         let mut runs = Vec::new();
         let mut code = RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR;
 
         // SAFETY: the event lives as long as `self`, and its messages as long as the event. The payload is unused.
         while let Some(message) = unsafe { rdkafka_sys::rd_kafka_event_message_next(self.0.as_ptr()).as_ref() } {
             if message.err != code && !runs.is_empty() {
-                listeners.report(&std::mem::take(&mut runs), code);
+                sinks.report(&std::mem::take(&mut runs), code);
             }
 
             code = message.err;
             extend_runs(&mut runs, label_of(message));
         }
 
-        listeners.report(&runs, code);
+        sinks.report(&runs, code);
     }
 
-    fn statistics(&self, listeners: &Listeners) {
+    fn handle_statistics(&self, sinks: &EventSinks) {
         // SAFETY: the event lives as long as `self`, and its text as long as the event.
         let json = unsafe { text(rdkafka_sys::rd_kafka_event_stats(self.0.as_ptr())) };
-        // Skip what does not parse: a later librdkafka may change the format.
-        if let Some(Ok(report)) = json.map(|json| serde_json::from_str(&json)) {
-            let mut latest = listeners.latest.lock();
-            latest.statistics.update(&report);
-            latest.retried_records = latest.retried_records.max(statistics::retried_records(&report));
-            listeners.has_statistics.notify_all();
-        }
+        let Some(json) = json else { return };
+        // A report that does not parse is skipped, because a later librdkafka may change the format.
+        let Ok(report) = serde_json::from_str::<serde_json::Value>(&json) else {
+            return;
+        };
+
+        let mut latest = sinks.latest.lock();
+        latest.statistics.update(&report);
+        latest.retried_records = latest.retried_records.max(statistics::retried_records(&report));
+        sinks.statistics_arrived.notify_all();
     }
 
-    fn error(&self, producer: &Client) {
+    fn handle_error(&self, producer: &Client) {
         // SAFETY: the event lives as long as `self`, and its text as long as the event.
         let (code, reason) = unsafe {
             let code = rdkafka_sys::rd_kafka_event_error(self.0.as_ptr());

@@ -1,6 +1,9 @@
 //! Group membership without fetching: librdkafka joins the group, sends heartbeats and commits, while a [`Fetcher`]
 //! reads the records. All partitions stay paused in librdkafka. Feature `librdkafka`.
 //!
+//! The *reader* is the code that uses a [`Member`]: it fetches the assigned partitions, processes their records, and
+//! tells the member its *position*, the next offset in each partition.
+//!
 //! A position is committed only after its records have been processed. In Java that follows from running rebalances
 //! inside `poll`. Here rebalances run on another thread, so the reader holds a [`Turn`] while it processes records, and
 //! a rebalance waits for the turn to end before it commits.
@@ -46,6 +49,8 @@ pub(crate) use self::positions::Position;
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 /// How many brokers a fetcher is told about, besides the bootstrap servers.
 const MAX_KNOWN_BROKERS: usize = 10;
+/// The default of `auto.commit.interval.ms`.
+const DEFAULT_COMMIT_INTERVAL_MS: u64 = 5000;
 
 /// A change in a member's assignment.
 #[derive(Debug)]
@@ -79,19 +84,19 @@ struct AssignmentUpdate {
 
 /// Where a member starts in its partitions, and what it commits.
 #[derive(Debug)]
-pub(crate) struct Rules {
+pub(crate) struct MemberSettings {
     /// Where to start without a committed offset. `None` makes that an error.
     pub fallback: Option<Start>,
     /// Whether partitions that appear later are read from their start, or from where `auto.offset.reset` says.
     pub policy: Policy,
     pub group: GroupSettings,
-    /// The background thread of the consumer that reads for this member. It knows which topics have been recreated.
-    pub consumer: Option<Arc<Shared>>,
+    /// The state of kt's own consumer, if that is the reader. It knows which topics have been recreated.
+    pub reader: Option<Arc<Shared>>,
 }
 
 /// Lets rebalances and the reader take turns, as they do in Java, where both happen in `poll`.
 #[derive(Debug, Default)]
-struct Turns {
+struct TurnLock {
     /// How many rebalances have begun.
     rebalances: AtomicU64,
     /// The reader holds this lock during its turn.
@@ -101,7 +106,7 @@ struct Turns {
 /// The reader's turn: rebalances wait until it is dropped, so they commit all that it has processed.
 #[derive(Debug)]
 pub struct Turn<'a> {
-    turns: &'a Turns,
+    turn_lock: &'a TurnLock,
     /// How many rebalances had begun when the reader got its assignment.
     assigned_at_rebalance: u64,
     _reading: MutexGuard<'a, ()>,
@@ -110,34 +115,41 @@ pub struct Turn<'a> {
 impl Turn<'_> {
     /// Whether a rebalance is waiting. The reader should then set its position and drop this.
     pub fn is_over(&self) -> bool {
-        self.turns.rebalances.load(Ordering::SeqCst) != self.assigned_at_rebalance
+        self.turn_lock.rebalances.load(Ordering::SeqCst) != self.assigned_at_rebalance
     }
 }
 
-type Context = Callbacks<Membership>;
+type Context = Callbacks<CallbackState>;
 
 /// State shared with the rebalance callbacks.
 #[derive(Clone)]
-struct Membership {
+struct CallbackState {
     /// Set by a rebalance. The poll loop then sends the new assignment.
-    changed: Arc<AtomicBool>,
+    has_rebalanced: Arc<AtomicBool>,
     positions: Arc<Positions>,
-    turns: Arc<Turns>,
-    commits: bool,
+    turn_lock: Arc<TurnLock>,
+    /// `enable.auto.commit`
+    auto_commit: bool,
+}
+
+impl Context {
+    fn state(&self) -> &CallbackState {
+        &self.own
+    }
 }
 
 impl ConsumerContext for Context {
     fn pre_rebalance(&self, consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {
-        let membership = &self.own;
+        let state = self.state();
 
         // The higher count makes `Turn::is_over` true, which asks the reader to end its turn. Taking the lock and
         // dropping it at once waits until the reader has done so.
-        membership.turns.rebalances.fetch_add(1, Ordering::SeqCst);
-        drop(membership.turns.reading.lock());
+        state.turn_lock.rebalances.fetch_add(1, Ordering::SeqCst);
+        drop(state.turn_lock.reading.lock());
 
-        if membership.commits && matches!(rebalance, Rebalance::Revoke(_)) {
+        if state.auto_commit && matches!(rebalance, Rebalance::Revoke(_)) {
             // This fails if the group has already removed the member. The next owner then reads the records again.
-            let _ = membership.positions.commit(consumer, CommitMode::Sync);
+            let _ = state.positions.commit(consumer, CommitMode::Sync);
         }
     }
 
@@ -145,25 +157,27 @@ impl ConsumerContext for Context {
         if let Rebalance::Assign(partitions) = rebalance {
             // Keep librdkafka from fetching. If this fails, its fetches are merely wasted.
             let _ = consumer.pause(partitions);
-            self.own
+            self.state()
                 .positions
                 .forget_reassigned(partitions.elements().iter().map(partition_of));
         }
-        self.own.changed.store(true, Ordering::Release);
+        self.state().has_rebalanced.store(true, Ordering::Release);
     }
 }
 
 /// A member of a group. Dropping it leaves the group without a commit.
 pub struct Member {
     consumer: Arc<BaseConsumer<Context>>,
-    changes: mpsc::UnboundedReceiver<AssignmentUpdate>,
+    /// The assignments that the poll loop has found.
+    assignments: mpsc::UnboundedReceiver<AssignmentUpdate>,
     /// How many rebalances had begun before the last change that was returned.
     assigned_at_rebalance: u64,
-    turns: Arc<Turns>,
+    turn_lock: Arc<TurnLock>,
     stop: Arc<AtomicBool>,
-    poller: Option<JoinHandle<()>>,
+    poll_thread: Option<JoinHandle<()>>,
     positions: Arc<Positions>,
-    commits: bool,
+    /// `enable.auto.commit`
+    auto_commit: bool,
     props: Properties,
 }
 
@@ -196,16 +210,16 @@ impl Member {
     /// # Errors
     /// Kafka's `ConfigException`, or librdkafka's error for a setting or a topic name.
     pub fn join(props: &Properties, topics: &[&str], fallback: Option<Start>) -> Result<Self, ApiError> {
-        let rules = Rules {
+        let settings = MemberSettings {
             fallback,
             policy: Policy::AsKafka,
             group: GroupSettings::default(),
-            consumer: None,
+            reader: None,
         };
-        Self::join_with(props, topics, rules)
+        Self::join_with(props, topics, settings)
     }
 
-    pub(crate) fn join_with(props: &Properties, topics: &[&str], rules: Rules) -> Result<Self, ApiError> {
+    pub(crate) fn join_with(props: &Properties, topics: &[&str], settings: MemberSettings) -> Result<Self, ApiError> {
         let mut config = librdkafka::consumer(props)?;
         let props = &config.props.clone();
         if topics.iter().any(|topic| topic.starts_with('^')) {
@@ -213,21 +227,21 @@ impl Member {
         }
 
         // librdkafka fetches nothing, so it has no positions to commit. `Positions::commit` commits the reader's.
-        let commits = props
+        let auto_commit = props
             .get("enable.auto.commit")
             .is_none_or(|v| v.trim().eq_ignore_ascii_case("true"));
         config.rdkafka.set("enable.auto.commit", "false");
         config.rdkafka.set("enable.auto.offset.store", "false");
 
-        let positions = Arc::new(Positions::new(rules));
-        let turns = Arc::new(Turns::default());
+        let positions = Arc::new(Positions::new(settings));
+        let turn_lock = Arc::new(TurnLock::default());
         let context = Context {
             data: config.context()?,
-            own: Membership {
-                changed: Arc::new(AtomicBool::new(false)),
+            own: CallbackState {
+                has_rebalanced: Arc::new(AtomicBool::new(false)),
                 positions: positions.clone(),
-                turns: turns.clone(),
-                commits,
+                turn_lock: turn_lock.clone(),
+                auto_commit,
             },
         };
 
@@ -238,14 +252,14 @@ impl Member {
         let consumer = Arc::new(consumer);
 
         let group = props.get("group.id");
+        // The observer checks the coordinator in the background, to tell the user if it is down.
         props.observer().need(group.map(|group| Need::Group(group.to_owned())));
 
-        let (updates, changes) = mpsc::unbounded_channel();
+        let (updates, assignments) = mpsc::unbounded_channel();
         if tokio::runtime::Handle::try_current().is_ok() {
             tokio::spawn(fail_if_cluster_too_old(props.clone(), updates.clone()));
         }
 
-        let commit_interval_ms = props.get("auto.commit.interval.ms").and_then(|v| v.trim().parse().ok());
         let stop = Arc::new(AtomicBool::new(false));
         let poll_loop = PollLoop {
             consumer: consumer.clone(),
@@ -253,22 +267,22 @@ impl Member {
             group: group.unwrap_or_default().to_owned(),
             updates,
             stop: stop.clone(),
-            commit_interval: Duration::from_millis(commit_interval_ms.unwrap_or(5000)),
+            commit_interval: commit_interval(props),
         };
-        let poller = std::thread::Builder::new()
+        let poll_thread = std::thread::Builder::new()
             .name("kt-group".to_owned())
             .spawn(move || poll_loop.run())
             .map_err(|e| ApiError::kafka(format!("Cannot start the group's thread: {e}")))?;
 
         Ok(Member {
             consumer,
-            changes,
+            assignments,
             assigned_at_rebalance: 0,
-            turns,
+            turn_lock,
             stop,
-            poller: Some(poller),
+            poll_thread: Some(poll_thread),
             positions,
-            commits,
+            auto_commit,
             props: props.clone(),
         })
     }
@@ -347,39 +361,39 @@ impl Member {
         &mut self,
         context: &mut task::Context<'_>,
     ) -> Poll<Option<Result<Vec<Assigned>, ApiError>>> {
-        let Some(update) = task::ready!(self.changes.poll_recv(context)) else {
+        let Some(update) = task::ready!(self.assignments.poll_recv(context)) else {
             return Poll::Ready(None);
         };
         self.assigned_at_rebalance = update.rebalances;
         if update.assignment.is_err() {
-            self.changes.close();
+            self.assignments.close();
         }
         Poll::Ready(Some(update.assignment))
     }
 
     pub(crate) fn is_alive(&self) -> bool {
-        !self.changes.is_closed()
+        !self.assignments.is_closed()
     }
 
     /// Whether [`Member::changed`] would return at once.
     pub fn has_news(&self) -> bool {
-        !self.changes.is_empty()
+        !self.assignments.is_empty()
     }
 
     /// Begins the reader's turn. Returns `None` if the assignment that [`Member::changed`] returned last is outdated,
     /// so that its records may belong to another member by now.
     pub fn turn(&self) -> Option<Turn<'_>> {
         let turn = Turn {
-            turns: &self.turns,
+            turn_lock: &self.turn_lock,
             assigned_at_rebalance: self.assigned_at_rebalance,
-            _reading: self.turns.reading.lock(),
+            _reading: self.turn_lock.reading.lock(),
         };
-        (!turn.is_over()).then_some(turn)
+        if turn.is_over() { None } else { Some(turn) }
     }
 
     /// Whether positions are committed (`enable.auto.commit`).
     pub fn commits(&self) -> bool {
-        self.commits
+        self.auto_commit
     }
 
     /// Sets the next offset to read in a partition. It is committed periodically, when partitions are revoked, and on
@@ -464,7 +478,7 @@ impl Member {
     }
 
     fn commit_and_leave(&mut self) -> Result<(), ApiError> {
-        let committed = if self.commits {
+        let committed = if self.auto_commit {
             self.positions.commit(&self.consumer, CommitMode::Sync)
         } else {
             Ok(())
@@ -482,9 +496,9 @@ impl Member {
         if !self.props.contains_key("group.instance.id") {
             self.consumer.unsubscribe();
         }
-        if let Some(poller) = self.poller.take() {
+        if let Some(poll_thread) = self.poll_thread.take() {
             // A panic has already been printed.
-            let _ = poller.join();
+            let _ = poll_thread.join();
         }
     }
 }
@@ -493,6 +507,12 @@ impl Drop for Member {
     fn drop(&mut self) {
         self.leave();
     }
+}
+
+fn commit_interval(props: &Properties) -> Duration {
+    let configured_ms = props.get("auto.commit.interval.ms").and_then(|v| v.trim().parse().ok());
+
+    Duration::from_millis(configured_ms.unwrap_or(DEFAULT_COMMIT_INTERVAL_MS))
 }
 
 /// Ends the member with Java's error if the cluster is too old for its properties. librdkafka would not report that.

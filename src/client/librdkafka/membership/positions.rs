@@ -1,9 +1,11 @@
-//! Stores the positions that a member's reader has reached, and commits them.
+//! Stores the positions of a group member, and commits them. The *reader* is the code that processes the member's
+//! records. After it has processed some, it sets their partition's *position* to the next offset.
 //!
 //! An offset of a deleted topic must not be committed for a new topic of the same name, but the coordinator stores
-//! offsets by topic name. So the member refreshes the topics' metadata before each commit, and skips the positions in
-//! topics that have been deleted or created again. To tell them apart, each position records its topic's *incarnation*,
-//! which identifies a topic from its creation to its deletion.
+//! offsets by topic name. So each position records its topic's *incarnation*, which identifies a topic from its
+//! creation to its deletion. Before each commit, the member refreshes the topics' metadata, and skips the positions of
+//! old incarnations. For example, if `orders` is recreated while the position is 500, committing 500 would make the
+//! group skip the first 500 records of the new topic.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
@@ -14,7 +16,7 @@ use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _};
 use rdkafka::topic_partition_list::TopicPartitionListElem;
 use rdkafka::{Offset, TopicPartitionList};
 
-use super::{Context, LOOKUP_TIMEOUT, Rules};
+use super::{Context, LOOKUP_TIMEOUT, MemberSettings};
 use crate::consumer::catalog::Incarnation;
 use crate::consumer::{Policy, Unprocessed};
 use crate::error::ApiError;
@@ -56,9 +58,9 @@ impl Position {
 
 #[derive(Debug)]
 pub(super) struct Positions {
-    pub rules: Rules,
-    /// The records that the reader has passed on, but that have not reached their final reader yet. If this is set,
-    /// periodic commits do not pass them.
+    pub settings: MemberSettings,
+    /// The records that the reader has passed on, but that have not arrived yet, for example at the other end of a
+    /// pipe. If this is set, periodic commits do not pass them.
     pub unprocessed: OnceLock<Arc<dyn Unprocessed>>,
     current: Mutex<BTreeMap<TopicPartition, Position>>,
     /// What this member has committed last.
@@ -66,9 +68,9 @@ pub(super) struct Positions {
 }
 
 impl Positions {
-    pub fn new(rules: Rules) -> Self {
+    pub fn new(settings: MemberSettings) -> Self {
         Self {
-            rules,
+            settings,
             unprocessed: OnceLock::new(),
             current: Mutex::default(),
             committed: Mutex::default(),
@@ -86,7 +88,7 @@ impl Positions {
     /// Drops old positions in newly assigned partitions, because another member may have read further in the meantime.
     /// A private group has no other member, so its positions are kept.
     pub fn forget_reassigned(&self, partitions: impl Iterator<Item = TopicPartition>) {
-        if !self.rules.group.is_private {
+        if !self.settings.group.is_private {
             let mut current = self.current.lock();
             for partition in partitions {
                 current.remove(&partition);
@@ -97,57 +99,68 @@ impl Positions {
     /// The position at which the member resumes after a rebalance, if it still has one.
     pub fn retained(&self, partition: &TopicPartition) -> Option<Position> {
         let position = self.current.lock().get(partition).copied()?;
-        if self.is_alive(partition, position) {
+        if self.is_of_current_topic(partition, position) {
             return Some(position);
         }
 
-        // Kafka's consumer keeps its offset in a recreated topic. The leader epoch means nothing there.
-        (self.rules.policy == Policy::AsKafka).then(|| Position::at(position.offset, position.incarnation))
+        match self.settings.policy {
+            // Kafka's consumer keeps its offset in a recreated topic. The leader epoch means nothing there.
+            Policy::AsKafka => Some(Position::at(position.offset, position.incarnation)),
+            Policy::SkipNothing => None,
+        }
     }
 
     /// Whether a partition is read from its start regardless of `auto.offset.reset`. With [`Policy::SkipNothing`], that
     /// applies to a partition that was created after the consumer started, and has no valid committed offset.
     pub fn starts_at_earliest(&self, partition: &TopicPartition, committed: Option<i64>) -> bool {
-        let Some(consumer) = &self.rules.consumer else {
+        let Some(reader) = &self.settings.reader else {
             return false;
         };
 
-        // Before Kafka 2.8, a recreation may be noticed only after this member has committed an offset of the old
-        // topic. The group's offset is stale if it is that very commit.
-        let last_commit = self.committed.lock().get(partition).copied();
-        let is_stale =
-            last_commit.is_some_and(|last| Some(last.offset) == committed && !self.is_alive(partition, last));
+        let has_valid_commit = committed.is_some_and(|offset| !self.is_stale_commit(partition, offset));
+        let is_new = reader.catalog().is_new(partition);
+        self.settings.policy == Policy::SkipNothing && is_new && !has_valid_commit
+    }
 
-        let is_new = consumer.catalog().is_new(partition);
-        self.rules.policy == Policy::SkipNothing && is_new && (committed.is_none() || is_stale)
+    /// Whether the group's committed `offset` is this member's last commit, and belongs to a deleted topic. That can
+    /// happen before Kafka 2.8, where topics have no ids, and a recreation may be noticed only after a commit.
+    fn is_stale_commit(&self, partition: &TopicPartition, offset: i64) -> bool {
+        let Some(last_commit) = self.committed.lock().get(partition).copied() else {
+            return false;
+        };
+
+        last_commit.offset == offset && !self.is_of_current_topic(partition, last_commit)
     }
 
     pub fn incarnation(&self, partition: &TopicPartition) -> Incarnation {
-        match &self.rules.consumer {
-            Some(consumer) => consumer.catalog().incarnation(&partition.topic),
+        match &self.settings.reader {
+            Some(reader) => reader.catalog().incarnation(&partition.topic),
             None => Incarnation::default(),
         }
     }
 
-    /// Whether the position belongs to the topic's current incarnation. Without `rules.consumer`, that is assumed.
-    fn is_alive(&self, partition: &TopicPartition, position: Position) -> bool {
-        let consumer = self.rules.consumer.as_ref();
-        consumer.is_none_or(|consumer| consumer.catalog().is_alive(&partition.topic, position.incarnation))
+    /// Whether the position belongs to the topic's current incarnation.
+    fn is_of_current_topic(&self, partition: &TopicPartition, position: Position) -> bool {
+        match &self.settings.reader {
+            Some(reader) => reader.catalog().is_alive(&partition.topic, position.incarnation),
+            // Only kt's own consumer tracks incarnations.
+            None => true,
+        }
     }
 
-    /// Blocks until the consumer has refreshed the metadata of these partitions' topics, or the lookup times out.
+    /// Blocks until the reader has refreshed the metadata of these partitions' topics, or the lookup times out.
     pub fn refresh_topics<'a>(&self, partitions: impl Iterator<Item = &'a TopicPartition>) {
         let names: BTreeSet<_> = partitions.map(|partition| partition.topic.clone()).collect();
 
-        if let Some(consumer) = &self.rules.consumer
+        if let Some(reader) = &self.settings.reader
             && !names.is_empty()
         {
-            consumer.refresh_blocking(names.into_iter().collect(), LOOKUP_TIMEOUT);
+            reader.refresh_blocking(names.into_iter().collect(), LOOKUP_TIMEOUT);
         }
     }
 
     /// Moves positions back to the first unprocessed record of their partitions.
-    fn hold_back(&self, positions: &mut BTreeMap<TopicPartition, Position>) {
+    fn rewind_to_unprocessed(&self, positions: &mut BTreeMap<TopicPartition, Position>) {
         let Some(unprocessed) = self.unprocessed.get() else {
             return;
         };
@@ -167,31 +180,39 @@ impl Positions {
         let assigned: BTreeSet<_> = assigned.elements().iter().map(partition_of).collect();
         let mut positions = self.current.lock().clone();
         positions.retain(|partition, _| assigned.contains(partition));
+
         // Only the periodic commits are asynchronous. The commit of a rebalance or a close includes all positions.
         if matches!(mode, CommitMode::Async) {
-            self.hold_back(&mut positions);
+            self.rewind_to_unprocessed(&mut positions);
         }
 
         self.refresh_topics(positions.keys());
-        positions.retain(|partition, position| self.is_alive(partition, *position));
+        positions.retain(|partition, position| self.is_of_current_topic(partition, *position));
         if positions.is_empty() {
             return Ok(());
         }
 
-        let mut list = TopicPartitionList::new();
-        for (partition, position) in &positions {
-            list.add_partition_offset(&partition.topic, partition.partition, Offset::Offset(position.offset))
-                .map_err(|e| to_api_error(&e))?;
-            if let Some(epoch) = position.leader_epoch {
-                // SAFETY: the list is alive, and its last element was just added. rdkafka has no method for the epoch.
-                unsafe {
-                    let last = (*list.ptr()).elems.add(list.count() - 1);
-                    rdkafka_sys::rd_kafka_topic_partition_set_leader_epoch(last, epoch);
-                }
-            }
-        }
-
+        let list = to_native_list(&positions)?;
         self.committed.lock().extend(positions);
         consumer.commit(&list, mode).map_err(|e| to_api_error(&e))
     }
+}
+
+/// Converts positions to the list that librdkafka commits.
+fn to_native_list(positions: &BTreeMap<TopicPartition, Position>) -> Result<TopicPartitionList, ApiError> {
+    let mut list = TopicPartitionList::new();
+
+    for (partition, position) in positions {
+        list.add_partition_offset(&partition.topic, partition.partition, Offset::Offset(position.offset))
+            .map_err(|e| to_api_error(&e))?;
+
+        if let Some(epoch) = position.leader_epoch {
+            // SAFETY: the list is alive, and its last element was just added. rdkafka has no method for the epoch.
+            unsafe {
+                let last = (*list.ptr()).elems.add(list.count() - 1);
+                rdkafka_sys::rd_kafka_topic_partition_set_leader_epoch(last, epoch);
+            }
+        }
+    }
+    Ok(list)
 }

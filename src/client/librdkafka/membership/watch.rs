@@ -1,5 +1,12 @@
 //! The thread of a group member. It polls librdkafka, which runs the rebalance callbacks, and commits periodically.
 //! After each rebalance, it finds the start offsets of the assigned partitions and sends them to the member.
+//!
+//! A partition starts at the first of these that applies:
+//!
+//! 1. The position that the member has kept, as in a cooperative rebalance.
+//! 2. The earliest offset, if the partition was created after the consumer started and no record may be skipped.
+//! 3. The group's committed offset.
+//! 4. Where `auto.offset.reset` says.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -38,40 +45,42 @@ pub(super) struct PollLoop {
 
 impl PollLoop {
     pub fn run(self) {
-        let membership = &self.context.own;
+        let state = self.context.state();
         let mut committed_at = Instant::now();
 
         while !self.stop.load(Ordering::Acquire) {
-            if membership.commits && committed_at.elapsed() >= self.commit_interval {
+            if state.auto_commit && committed_at.elapsed() >= self.commit_interval {
                 // If this fails, the next commit covers these offsets as well.
-                let _ = membership.positions.commit(&self.consumer, CommitMode::Async);
+                let _ = state.positions.commit(&self.consumer, CommitMode::Async);
                 committed_at = Instant::now();
             }
 
             // Partitions are paused, so polling returns only errors. It also runs the callbacks.
             let fatal_error = match self.consumer.poll(POLL_TIMEOUT) {
-                Some(Err(e)) => self.fatal(&e),
+                Some(Err(e)) => self.fatal_error(&e),
                 _ => self.context.data.fatal(),
             };
             let assignment = match fatal_error {
                 Some(e) => Err(e),
-                None if membership.changed.swap(false, Ordering::AcqRel) => self.assignment(),
+                None if state.has_rebalanced.swap(false, Ordering::AcqRel) => self.assignment(),
                 None => continue,
             };
 
             let is_fatal = assignment.is_err();
-            let rebalances = membership.turns.rebalances.load(Ordering::SeqCst);
-            if self.updates.send(AssignmentUpdate { assignment, rebalances }).is_err() || is_fatal {
+            let rebalances = state.turn_lock.rebalances.load(Ordering::SeqCst);
+            let is_member_gone = self.updates.send(AssignmentUpdate { assignment, rebalances }).is_err();
+            if is_member_gone || is_fatal {
                 return;
             }
         }
     }
 
     fn positions(&self) -> &Positions {
-        &self.context.own.positions
+        &self.context.state().positions
     }
 
-    fn fatal(&self, e: &KafkaError) -> Option<ApiError> {
+    /// Returns the error that ends the member, or `None` if librdkafka recovers from `e`.
+    fn fatal_error(&self, e: &KafkaError) -> Option<ApiError> {
         if let Some(seen) = self.context.data.fatal() {
             return Some(seen);
         }
@@ -97,17 +106,8 @@ impl PollLoop {
             .map(|partition| (partition, positions.incarnation(partition)))
             .collect();
 
-        let mut committed = match self.consumer.committed_offsets(assigned, COMMITTED_TIMEOUT) {
-            Ok(committed) => committed,
-            // Another rebalance is in progress. Its assignment will replace this one.
-            Err(e) if e.rdkafka_error_code() == Some(RDKafkaErrorCode::RebalanceInProgress) => return Ok(Vec::new()),
-            // Like Java's consumer, wait for the coordinator without a deadline. The member gets an empty assignment
-            // for now, and setting `changed` makes `run` call this function again.
-            Err(e) if is_coordinator_unavailable(&e) => {
-                self.context.own.changed.store(true, Ordering::Release);
-                return Ok(Vec::new());
-            }
-            Err(e) => return Err(to_api_error(&e)),
+        let Some(mut committed) = self.committed_offsets(assigned)? else {
+            return Ok(Vec::new());
         };
 
         // A partition that was created after the consumer started may have to be read from its start. That depends on
@@ -124,14 +124,18 @@ impl PollLoop {
         let mut assignment = Vec::new();
         for (element, committed_epoch) in committed.elements().into_iter().zip(leader_epochs(&committed)) {
             let partition = partition_of(&element);
-            // The first of these applies: the position that the member has kept, as in a cooperative rebalance; the
-            // start of a new partition; the committed offset; `auto.offset.reset`.
-            let (start, leader_epoch) = match (positions.retained(&partition), absolute_offset(element.offset())) {
-                (Some(kept), _) => (Start::Offset(kept.offset), kept.leader_epoch),
-                _ if from_earliest.contains(&partition) => (Start::Earliest, None),
-                (None, Some(offset)) => (Start::Offset(offset), committed_epoch),
-                (None, None) => (positions.rules.fallback.ok_or_else(|| no_offset(&partition))?, None),
+            let (start, leader_epoch) = if let Some(kept) = positions.retained(&partition) {
+                (Start::Offset(kept.offset), kept.leader_epoch)
+            } else if from_earliest.contains(&partition) {
+                (Start::Earliest, None)
+            } else if let Some(offset) = absolute_offset(element.offset()) {
+                (Start::Offset(offset), committed_epoch)
+            } else if let Some(reset) = positions.settings.fallback {
+                (reset, None)
+            } else {
+                return Err(no_offset(&partition));
             };
+
             assignment.push(Assigned {
                 incarnation: incarnations.get(&partition).copied().unwrap_or_default(),
                 partition,
@@ -139,10 +143,27 @@ impl PollLoop {
                 leader_epoch,
             });
         }
-        if positions.rules.group.commits_starts {
+
+        if positions.settings.group.commits_starts {
             self.look_up_starts(&mut assignment);
         }
         Ok(assignment)
+    }
+
+    /// Fetches the group's offsets in these partitions. Returns `None` if they are not available now. The member then
+    /// gets an empty assignment, which a later one replaces.
+    fn committed_offsets(&self, partitions: TopicPartitionList) -> Result<Option<TopicPartitionList>, ApiError> {
+        match self.consumer.committed_offsets(partitions, COMMITTED_TIMEOUT) {
+            Ok(committed) => Ok(Some(committed)),
+            Err(e) if e.rdkafka_error_code() == Some(RDKafkaErrorCode::RebalanceInProgress) => Ok(None),
+            Err(e) if is_coordinator_unavailable(&e) => {
+                // Like Java's consumer, the member waits for the coordinator without a deadline. Setting this flag
+                // makes `run` try again.
+                self.context.state().has_rebalanced.store(true, Ordering::Release);
+                Ok(None)
+            }
+            Err(e) => Err(to_api_error(&e)),
+        }
     }
 
     /// Looks up the start offsets of partitions without a committed offset, and stores them as positions. So the member
@@ -162,18 +183,23 @@ impl PollLoop {
         if unknown.count() == 0 {
             return;
         }
+
         // The whole lookup fails if one leader is missing. The fetcher then looks up the offsets itself, and only
         // partitions with records get a commit.
         let Ok(found) = self.consumer.offsets_for_times(unknown, LOOKUP_TIMEOUT) else {
             return;
         };
         let mut offsets = HashMap::new();
-        for element in found.elements().iter().filter(|element| element.error().is_ok()) {
-            offsets.insert(partition_of(element), absolute_offset(element.offset()));
+        for element in found.elements() {
+            if element.error().is_ok()
+                && let Some(offset) = absolute_offset(element.offset())
+            {
+                offsets.insert(partition_of(&element), offset);
+            }
         }
 
         for assigned in assignment {
-            if let Some(Some(offset)) = offsets.get(&assigned.partition) {
+            if let Some(offset) = offsets.get(&assigned.partition) {
                 assigned.start = Start::Offset(*offset);
                 self.positions()
                     .set(&assigned.partition, Position::at(*offset, assigned.incarnation));
@@ -182,6 +208,7 @@ impl PollLoop {
     }
 }
 
+/// Returns `None` for librdkafka's special values, such as "no offset" and "the end".
 fn absolute_offset(offset: Offset) -> Option<i64> {
     if let Offset::Offset(n) = offset { Some(n) } else { None }
 }

@@ -5,7 +5,9 @@
 //! tracks the age of the records. Once the oldest is overdue, the healthy partitions get a moment to finish, all
 //! remaining records fail, and the caller continues with a new producer, the *successor*.
 //!
-//! Records are identified by their *line number*, an ascending number that the caller gives each of them.
+//! Records are identified by their *line number*, an ascending number that the caller gives each of them. Their age
+//! is not tracked for each record, but for each [`TimeBucket`]. For example, if lines 1 to 500 are sent within 100 ms,
+//! they share a bucket. That bucket is overdue if any of the 500 is still pending after `delivery.timeout.ms`.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,13 +25,13 @@ use crate::librdkafka::backlog::Backlog;
 use crate::librdkafka::partitioner::Partitioner;
 use crate::props::Properties;
 
-/// How often the deadline is checked. Records that are sent within this time share one [`Cohort`].
+/// How often the deadline is checked. Records that are sent within this time share one [`TimeBucket`].
 const PRECISION: Duration = Duration::from_millis(100);
 /// How long the healthy partitions may take to finish after a record has expired.
 const DRAIN_LIMIT: Duration = Duration::from_millis(1500);
 
 /// Records with consecutive line numbers that were sent at about the same time.
-struct Cohort {
+struct TimeBucket {
     sent_at: Instant,
     last_line: u64,
     /// How many of the records have neither been acknowledged nor failed.
@@ -38,9 +40,10 @@ struct Cohort {
 
 /// Tracks the age of the pending records. A producer and its successors share one `Deadline`.
 pub(super) struct Deadline {
-    cohorts: Mutex<VecDeque<Cohort>>,
+    /// Oldest first.
+    buckets: Mutex<VecDeque<TimeBucket>>,
     has_expired: AtomicBool,
-    /// The backlog of the current producer.
+    /// A handle that counts or discards the undelivered records of the current producer.
     backlog: Arc<Mutex<Backlog>>,
 }
 
@@ -56,16 +59,17 @@ impl Deadline {
         Backlog::new(move || counted.lock().records(), move || discarded.lock().discard())
     }
 
+    /// Starts the timeout of these lines, which are about to be sent.
     fn add(&self, lines: &[u64]) {
         let Some(&last_line) = lines.last() else { return };
 
-        let mut cohorts = self.cohorts.lock();
-        match cohorts.back_mut().filter(|last| last.sent_at.elapsed() < PRECISION) {
+        let mut buckets = self.buckets.lock();
+        match buckets.back_mut().filter(|last| last.sent_at.elapsed() < PRECISION) {
             Some(last) => {
                 last.last_line = last_line;
                 last.pending += lines.len();
             }
-            None => cohorts.push_back(Cohort {
+            None => buckets.push_back(TimeBucket {
                 sent_at: Instant::now(),
                 last_line,
                 pending: lines.len(),
@@ -75,28 +79,31 @@ impl Deadline {
 
     /// Takes back these lines, which are the tail of the latest [`Deadline::add`] and were not sent after all.
     fn remove_unsent(&self, lines: &[u64]) {
-        if let (Some(first), Some(cohort)) = (lines.first(), self.cohorts.lock().back_mut()) {
-            cohort.last_line = first.saturating_sub(1);
-            cohort.pending = cohort.pending.saturating_sub(lines.len());
+        let Some(first_unsent) = lines.first() else { return };
+
+        if let Some(bucket) = self.buckets.lock().back_mut() {
+            bucket.last_line = first_unsent.saturating_sub(1);
+            bucket.pending = bucket.pending.saturating_sub(lines.len());
         }
     }
 
+    /// Notes that a record has been acknowledged or has failed.
     pub fn note_completed(&self, line: u64) {
-        let mut cohorts = self.cohorts.lock();
+        let mut buckets = self.buckets.lock();
 
-        let index = cohorts.partition_point(|cohort| cohort.last_line < line);
-        if let Some(cohort) = cohorts.get_mut(index) {
-            cohort.pending = cohort.pending.saturating_sub(1);
+        let index = buckets.partition_point(|bucket| bucket.last_line < line);
+        if let Some(bucket) = buckets.get_mut(index) {
+            bucket.pending = bucket.pending.saturating_sub(1);
         }
     }
 
     fn is_overdue(&self, timeout: Duration) -> bool {
-        let mut cohorts = self.cohorts.lock();
-        while cohorts.front().is_some_and(|oldest| oldest.pending == 0) {
-            cohorts.pop_front();
+        let mut buckets = self.buckets.lock();
+        while buckets.front().is_some_and(|oldest| oldest.pending == 0) {
+            buckets.pop_front();
         }
 
-        cohorts.front().is_some_and(|oldest| oldest.sent_at.elapsed() > timeout)
+        buckets.front().is_some_and(|oldest| oldest.sent_at.elapsed() > timeout)
     }
 }
 
@@ -105,10 +112,10 @@ impl Producer {
     /// Once [`Producer::has_expired`] is true, the caller must switch to the [`Producer::successor`].
     #[doc(hidden)]
     pub fn with_own_deadline(props: &Properties) -> Result<Self, ApiError> {
-        Self::supervised(props, Arc::default())
+        Self::with_deadline_thread(props, Arc::default())
     }
 
-    fn supervised(props: &Properties, reports: Arc<Reports>) -> Result<Self, ApiError> {
+    fn with_deadline_thread(props: &Properties, reports: Arc<Reports>) -> Result<Self, ApiError> {
         const TIMEOUT: &str = "delivery.timeout.ms";
 
         let mut config = librdkafka::producer(props)?;
@@ -117,29 +124,33 @@ impl Producer {
         // idempotence any retry can write a record twice anyway.
         let is_idempotent = config.rdkafka.get("enable.idempotence") == Some("true");
         let is_transactional = props.contains_key("transactional.id");
-        let timeout = match config.rdkafka.get(TIMEOUT).and_then(|ms| ms.parse().ok()) {
-            Some(ms) if is_idempotent && !is_transactional => Duration::from_millis(ms),
-            _ => return Self::create(config, reports),
+        if !is_idempotent || is_transactional {
+            return Self::create(config, reports);
+        }
+
+        let Some(timeout_ms) = config.rdkafka.get(TIMEOUT).and_then(|ms| ms.parse::<u64>().ok()) else {
+            return Self::create(config, reports);
         };
+        let timeout = Duration::from_millis(timeout_ms);
 
         // For librdkafka, 0 means no timeout.
         config.rdkafka.set(TIMEOUT, "0");
         let producer = Self::create(config, reports.clone())?;
 
         let deadline = reports.deadline.get_or_init(|| Deadline {
-            cohorts: Mutex::default(),
+            buckets: Mutex::default(),
             has_expired: AtomicBool::new(false),
             backlog: Arc::new(Mutex::new(Backlog::of(&producer.inner))),
         });
         // A successor inherits the deadline of the expired producer, and has to reset it.
         *deadline.backlog.lock() = Backlog::of(&producer.inner);
-        deadline.cohorts.lock().clear();
+        deadline.buckets.lock().clear();
         deadline.has_expired.store(false, Ordering::Release);
 
         let inner = Arc::downgrade(&producer.inner);
         let thread = std::thread::Builder::new().name("kt-deadline".to_owned());
         thread
-            .spawn(move || supervise(&inner, &reports, timeout))
+            .spawn(move || enforce_deadline(&inner, &reports, timeout))
             .map_err(|e| ApiError::kafka(format!("Cannot start the producer's thread: {e}")))?;
         Ok(producer)
     }
@@ -153,9 +164,9 @@ impl Producer {
         };
 
         deadline.add(lines);
-        let taken = send();
-        deadline.remove_unsent(&lines[taken..]);
-        taken
+        let queued = send();
+        deadline.remove_unsent(&lines[queued..]);
+        queued
     }
 
     #[doc(hidden)]
@@ -168,12 +179,12 @@ impl Producer {
     pub fn successor(&self, props: &Properties) -> Result<Self, ApiError> {
         self.flush();
 
-        Self::supervised(props, self.reports.clone())
+        Self::with_deadline_thread(props, self.reports.clone())
     }
 }
 
 /// Fails all pending records once the oldest is overdue. Runs until the producer is dropped.
-fn supervise(producer: &Weak<ThreadedProducer<Context, Partitioner>>, reports: &Reports, timeout: Duration) {
+fn enforce_deadline(producer: &Weak<ThreadedProducer<Context, Partitioner>>, reports: &Reports, timeout: Duration) {
     let Some(deadline) = reports.deadline.get() else { return };
     let mut has_expired = false;
 

@@ -5,8 +5,11 @@
 //!
 //! - A round pauses its partitions in librdkafka, and queues at most one batch for each.
 //! - It then resumes them, and waits for all responses.
-//! - Refused records are sent again before any others, in batches of half the size.
+//! - If a batch was too large, its records are sent again before any others, in batches of half the size.
 //! - Once a full round is accepted, its largest batch becomes the new `batch.size`, and the rounds end.
+//!
+//! For example, with a `batch.size` of 1 MB and a topic that accepts 300 kB, the broker refuses the batches of about
+//! 1 MB and 500 kB, and accepts those of about 250 kB. After a full round of that size, records flow without pauses.
 
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -15,7 +18,7 @@ use rdkafka::TopicPartitionList;
 use rdkafka::message::Message;
 use rdkafka::producer::{BaseRecord, Producer as _};
 
-use super::reports::RefusedRecord;
+use super::reports::RecordToResend;
 use super::{Destination, OutgoingRecord, Producer, flush, queue};
 use crate::librdkafka::partitioner::{METADATA_TIMEOUT, partition_of};
 use crate::librdkafka::record_size;
@@ -30,9 +33,20 @@ const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An amount of records, by their number and their size.
 #[derive(Clone, Copy, Debug, Default)]
-struct Load {
+struct Amount {
     records: usize,
     bytes: usize,
+}
+
+impl Amount {
+    fn add_record(&mut self, bytes: usize) {
+        self.records += 1;
+        self.bytes += bytes;
+    }
+
+    fn reaches_half_of(self, limit: Self) -> bool {
+        self.records >= limit.records / 2 || self.bytes >= limit.bytes / 2
+    }
 }
 
 /// Counts the records that are queued in librdkafka's paused partitions.
@@ -40,30 +54,30 @@ struct Load {
 pub(super) struct Round {
     topic: String,
     /// How many partitions the topic has, or 0 if each record names its own.
-    partitions: i32,
-    /// The load of each partition. The key `None` counts the records whose partition is not known yet.
-    loads: HashMap<Option<i32>, Load>,
-    total: Load,
+    partition_count: i32,
+    /// What is queued for each partition. The key `None` counts the records whose partition is not known yet.
+    queued: HashMap<Option<i32>, Amount>,
+    total: Amount,
 }
 
 /// How much a round may hold.
 struct RoundLimits {
     batch_bytes: usize,
     /// Half of librdkafka's buffer, because a full buffer cannot drain while the partitions are paused.
-    total: Load,
+    total: Amount,
 }
 
 impl Round {
     /// The largest batch that a record for `partition` could join. Records without a partition could end up in any
     /// batch.
-    fn largest_batch(&self, partition: Option<i32>) -> Load {
+    fn largest_batch(&self, partition: Option<i32>) -> Amount {
         if partition.is_none() {
             return self.total;
         }
 
-        let unassigned = self.loads.get(&None).copied().unwrap_or_default();
-        let assigned = self.loads.get(&partition).copied().unwrap_or_default();
-        Load {
+        let unassigned = self.queued.get(&None).copied().unwrap_or_default();
+        let assigned = self.queued.get(&partition).copied().unwrap_or_default();
+        Amount {
             records: unassigned.records + assigned.records,
             bytes: unassigned.bytes + assigned.bytes,
         }
@@ -81,21 +95,22 @@ impl Round {
     /// Whether the round has reached half of a limit. Its batches are then large enough to serve as the new
     /// `batch.size`.
     fn is_full(&self, limits: &RoundLimits) -> bool {
-        let is_half = |load: &Load, records, bytes| load.records >= records / 2 || load.bytes >= bytes / 2;
-        let has_full_batch = self
-            .loads
-            .values()
-            .any(|load| is_half(load, BATCH_RECORDS, limits.batch_bytes));
-        has_full_batch || is_half(&self.total, limits.total.records, limits.total.bytes)
+        let batch_limit = Amount {
+            records: BATCH_RECORDS,
+            bytes: limits.batch_bytes,
+        };
+        let has_full_batch = self.queued.values().any(|batch| batch.reaches_half_of(batch_limit));
+
+        has_full_batch || self.total.reaches_half_of(limits.total)
     }
 
-    /// Lists the partitions for these keys of `loads`. `None` stands for all partitions.
+    /// Lists the partitions for these keys of `queued`. `None` stands for all partitions.
     fn partition_list(&self, keys: impl IntoIterator<Item = Option<i32>>) -> TopicPartitionList {
         let mut list = TopicPartitionList::new();
         for key in keys {
             let partitions = match key {
                 Some(partition) => partition..partition.saturating_add(1),
-                None => 0..self.partitions,
+                None => 0..self.partition_count,
             };
             for partition in partitions {
                 list.add_partition(&self.topic, partition);
@@ -121,7 +136,7 @@ impl Producer {
         if rules.can_resend() && client.fetch_metadata(Some(topic), METADATA_TIMEOUT).is_ok() {
             *self.round.lock() = Some(Round {
                 topic: topic.to_owned(),
-                partitions: i32::try_from(destination.partitions()).unwrap_or(i32::MAX).max(1),
+                partition_count: i32::try_from(destination.partitions()).unwrap_or(i32::MAX).max(1),
                 ..Round::default()
             });
         } else {
@@ -155,13 +170,7 @@ impl Producer {
         let mut current = self.round.lock();
         let Some(round) = current.as_mut() else { return };
 
-        let partition = match (record.partition, record.key) {
-            (Some(partition), _) => Some(partition),
-            (None, Some(key)) if !self.rules().partitioner.may_use_any_partition(record.key) => {
-                Some(partition_of(key, round.partitions))
-            }
-            (None, _) => None,
-        };
+        let partition = self.predict_partition(record, round.partition_count);
         let bytes = RECORD_OVERHEAD + key_and_value_bytes(record.key, record.value) + header_bytes;
 
         if !round.has_room(&self.round_limits(), partition, bytes) {
@@ -171,7 +180,19 @@ impl Producer {
                 return;
             }
         }
-        self.hold(round, partition, bytes);
+        self.pause_and_count(round, partition, bytes);
+    }
+
+    /// The partition that librdkafka will put a record into, or `None` if the partitioner is free to choose any.
+    fn predict_partition(&self, record: &OutgoingRecord<'_>, partition_count: i32) -> Option<i32> {
+        if record.partition.is_some() {
+            return record.partition;
+        }
+        if self.rules().partitioner.may_use_any_partition(record.key) {
+            return None;
+        }
+
+        record.key.map(|key| partition_of(key, partition_count))
     }
 
     fn round_limits(&self) -> RoundLimits {
@@ -182,7 +203,7 @@ impl Producer {
         let batch_bytes = rules.batch_size.bytes().min(rules.limits.max_request_size());
         RoundLimits {
             batch_bytes: (batch_bytes - batch_bytes / 16).saturating_sub(128),
-            total: Load {
+            total: Amount {
                 records: self.buffer_records / 2,
                 bytes: buffer_bytes,
             },
@@ -190,25 +211,24 @@ impl Producer {
     }
 
     /// Counts a record in the round, and pauses its partition if it is the first record for it.
-    fn hold(&self, round: &mut Round, partition: Option<i32>, bytes: usize) {
-        if !round.loads.contains_key(&partition) {
+    fn pause_and_count(&self, round: &mut Round, partition: Option<i32>, bytes: usize) {
+        if !round.queued.contains_key(&partition) {
             let list = round.partition_list([partition]);
             // SAFETY: the client and the list are alive. The call only writes the result for each partition.
             unsafe { rdkafka_sys::rd_kafka_pause_partitions(self.inner.client().native_ptr(), list.ptr()) };
         }
-        for load in [round.loads.entry(partition).or_default(), &mut round.total] {
-            load.records += 1;
-            load.bytes += bytes;
-        }
+
+        round.queued.entry(partition).or_default().add_record(bytes);
+        round.total.add_record(bytes);
     }
 
     /// Resumes the partitions of a round, so that librdkafka sends their records, and empties the round.
-    fn release(&self, round: &mut Round) {
-        let list = round.partition_list(round.loads.keys().copied());
-        // SAFETY: as in `hold`.
+    fn resume_partitions(&self, round: &mut Round) {
+        let list = round.partition_list(round.queued.keys().copied());
+        // SAFETY: as in `pause_and_count`.
         unsafe { rdkafka_sys::rd_kafka_resume_partitions(self.inner.client().native_ptr(), list.ptr()) };
-        round.loads.clear();
-        round.total = Load::default();
+        round.queued.clear();
+        round.total = Amount::default();
     }
 
     /// Sends a round, and resends any records that the broker refuses. Returns whether more rounds are needed.
@@ -217,27 +237,28 @@ impl Producer {
         let client = self.inner.client();
 
         // The round has one batch for each partition, so the bytes that a partition accepts are the size of a batch.
-        self.reports.count_accepted();
-        self.release(round);
+        self.reports.start_counting_bytes();
+        self.resume_partitions(round);
+
         let started = Instant::now();
         while self.inner.in_flight_count() > 0 && started.elapsed() < ROUND_TIMEOUT {
             // SAFETY: the client is alive.
             unsafe { rdkafka_sys::rd_kafka_flush(client.native_ptr(), 100) };
         }
-        let largest_accepted = self.reports.largest_accepted();
+        let largest_accepted_bytes = self.reports.stop_counting_bytes();
 
         // A partition has not responded in time. More rounds would keep the other partitions waiting for it.
         if self.inner.in_flight_count() > 0 {
             return false;
         }
 
-        if self.reports.has_refused() {
-            self.resend_refused();
+        if self.reports.has_records_to_resend() {
+            self.resend_oversized_batches();
             return true;
         }
 
         // Only a full round shows a useful batch size that the topic accepts.
-        if is_full && let Some(bytes) = largest_accepted {
+        if is_full && let Some(bytes) = largest_accepted_bytes {
             self.rules().batch_size.lower_to(client, bytes);
             return false;
         }
@@ -245,8 +266,8 @@ impl Producer {
     }
 
     /// Sends the records of batches that were too large again, in smaller batches, until none is left.
-    pub(super) fn resend_refused(&self) {
-        if !self.reports.has_refused() {
+    pub(super) fn resend_oversized_batches(&self) {
+        if !self.reports.has_records_to_resend() {
             return;
         }
         flush(&self.inner);
@@ -254,7 +275,7 @@ impl Producer {
         let batch_size = &self.rules().batch_size;
         let mut waiting = VecDeque::new();
         loop {
-            let refused = self.reports.take_refused();
+            let refused = self.reports.take_records_to_resend();
             if !refused.is_empty() {
                 batch_size.lower_to(self.inner.client(), batch_size.bytes() / 2);
             }
@@ -272,20 +293,20 @@ impl Producer {
     }
 
     /// Sends as many of the waiting records as fit into one round, and waits for their responses.
-    fn resend_round(&self, waiting: &mut VecDeque<RefusedRecord>) {
+    fn resend_round(&self, waiting: &mut VecDeque<RecordToResend>) {
         let limits = self.round_limits();
         let mut round = Round {
             topic: waiting.front().map_or("", |first| first.message.topic()).to_owned(),
             ..Round::default()
         };
 
-        while let Some(RefusedRecord { message, tag }) = waiting.front() {
+        while let Some(RecordToResend { message, tag }) = waiting.front() {
             let partition = Some(message.partition());
             let bytes = RECORD_OVERHEAD + key_and_value_bytes(message.key(), message.payload()) + tag.header_bytes;
             if message.topic() != round.topic || !round.has_room(&limits, partition, bytes) {
                 break;
             }
-            self.hold(&mut round, partition, bytes);
+            self.pause_and_count(&mut round, partition, bytes);
 
             let mut native_record = BaseRecord::with_opaque_to(message.topic(), tag.pack());
             native_record.partition = partition;
@@ -295,11 +316,12 @@ impl Producer {
             native_record.headers = message.headers().cloned();
 
             if let Err(e) = queue(&self.inner, native_record, record_size::of_value(bytes)) {
-                self.reports.fail(message, *tag, e, false);
+                let may_be_written = false;
+                self.reports.fail(message, *tag, e, may_be_written);
             }
             waiting.pop_front();
         }
-        self.release(&mut round);
+        self.resume_partitions(&mut round);
         flush(&self.inner);
     }
 }

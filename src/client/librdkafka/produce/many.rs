@@ -1,7 +1,11 @@
 //! Queues many records in one call. librdkafka then looks up the topic, takes its lock and reads the clock only once.
 //!
-//! The records are split into *runs* that are partitioned in the same way: all to the caller's partition, all by their
-//! keys, or all to one partition that the partitioner chooses.
+//! [`Producer::send_lines`] splits its records into *runs*: consecutive records with the same [`Placement`]. For
+//! example, three records with keys and then two without are two runs. A [`TopicQueue`] hands each run to librdkafka as
+//! *messages*, which are librdkafka's C structs that point to a record's key and value.
+//!
+//! The caller may stop at any time. The records that have been queued or have failed by then are always a prefix of the
+//! input, so a single number tells the caller where to resume.
 
 use std::cell::OnceCell;
 use std::time::{Duration, Instant};
@@ -13,12 +17,58 @@ use rdkafka_sys::{RD_KAFKA_MSG_F_COPY, rd_kafka_message_t};
 
 use super::{Failure, KeyAndValue, OutgoingRecord, Producer, Tag, to_api_error};
 use crate::error::ApiError;
-use crate::librdkafka::partitioner::partition_of;
+use crate::librdkafka::partitioner::{Partitioner, partition_of};
 use crate::librdkafka::record_size;
 use crate::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
 
 /// After the caller wants to stop, records that are already sorted by partition may wait this long for buffer space.
 const STOP_GRACE_PERIOD: Duration = Duration::from_secs(1);
+
+/// How a record gets its partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Placement {
+    /// The caller has named the partition.
+    Given(i32),
+    /// The hash of the key decides.
+    ByKey,
+    /// The partitioner may choose any partition, and the whole run goes there.
+    Anywhere,
+}
+
+/// The arguments of one call of [`Producer::send_lines`].
+struct Input<'a> {
+    topic: &'a str,
+    partition: Option<i32>,
+    records: &'a [KeyAndValue<'a>],
+    /// The line number of each record. Empty if the caller does not number its records.
+    lines: &'a [u64],
+}
+
+impl Input<'_> {
+    fn line(&self, index: usize) -> u64 {
+        self.lines.get(index).copied().unwrap_or(0)
+    }
+
+    fn message(&self, index: usize) -> rd_kafka_message_t {
+        let (key, value) = self.records[index];
+        let tag = Tag {
+            line: self.line(index),
+            header_bytes: 0,
+        };
+
+        topic::message(key, value, tag.pack())
+    }
+
+    fn placement(&self, index: usize, partitioner: &Partitioner) -> Placement {
+        let (key, _) = self.records[index];
+
+        match self.partition {
+            Some(partition) => Placement::Given(partition),
+            None if partitioner.may_use_any_partition(key) => Placement::Anywhere,
+            None => Placement::ByKey,
+        }
+    }
+}
 
 /// Queues messages for one topic. Each method returns how many of the last messages it has not queued, because the
 /// caller wants to stop.
@@ -51,14 +101,11 @@ impl Producer {
         lines: &[u64],
         should_stop: &dyn Fn() -> bool,
     ) -> usize {
-        let line = |index: usize| lines.get(index).copied().unwrap_or(0);
-        let message_at = |index: usize| {
-            let (key, value) = records[index];
-            let tag = Tag {
-                line: line(index),
-                header_bytes: 0,
-            };
-            topic::message(key, value, tag.pack())
+        let input = Input {
+            topic: name,
+            partition,
+            records,
+            lines,
         };
 
         let topic_queue = match NativeTopic::new(self.inner.client(), name) {
@@ -69,79 +116,92 @@ impl Producer {
             },
             Err(e) => {
                 for index in 0..records.len() {
-                    self.fail(name, &message_at(index), e.clone());
+                    self.fail(name, &input.message(index), e.clone());
                 }
                 return records.len();
             }
         };
 
-        let rules = self.rules();
-        let may_go_anywhere =
-            |(key, _): &KeyAndValue<'_>| partition.is_none() && rules.partitioner.may_use_any_partition(*key);
         let mut run = Vec::new();
         let mut done = 0;
-
         while done < records.len() && !should_stop() {
             // While the topic's size limit is unknown, `in_order` sends records in rounds of one batch for each
             // partition. A round has to count each record, so records are sent one by one until the rounds end.
             if self.is_in_rounds() {
-                let (key, value) = records[done];
-                let record = OutgoingRecord {
-                    topic: name,
-                    partition,
-                    key,
-                    value,
-                    ..OutgoingRecord::default()
-                };
-                self.send_line(record, record.headers, line(done));
+                self.send_one(&input, done);
                 done += 1;
                 continue;
             }
 
             // The records of batches that were too large must go out before any newer records.
-            self.resend_refused();
+            self.resend_oversized_batches();
 
-            // A run that may go anywhere gets a single partition. It is limited to a quarter of a batch, and to the
-            // bytes after which the partitioner would switch to another partition.
-            let run_goes_anywhere = may_go_anywhere(&records[done]);
-            let mut room = if run_goes_anywhere {
-                (rules.batch_size.bytes() / 4).min(rules.partitioner.sticky_bytes())
-            } else {
-                usize::MAX
+            let placement = input.placement(done, &self.rules().partitioner);
+            let run_end = self.collect_run(&input, done, placement, &mut run);
+            let not_queued = match placement {
+                Placement::Given(partition) => topic_queue.queue(partition, &mut run, should_stop),
+                Placement::ByKey => topic_queue.queue_by_key(&mut run, should_stop),
+                Placement::Anywhere => topic_queue.queue_anywhere(&mut run, should_stop),
             };
-
-            run.clear();
-            for record in records[done..]
-                .iter()
-                .take_while(|record| may_go_anywhere(record) == run_goes_anywhere)
-            {
-                let message = message_at(done);
-                let size = size_upper_bound(record);
-                match rules.limits.error(size) {
-                    // This record is too large, but it fails only once the run before it is queued. Otherwise a stop
-                    // could leave unqueued records before a failed one, and `done` can only count a prefix.
-                    Some(_) if !run.is_empty() => break,
-                    Some(e) => self.fail(name, &message, e),
-                    None => run.push(message),
-                }
-
-                done += 1;
-                room = room.saturating_sub(size);
-                if room == 0 {
-                    break;
-                }
-            }
-
-            let not_queued = match partition {
-                Some(partition) => topic_queue.queue(partition, &mut run, should_stop),
-                None if run_goes_anywhere => topic_queue.queue_anywhere(&mut run, should_stop),
-                None => topic_queue.queue_by_key(&mut run, should_stop),
-            };
-            done -= not_queued;
+            done = run_end - not_queued;
         }
         done
     }
 
+    fn send_one(&self, input: &Input<'_>, index: usize) {
+        let (key, value) = input.records[index];
+        let record = OutgoingRecord {
+            topic: input.topic,
+            partition: input.partition,
+            key,
+            value,
+            ..OutgoingRecord::default()
+        };
+
+        self.send_line(record, record.headers, input.line(index));
+    }
+
+    /// Fills `run` with the messages of the run that begins at the index `start`. Returns the index after its end.
+    fn collect_run(
+        &self,
+        input: &Input<'_>,
+        start: usize,
+        placement: Placement,
+        run: &mut Vec<rd_kafka_message_t>,
+    ) -> usize {
+        let rules = self.rules();
+
+        // A run that may go anywhere gets a single partition. It is limited to a quarter of a batch, and to the bytes
+        // after which the partitioner would switch to another partition.
+        let mut bytes_left = match placement {
+            Placement::Anywhere => (rules.batch_size.bytes() / 4).min(rules.partitioner.sticky_bytes()),
+            Placement::Given(_) | Placement::ByKey => usize::MAX,
+        };
+
+        run.clear();
+        let mut index = start;
+        while index < input.records.len() && input.placement(index, &rules.partitioner) == placement {
+            let message = input.message(index);
+            let size = size_upper_bound(&input.records[index]);
+
+            match rules.limits.error(size) {
+                None => run.push(message),
+                Some(too_large) if run.is_empty() => self.fail(input.topic, &message, too_large),
+                // This record is too large, but it must fail only once the messages before it are queued. Otherwise a
+                // stop could leave unqueued records before a failed one. So it starts the next run.
+                Some(_) => break,
+            }
+
+            index += 1;
+            bytes_left = bytes_left.saturating_sub(size);
+            if bytes_left == 0 {
+                break;
+            }
+        }
+        index
+    }
+
+    /// Reports that a message could not be queued.
     fn fail(&self, topic: &str, message: &rd_kafka_message_t, error: ApiError) {
         // `_private` is librdkafka's opaque pointer, in which `topic::message` has stored the tag.
         let line = Tag::unpack(message._private.addr()).line;
@@ -161,24 +221,27 @@ fn size_upper_bound(&(key, value): &KeyAndValue<'_>) -> usize {
     })
 }
 
+fn total_bytes(messages: &[rd_kafka_message_t]) -> usize {
+    messages.iter().map(|message| message.key_len + message.len).sum()
+}
+
 impl TopicQueue<'_> {
     /// Lets the partitioner choose a partition for the first message, and sends the others to the same partition.
     fn queue_anywhere(&self, messages: &mut [rd_kafka_message_t], should_stop: &dyn Fn() -> bool) -> usize {
         let partitioner = &self.producer.rules().partitioner;
         let client = self.producer.inner.client();
-        let bytes =
-            |messages: &[rd_kafka_message_t]| messages.iter().map(|message| message.key_len + message.len).sum();
         let Some((first, rest)) = messages.split_at_mut_checked(1) else {
             return 0;
         };
 
-        // `announce` tells the partitioner the first message's size, and `place` returns the partition for the others.
-        partitioner.announce(client, self.name, 1, bytes(first));
-        if self.queue(ANY_PARTITION, first, should_stop) > 0 {
+        // The partitioner switches partitions when a batch is full, so it has to be told the sizes of the messages.
+        partitioner.announce(client, self.name, 1, total_bytes(first));
+        let not_queued = self.queue(ANY_PARTITION, first, should_stop);
+        if not_queued > 0 {
             return 1 + rest.len();
         }
 
-        let partition = partitioner.place(client, self.name, rest.len(), bytes(rest));
+        let partition = partitioner.partition_for_rest(client, self.name, rest.len(), total_bytes(rest));
         self.queue(partition, rest, should_stop)
     }
 
@@ -190,7 +253,8 @@ impl TopicQueue<'_> {
         };
 
         // The first message goes through the partitioner, which learns the current partition count from librdkafka.
-        if self.queue(ANY_PARTITION, first, should_stop) > 0 {
+        let not_queued = self.queue(ANY_PARTITION, first, should_stop);
+        if not_queued > 0 {
             return 1 + rest.len();
         }
         let Some(count) = self.producer.rules().partitioner.partition_count(self.name) else {
@@ -204,26 +268,42 @@ impl TopicQueue<'_> {
         }
         rest.sort_by_key(|message| message.partition);
 
+        self.queue_sorted(rest, should_stop);
+        0
+    }
+
+    /// Queues or fails all messages, which are sorted by partition.
+    fn queue_sorted(&self, messages: &mut [rd_kafka_message_t], should_stop: &dyn Fn() -> bool) {
         // After sorting, the unqueued messages are no longer the last of the input, so they cannot be handed back. If
         // the caller wants to stop, they get a grace period, and are then reported as failed.
         let stop_requested_at = OnceCell::new();
-        let gives_up = || should_stop() && stop_requested_at.get_or_init(Instant::now).elapsed() > STOP_GRACE_PERIOD;
-        for group in rest.chunk_by_mut(|a, b| a.partition == b.partition) {
-            let left = self.queue(group[0].partition, group, &gives_up);
-            for message in &group[group.len() - left..] {
+        let is_grace_period_over =
+            || should_stop() && stop_requested_at.get_or_init(Instant::now).elapsed() > STOP_GRACE_PERIOD;
+
+        for same_partition in messages.chunk_by_mut(|a, b| a.partition == b.partition) {
+            let partition = same_partition[0].partition;
+            let not_queued = self.queue(partition, same_partition, &is_grace_period_over);
+
+            let first_not_queued = same_partition.len() - not_queued;
+            for message in &same_partition[first_not_queued..] {
                 let error = ApiError::kafka("The producer was stopped while its buffer was full");
                 self.producer.fail(self.name, message, error);
             }
         }
-        0
     }
 
     /// Queues messages for one partition, and blocks while the buffer is full.
     fn queue(&self, partition: i32, mut messages: &mut [rd_kafka_message_t], should_stop: &dyn Fn() -> bool) -> usize {
         let producer = self.producer;
         let mut full_since = None;
-        // SAFETY: the messages point into the records of `send_all`, and are copied.
-        while !messages.is_empty() && !unsafe { self.topic.produce(partition, RD_KAFKA_MSG_F_COPY, messages) } {
+
+        while !messages.is_empty() {
+            // SAFETY: the messages point into the records of `send_all`, and are copied.
+            let all_queued = unsafe { self.topic.produce(partition, RD_KAFKA_MSG_F_COPY, messages) };
+            if all_queued {
+                break;
+            }
+
             // Once the buffer is full, librdkafka takes none of the later messages either, so the order stays.
             let full_at = messages
                 .iter()

@@ -1,7 +1,11 @@
 //! Collects a producer's delivery reports. librdkafka's thread adds them, and the caller's thread takes them.
 //!
-//! A record is acknowledged, has failed, or was *refused*: its batch was too large for the topic, and
-//! [`super::in_order`] will send it again in a smaller batch.
+//! A report has one of three outcomes:
+//!
+//! - The record is acknowledged. It is counted, and gets a *receipt* with its offset if the caller wants receipts.
+//! - The record has failed, and is kept until the caller takes the failures.
+//! - The record's batch was too large for the topic. The record waits in the resend queue, until [`super::in_order`]
+//!   sends it again in a smaller batch.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::OnceLock;
@@ -31,6 +35,7 @@ pub(super) struct Tag {
 }
 
 impl Tag {
+    /// The lowest bits of the packed tag hold `header_bytes`, and the others hold `line`.
     const HEADER_BITS: u32 = 24;
     const MAX_HEADER_BYTES: usize = (1 << Self::HEADER_BITS) - 1;
 
@@ -49,7 +54,7 @@ impl Tag {
 #[derive(Default)]
 pub(super) struct Reports {
     pub failed: Mutex<Vec<Failure>>,
-    /// Notified for each failure, refused record and receipt.
+    /// Notified for each failure, each record to resend, and each receipt.
     pub wakeup: Notify,
     /// Set only if the caller wants a receipt for each acknowledged record.
     pub receipts: OnceLock<Mutex<Vec<Receipt>>>,
@@ -58,26 +63,27 @@ pub(super) struct Reports {
     pub acknowledged: AtomicU64,
     pub failed_partitions: Mutex<BTreeSet<TopicPartition>>,
     has_failed: AtomicBool,
-    /// Whether `refused` has records.
-    has_refused: AtomicBool,
-    refused: Mutex<Refused>,
-    /// Whether acknowledged bytes are added to `accepted_bytes`, by partition.
+    /// Whether `resend_queue` has records.
+    has_records_to_resend: AtomicBool,
+    resend_queue: Mutex<ResendQueue>,
+    /// Whether acknowledged records are added to `accepted_bytes`.
     is_counting: AtomicBool,
+    /// The bytes that each partition has accepted. `in_order` learns from them how large a batch may be.
     accepted_bytes: Mutex<HashMap<i32, usize>>,
 }
 
 /// A record whose batch was too large, and that waits to be sent again.
-pub(super) struct RefusedRecord {
+pub(super) struct RecordToResend {
     pub message: OwnedMessage,
     pub tag: Tag,
 }
 
 #[derive(Default)]
-struct Refused {
-    records: Vec<RefusedRecord>,
+struct ResendQueue {
+    records: Vec<RecordToResend>,
     /// The partitions of `records`.
     partitions: BTreeSet<TopicPartition>,
-    /// The partitions that accepted later records while refused ones were waiting.
+    /// The partitions that accepted later records while earlier ones were waiting in `records`.
     reordered: BTreeSet<TopicPartition>,
 }
 
@@ -100,8 +106,12 @@ impl Reports {
     }
 
     pub fn fail(&self, message: &impl Message, tag: Tag, error: ApiError, may_be_written: bool) {
-        let partition = (message.partition() >= 0).then(|| TopicPartition::new(message.topic(), message.partition()));
-        self.failed_partitions.lock().extend(partition);
+        // The partition is -1 if the record has failed before it was partitioned.
+        if message.partition() >= 0 {
+            let partition = TopicPartition::new(message.topic(), message.partition());
+            self.failed_partitions.lock().insert(partition);
+        }
+
         self.push_failure(Failure {
             may_be_written,
             ..Failure::not_written(message.topic(), (message.key(), message.payload()), tag.line, error)
@@ -114,29 +124,29 @@ impl Reports {
     }
 
     pub fn queue_for_resend(&self, message: &BorrowedMessage<'_>, tag: Tag) {
-        let mut refused = self.refused.lock();
-        refused
+        let mut resend_queue = self.resend_queue.lock();
+        resend_queue
             .partitions
             .insert(TopicPartition::new(message.topic(), message.partition()));
         let message = message.detach();
-        refused.records.push(RefusedRecord { message, tag });
-        self.has_refused.store(true, Ordering::Release);
+        resend_queue.records.push(RecordToResend { message, tag });
+        self.has_records_to_resend.store(true, Ordering::Release);
         self.wakeup.notify_one();
     }
 
-    pub fn has_refused(&self) -> bool {
-        self.has_refused.load(Ordering::Acquire)
+    pub fn has_records_to_resend(&self) -> bool {
+        self.has_records_to_resend.load(Ordering::Acquire)
     }
 
-    pub fn take_refused(&self) -> Vec<RefusedRecord> {
-        let mut refused = self.refused.lock();
-        self.has_refused.store(false, Ordering::Release);
-        refused.partitions.clear();
-        std::mem::take(&mut refused.records)
+    pub fn take_records_to_resend(&self) -> Vec<RecordToResend> {
+        let mut resend_queue = self.resend_queue.lock();
+        self.has_records_to_resend.store(false, Ordering::Release);
+        resend_queue.partitions.clear();
+        std::mem::take(&mut resend_queue.records)
     }
 
     pub fn reordered_partitions(&self) -> Vec<TopicPartition> {
-        self.refused.lock().reordered.iter().cloned().collect()
+        self.resend_queue.lock().reordered.iter().cloned().collect()
     }
 
     pub fn acknowledge(&self, message: &BorrowedMessage<'_>, Tag { line, header_bytes }: Tag) {
@@ -151,26 +161,29 @@ impl Reports {
             });
             self.wakeup.notify_one();
         }
+
         if self.is_counting.load(Ordering::Acquire) {
             let bytes = RECORD_OVERHEAD + message.key_len() + message.payload_len() + header_bytes;
             *self.accepted_bytes.lock().entry(message.partition()).or_default() += bytes;
         }
-        if self.has_refused() {
-            let mut refused = self.refused.lock();
+
+        // This record has overtaken any record of its partition that still waits to be sent again.
+        if self.has_records_to_resend() {
+            let mut resend_queue = self.resend_queue.lock();
             let partition = TopicPartition::new(message.topic(), message.partition());
-            if refused.partitions.contains(&partition) {
-                refused.reordered.insert(partition);
+            if resend_queue.partitions.contains(&partition) {
+                resend_queue.reordered.insert(partition);
             }
         }
     }
 
     /// Begins to count the bytes that each partition accepts.
-    pub fn count_accepted(&self) {
+    pub fn start_counting_bytes(&self) {
         self.is_counting.store(true, Ordering::Release);
     }
 
     /// Stops counting, and returns the most bytes that any one partition has accepted.
-    pub fn largest_accepted(&self) -> Option<usize> {
+    pub fn stop_counting_bytes(&self) -> Option<usize> {
         self.is_counting.store(false, Ordering::Release);
         self.accepted_bytes.lock().drain().map(|(_, bytes)| bytes).max()
     }
