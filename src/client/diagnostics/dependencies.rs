@@ -3,6 +3,12 @@
 //! Those clients retry silently, and librdkafka does not say why. So each client registers the leaders and coordinators
 //! that it depends on as [`Need`]s, and [`keep_checking`] makes admin calls that need the same nodes. If such a call
 //! has to wait, the reason shows up in [`super::pending_calls`].
+//!
+//! For example, a consumer of `orders-3` registers that partition. If its leader is down, the check's ListOffsets call
+//! for it has to wait, and the user learns which partition or broker the consumer is waiting for.
+//!
+//! The needs are stored in the [`Observer`], to which all clients of a cluster report. Its *listener* is the command
+//! that shows the reports to the user. Without a listener, no need is registered.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -73,10 +79,80 @@ pub async fn keep_checking(observer: &Observer, servers: &Servers) {
     loop {
         sleep(DELAY).await;
         let needs = observer.0.needs.lock().clone();
-        if !needs.is_empty() && (needs != checked || checked_at.elapsed() >= INTERVAL) {
-            check(&admin.with_timeout(CALL_TIMEOUT + observer.time_to_connect()), &needs).await;
+        if needs.is_empty() {
+            continue;
+        }
+
+        let have_changed = needs != checked;
+        if have_changed || checked_at.elapsed() >= INTERVAL {
+            let timeout = CALL_TIMEOUT + observer.time_to_connect();
+            check(&admin.with_timeout(timeout), &needs).await;
             checked = needs;
             checked_at = Instant::now();
+        }
+    }
+}
+
+/// The arguments of the admin calls in one check.
+#[derive(Debug, Default)]
+struct Targets {
+    partitions: Vec<TopicPartition>,
+    groups: Vec<String>,
+    transactional_ids: Vec<String>,
+    brokers_to_ping: BTreeSet<i32>,
+    /// The topics that a producer writes to with `acks=all`.
+    acks_all_topics: Vec<TopicDescription>,
+}
+
+impl Targets {
+    async fn find(admin: &Admin, needs: &BTreeSet<Need>) -> Self {
+        let mut targets = Self::default();
+        let mut topics = Vec::new();
+        for need in needs.iter().cloned() {
+            match need {
+                Need::Partition(partition) => targets.partitions.push(partition),
+                Need::Topic(topic) => topics.push(topic),
+                // This need comes with a `Need::Topic`, and is handled with that topic below.
+                Need::Replicas(_) => {}
+                Need::Group(group) => targets.groups.push(group),
+                Need::Transaction(id) => targets.transactional_ids.push(id),
+            }
+        }
+
+        let needs_coordinator = !targets.groups.is_empty() || !targets.transactional_ids.is_empty();
+        if targets.partitions.is_empty() && needs_coordinator {
+            // A coordinator also waits for the replicas of its internal topic. Few users have the permission to
+            // describe that topic, so all brokers are pinged.
+            admin.invalidate_metadata();
+            if let Ok(cluster) = admin.cluster().await {
+                targets.brokers_to_ping.extend(cluster.nodes.keys());
+            }
+        }
+
+        if !topics.is_empty() {
+            let with_authorized_operations = false;
+            for (_, described) in admin.describe_topics(&topics, with_authorized_operations).await {
+                let Ok(topic) = described else { continue };
+                let needs_replicas = needs.contains(&Need::Replicas(topic.name.clone()));
+                targets.add_topic(topic, needs_replicas);
+            }
+        }
+        targets
+    }
+
+    /// Adds the partitions of a topic and, with `needs_replicas`, the brokers that have their in-sync replicas.
+    fn add_topic(&mut self, topic: TopicDescription, needs_replicas: bool) {
+        for info in &topic.partitions {
+            self.partitions
+                .push(TopicPartition::new(topic.name.as_str(), info.partition));
+
+            if needs_replicas && info.leader.is_some() {
+                self.brokers_to_ping.extend(info.isr.iter().map(|node| node.id));
+            }
+        }
+
+        if needs_replicas {
+            self.acks_all_topics.push(topic);
         }
     }
 }
@@ -84,58 +160,28 @@ pub async fn keep_checking(observer: &Observer, servers: &Servers) {
 /// Makes an admin call for each need. The results are ignored: a call either finishes at once, or records what it is
 /// waiting for.
 async fn check(admin: &Admin, needs: &BTreeSet<Need>) {
-    let mut partitions = Vec::new();
-    let mut topics = Vec::new();
-    let mut groups = Vec::new();
-    let mut transactions = Vec::new();
-    for need in needs.iter().cloned() {
-        match need {
-            Need::Partition(partition) => partitions.push(partition),
-            Need::Topic(topic) => topics.push(topic),
-            // This need comes with a `Need::Topic`, and is handled with that topic below.
-            Need::Replicas(_) => {}
-            // Listing the offsets of no partitions is enough to reach the group's coordinator.
-            Need::Group(group) => groups.push((group, Some(Vec::new()))),
-            Need::Transaction(id) => transactions.push(id),
-        }
-    }
+    let targets = Targets::find(admin, needs).await;
 
-    let mut brokers_to_ping = BTreeSet::new();
-    let needs_coordinator = !groups.is_empty() || !transactions.is_empty();
-    if partitions.is_empty() && needs_coordinator {
-        // A coordinator also waits for the replicas of its internal topic. Few users have the permission to describe
-        // that topic, so all brokers are pinged.
-        admin.invalidate_metadata();
-        brokers_to_ping.extend(admin.cluster().await.iter().flat_map(|view| view.nodes.keys()));
-    }
-
-    let mut acks_all_topics = Vec::new();
-    let described = if topics.is_empty() {
-        Vec::new()
-    } else {
-        admin.describe_topics(&topics, false).await
-    };
-    for topic in described.into_iter().filter_map(|(_, topic)| topic.ok()) {
-        let numbers = topic.partitions.iter().map(|partition| partition.partition);
-        partitions.extend(numbers.map(|number| TopicPartition::new(topic.name.as_str(), number)));
-
-        if needs.contains(&Need::Replicas(topic.name.clone())) {
-            let with_leader = topic.partitions.iter().filter(|partition| partition.leader.is_some());
-            brokers_to_ping.extend(with_leader.flat_map(|partition| &partition.isr).map(|node| node.id));
-            acks_all_topics.push(topic);
-        }
-    }
-
-    let ends: Vec<_> = partitions
+    let ends: Vec<_> = targets
+        .partitions
         .into_iter()
         .map(|partition| (partition, OffsetSpec::Latest))
         .collect();
+
+    // Listing the offsets of no partitions is enough to reach a group's coordinator.
+    let groups: Vec<(String, Option<Vec<TopicPartition>>)> = targets
+        .groups
+        .into_iter()
+        .map(|group| (group, Some(Vec::new())))
+        .collect();
+    let require_stable = false;
+
     tokio::join!(
         admin.list_offsets(&ends, IsolationLevel::ReadUncommitted),
-        admin.list_group_offsets(&groups, false),
-        admin.describe_transactions(&transactions),
-        join_all(brokers_to_ping.into_iter().map(|id| admin.ping(id))),
-        join_all(acks_all_topics.iter().map(|topic| check_min_isr(admin, topic))),
+        admin.list_group_offsets(&groups, require_stable),
+        admin.describe_transactions(&targets.transactional_ids),
+        join_all(targets.brokers_to_ping.into_iter().map(|id| admin.ping(id))),
+        join_all(targets.acks_all_topics.iter().map(|topic| check_min_isr(admin, topic))),
     );
 }
 
@@ -150,14 +196,7 @@ async fn check_min_isr(admin: &Admin, topic: &TopicDescription) {
         return;
     }
 
-    let resource = [ConfigResource::new(ResourceType::Topic, topic.name.as_str())];
-    let described = admin
-        .describe_configs(&resource, DescribeConfigsOptions::default())
-        .await;
-    let mut entries = described.into_iter().filter_map(|(_, entries)| entries.ok()).flatten();
-    let entry = entries.find(|entry| entry.name == "min.insync.replicas");
-    let min: usize = entry.and_then(|entry| entry.value?.parse().ok()).unwrap_or(1);
-
+    let min = min_insync_replicas(admin, &topic.name).await;
     let below_min_isr = under_replicated.iter().filter(|partition| partition.isr.len() < min);
     let below_min_isr: Vec<String> = below_min_isr
         .map(|partition| format!("{}-{}", topic.name, partition.partition))
@@ -168,4 +207,16 @@ async fn check_min_isr(admin: &Admin, topic: &TopicDescription) {
         wait.set(|| wording::list("partition", &below_min_isr), why);
         sleep(admin.timeout()).await;
     }
+}
+
+/// Returns a topic's `min.insync.replicas`, or Kafka's default of 1 if its configs cannot be read.
+async fn min_insync_replicas(admin: &Admin, topic: &str) -> usize {
+    let resource = [ConfigResource::new(ResourceType::Topic, topic)];
+    let described = admin
+        .describe_configs(&resource, DescribeConfigsOptions::default())
+        .await;
+
+    let mut entries = described.into_iter().filter_map(|(_, entries)| entries.ok()).flatten();
+    let entry = entries.find(|entry| entry.name == "min.insync.replicas");
+    entry.and_then(|entry| entry.value?.parse().ok()).unwrap_or(1)
 }

@@ -1,8 +1,9 @@
 //! Detects when a list of groups or transactions is silently incomplete.
 //!
 //! Each broker lists only the groups and transactions that it coordinates. If a partition of `__consumer_offsets` or
-//! `__transaction_state` is offline, its entries have no coordinator, and are missing without any error. The check runs
-//! only if the [`Observer`] has a listener.
+//! `__transaction_state` is offline, its entries have no coordinator, and are missing without any error. The warning
+//! about that is stored in the [`Observer`], to which all clients of a cluster report. The check runs only if a command
+//! listens to the observer, and can show the warning to the user.
 
 use std::collections::BTreeSet;
 
@@ -16,15 +17,15 @@ use crate::wording;
 impl Observer {
     /// Returns a sentence for each incomplete list since the last call.
     pub fn take_gaps(&self) -> BTreeSet<String> {
-        std::mem::take(&mut self.0.gaps.lock())
+        std::mem::take(&mut self.0.listing_warnings.lock())
     }
 
     /// Records a warning if any partitions are offline. `what` is "groups" or "transactions".
     pub(crate) fn note_gap(&self, offline: &[TopicPartition], what: &str) {
         if !offline.is_empty() {
             let partitions = wording::list("partition", offline);
-            let gap = format!("skipping {partitions}: the {what} in them are offline");
-            self.0.gaps.lock().insert(gap);
+            let warning = format!("skipping {partitions}: the {what} in them are offline");
+            self.0.listing_warnings.lock().insert(warning);
         }
     }
 }
@@ -36,8 +37,9 @@ pub(crate) async fn offline_partitions(admin: &Admin, topic: &str) -> Vec<TopicP
         return Vec::new();
     }
 
+    // A retry would wait for an offline partition to come back, so each call gets only one attempt.
     let admin = admin.once();
-    let partitions = match admin.cached_topic(topic) {
+    let partition_count = match admin.cached_topic(topic) {
         Some(cached) => cached.leaders.len(),
         None => {
             let (_, described) = admin.describe_topics(&[topic.to_owned()], false).await.remove(0);
@@ -45,8 +47,9 @@ pub(crate) async fn offline_partitions(admin: &Admin, topic: &str) -> Vec<TopicP
         }
     };
 
+    // A partition is offline if a request for its end offset finds no leader or no log.
     let ends: Vec<_> = (0..)
-        .take(partitions)
+        .take(partition_count)
         .map(|number| (TopicPartition::new(topic, number), OffsetSpec::Latest))
         .collect();
     let is_offline = |code| matches!(code, ErrorCode::LEADER_NOT_AVAILABLE | ErrorCode::KAFKA_STORAGE_ERROR);

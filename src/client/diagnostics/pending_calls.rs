@@ -1,7 +1,8 @@
 //! Records which broker, partition or coordinator each call in progress is waiting for, and why.
 //!
-//! A call holds a `Wait` and updates it at each step. The listener of the [`Observer`] polls the waits, and shows the
-//! slow ones to the user. Without a listener, nothing is recorded.
+//! A call holds a `Wait` and updates it at each step. The waits are stored in the [`Observer`], to which all clients of
+//! a cluster report. The observer's *listener* is the running command: it polls the waits, and shows the slow ones to
+//! the user. Without a listener, nothing is recorded.
 
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -29,12 +30,14 @@ struct Entry {
 
 /// The waits of the calls that have not ended.
 #[derive(Debug, Default)]
-pub(crate) struct Waits(Mutex<Vec<Weak<Entry>>>);
+pub(crate) struct Waits {
+    entries: Mutex<Vec<Weak<Entry>>>,
+}
 
 impl Observer {
     /// Returns what the calls that began at least `age` ago are waiting for.
     pub fn waits_older_than(&self, age: Duration) -> Vec<Awaited> {
-        let entries = self.0.waits.0.lock();
+        let entries = self.0.waits.entries.lock();
         let old = entries
             .iter()
             .filter_map(Weak::upgrade)
@@ -45,12 +48,14 @@ impl Observer {
 
 /// Describes what one call is waiting for, until it is dropped. It is empty if the observer has no listener.
 #[derive(Debug)]
-pub(crate) struct Wait(Option<Arc<Entry>>);
+pub(crate) struct Wait {
+    entry: Option<Arc<Entry>>,
+}
 
 impl Wait {
     pub fn begin(observer: &Observer) -> Self {
         if !observer.has_listener() {
-            return Self(None);
+            return Self { entry: None };
         }
 
         let entry = Arc::new(Entry {
@@ -59,13 +64,13 @@ impl Wait {
         });
 
         // The entries of finished calls are removed only when the list would otherwise have to grow.
-        let mut entries = observer.0.waits.0.lock();
+        let mut entries = observer.0.waits.entries.lock();
         if entries.len() == entries.capacity() {
             entries.retain(|entry| entry.strong_count() > 0);
         }
         entries.push(Arc::downgrade(&entry));
 
-        Self(Some(entry))
+        Self { entry: Some(entry) }
     }
 
     /// Records that these partitions have failed with `cause`. An `earlier` wait is reused, so that it keeps its start
@@ -85,7 +90,7 @@ impl Wait {
 
     /// Records what the call is waiting for. The closures run only if there is a listener.
     pub fn set(&self, subject: impl FnOnce() -> String, why: impl FnOnce() -> String) {
-        if let Some(entry) = &self.0 {
+        if let Some(entry) = &self.entry {
             let awaited = Awaited {
                 subject: subject(),
                 why: why(),
@@ -96,7 +101,7 @@ impl Wait {
 
     /// Gives an error as the reason for the current wait.
     pub fn explain(&self, error: &ApiError) {
-        if let Some(entry) = &self.0
+        if let Some(entry) = &self.entry
             && let Some(awaited) = entry.awaited.lock().as_mut()
         {
             awaited.why = obstacle(error);
@@ -104,7 +109,7 @@ impl Wait {
     }
 
     pub fn clear(&self) {
-        if let Some(entry) = &self.0 {
+        if let Some(entry) = &self.entry {
             entry.awaited.lock().take();
         }
     }

@@ -1,8 +1,9 @@
 //! Tells the user which Kafka release a request needs, if a node is too old for it.
 //!
-//! The advice cannot travel with the error, because tools print errors in Kafka's many formats, and some continue after
-//! an error. So the [`Observer`] records every request that a node was too old for, and the command line prints
-//! [`Observer::advice`] if the command fails.
+//! The advice is a sentence such as "This needs Kafka 2.8 or later: the cluster does not have the DescribeProducers
+//! API." It cannot travel with the error, because tools print errors in Kafka's many formats, and some continue after
+//! an error. So the [`Observer`], to which all clients of a cluster report, records every request that a node was too
+//! old for. The command line prints [`Observer::advice`] if the command fails.
 //!
 //! Code that falls back to another request on old brokers must call [`Admin::tolerates`], which removes the record.
 
@@ -32,59 +33,79 @@ pub(crate) struct MissingApi {
     is_omitted: bool,
 }
 
-/// A feature that a request needed and the node lacked.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Need {
-    Api(MissingApi),
-    /// A value that old brokers reject as invalid, such as a type of resource.
-    Value(Release, &'static str),
+impl MissingApi {
+    fn advice(&self, release: Release) -> String {
+        let key = self.key;
+        if self.is_omitted {
+            return format!("This cluster does not offer the {key:?} API.");
+        }
+
+        match self.available {
+            Some(available) => format!(
+                "This needs Kafka {release} or later: the cluster has version {available} of the {key:?} API, not {}.",
+                self.needed
+            ),
+            None => format!(
+                "This needs Kafka {release} or later{}: the cluster does not have the {key:?} API.",
+                kraft_note(key)
+            ),
+        }
+    }
 }
 
-impl Need {
+/// A feature that a request needed and the node lacked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum MissingFeature {
+    Api(MissingApi),
+    /// A value that old brokers reject as invalid, such as a type of resource.
+    Value {
+        since: Release,
+        what: &'static str,
+    },
+}
+
+impl MissingFeature {
+    /// The first Kafka release that has the feature.
     fn release(&self) -> Option<Release> {
         match self {
             Self::Api(missing) => Release::first_with(missing.key, missing.needed),
-            Self::Value(release, _) => Some(*release),
+            Self::Value { since, .. } => Some(*since),
         }
     }
 
     fn advice(&self) -> Option<String> {
         let release = self.release()?;
 
-        let (note, lack) = match *self {
-            Self::Api(MissingApi {
-                key,
-                needed,
-                available,
-                is_omitted,
-            }) => {
-                if is_omitted {
-                    return Some(format!("This cluster does not offer the {key:?} API."));
-                }
-                match available {
-                    Some(available) => ("", format!("has version {available} of the {key:?} API, not {needed}")),
-                    None => (kraft_note(key), format!("does not have the {key:?} API")),
-                }
+        Some(match self {
+            Self::Api(missing) => missing.advice(release),
+            Self::Value { what, .. } => {
+                format!("This needs Kafka {release} or later: the cluster does not know {what}.")
             }
-            Self::Value(_, what) => ("", format!("does not know {what}")),
-        };
-
-        Some(format!(
-            "This needs Kafka {release} or later{note}: the cluster {lack}."
-        ))
+        })
     }
 }
 
-/// What a cluster was too old for. Each need occurs once.
+/// The features that a cluster was too old for. Each occurs once.
 #[derive(Debug, Default)]
-pub(crate) struct Missed(Mutex<Vec<Need>>);
+pub(crate) struct MissingFeatures {
+    features: Mutex<Vec<MissingFeature>>,
+}
 
-impl Missed {
-    fn add(&self, need: Need) {
-        let mut needs = self.0.lock();
-        if !needs.contains(&need) {
-            needs.push(need);
+impl MissingFeatures {
+    fn add(&self, feature: MissingFeature) {
+        let mut features = self.features.lock();
+        if !features.contains(&feature) {
+            features.push(feature);
         }
+    }
+
+    fn remove(&self, feature: &MissingFeature) {
+        self.features.lock().retain(|recorded| recorded != feature);
+    }
+
+    /// Forgets all features, and returns the one that needs the newest release.
+    fn take_newest(&self) -> Option<MissingFeature> {
+        self.features.lock().drain(..).max_by_key(MissingFeature::release)
     }
 }
 
@@ -92,14 +113,14 @@ impl Observer {
     /// Records the missing API version that [`explain`] has attached to an error, and returns the error.
     pub(crate) fn note_missing(&self, error: ApiError) -> ApiError {
         if let Some(missing) = error.missing {
-            self.0.missed.add(Need::Api(missing));
+            self.0.missing_features.add(MissingFeature::Api(missing));
         }
         error
     }
 
     /// Names the newest release that the requests so far need, and forgets them. Returns `None` if no node was too old.
     pub fn advice(&self) -> Option<String> {
-        self.0.missed.0.lock().drain(..).max_by_key(Need::release)?.advice()
+        self.0.missing_features.take_newest()?.advice()
     }
 }
 
@@ -108,8 +129,7 @@ impl Admin {
     /// that it has a fallback, so the request is left out of [`Observer::advice`].
     pub fn tolerates(&self, error: &ApiError) -> bool {
         if let Some(missing) = error.missing {
-            let missed = &self.observer().0.missed;
-            missed.0.lock().retain(|need| *need != Need::Api(missing));
+            self.observer().0.missing_features.remove(&MissingFeature::Api(missing));
         }
         error.code == ErrorCode::UNSUPPORTED_VERSION
     }
@@ -118,28 +138,34 @@ impl Admin {
 /// Attaches to an `UNSUPPORTED_VERSION` error the API version that the node lacks. `fits` returns whether a version can
 /// carry the request. Other errors are returned unchanged.
 pub(crate) fn explain(mut error: ApiError, conn: &Conn, api: ApiRange, fits: &dyn Fn(i16) -> bool) -> ApiError {
-    let (ErrorCode::UNSUPPORTED_VERSION, Ok(key)) = (error.code, ApiKey::try_from(api.key)) else {
+    if error.code != ErrorCode::UNSUPPORTED_VERSION {
+        return error;
+    }
+    let Ok(key) = ApiKey::try_from(api.key) else {
         return error;
     };
 
-    let available = conn.versions().get(&api.key).map(|theirs| theirs.max);
-    let is_newer = |version: &i16| available.is_none_or(|newest| *version > newest);
-    let mut newer = (api.versions.min..=api.versions.max).filter(is_newer);
-    if let Some(needed) = newer.find(|version| fits(*version)) {
-        // A node that lacks the whole API but has versions from later releases omits it on purpose. That does not hold
-        // for the APIs with a KRaft note, which may be missing because of the cluster's mode. `None` is an unknown
-        // release, and compares as older than any other.
-        let is_omitted = available.is_none()
-            && kraft_note(key).is_empty()
-            && newest_release(conn) > Release::first_with(key, needed);
+    // The needed version is the oldest that is newer than the node's, and that can carry the request.
+    let available = conn.versions().get(&api.key).map(|node_versions| node_versions.max);
+    let is_too_new = |version: i16| available.is_none_or(|newest| version > newest);
+    let mut our_versions = api.versions.min..=api.versions.max;
+    let Some(needed) = our_versions.find(|&version| is_too_new(version) && fits(version)) else {
+        return error;
+    };
 
-        error.missing = Some(MissingApi {
-            key,
-            needed,
-            available,
-            is_omitted,
-        });
-    }
+    // A node that lacks the whole API, but is newer than that API, omits it on purpose. That does not hold for an API
+    // that may be missing because the cluster does or does not use KRaft. In the comparison, `None` is an unknown
+    // release, and is older than any other.
+    let lacks_whole_api = available.is_none();
+    let depends_on_kraft = !kraft_note(key).is_empty();
+    let is_newer_than_api = newest_release(conn) > Release::first_with(key, needed);
+
+    error.missing = Some(MissingApi {
+        key,
+        needed,
+        available,
+        is_omitted: lacks_whole_api && !depends_on_kraft && is_newer_than_api,
+    });
     error
 }
 
@@ -157,7 +183,10 @@ pub(crate) fn rejected(observer: &Observer, conn: &Conn, release: &str, what: &'
         return;
     };
     if is_older(conn, release) {
-        observer.0.missed.add(Need::Value(release, what));
+        observer
+            .0
+            .missing_features
+            .add(MissingFeature::Value { since: release, what });
     }
 }
 
@@ -198,28 +227,39 @@ async fn check_member(props: &Properties) -> Option<ApiError> {
     let conn = Admin::connect(&connect).await.ok()?.any_connection().await.ok()?;
 
     let text = if is_classic {
-        // JoinGroup carries `group.instance.id` since version 5.
-        let version = conn.version_of::<JoinGroupRequest>().ok()?;
-        if version >= 5 {
-            return None;
-        }
-
-        rejected(&props.observer(), &conn, "2.3", "group.instance.id");
-        format!("The broker join group protocol version {version} does not support usage of config group.instance.id.")
+        check_static_membership(props, &conn)?
     } else {
-        // librdkafka cannot send version 0, the preview that brokers from 3.7 to 3.9 list even if it is turned off.
-        if conn
-            .version_of::<ConsumerGroupHeartbeatRequest>()
-            .is_ok_and(|version| version >= 1)
-        {
-            return None;
-        }
-        rejected(&props.observer(), &conn, "4.0", "group.protocol=consumer");
-        "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the consumer \
-         configs to revert to the CLASSIC protocol until the cluster is upgraded."
-            .to_owned()
+        check_consumer_protocol(props, &conn)?
     };
     Some(ApiError::with_text(ErrorCode::UNSUPPORTED_VERSION, text))
+}
+
+/// Returns the text of Java's error if the node is too old for `group.instance.id`.
+fn check_static_membership(props: &Properties, conn: &Conn) -> Option<String> {
+    // JoinGroup carries `group.instance.id` since version 5.
+    let version = conn.version_of::<JoinGroupRequest>().ok()?;
+    if version >= 5 {
+        return None;
+    }
+
+    rejected(&props.observer(), conn, "2.3", "group.instance.id");
+    Some(format!(
+        "The broker join group protocol version {version} does not support usage of config group.instance.id."
+    ))
+}
+
+/// Returns the text of Java's error if the node is too old for `group.protocol=consumer`.
+fn check_consumer_protocol(props: &Properties, conn: &Conn) -> Option<String> {
+    // librdkafka cannot send version 0, the preview that brokers from 3.7 to 3.9 list even if it is turned off.
+    let version = conn.version_of::<ConsumerGroupHeartbeatRequest>();
+    if version.is_ok_and(|version| version >= 1) {
+        return None;
+    }
+
+    rejected(&props.observer(), conn, "4.0", "group.protocol=consumer");
+    let text = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the \
+                consumer configs to revert to the CLASSIC protocol until the cluster is upgraded.";
+    Some(text.to_owned())
 }
 
 /// Replaces the text of an error if the node has the API, but not in the version that the request needs. Kafka's
@@ -234,15 +274,12 @@ pub(crate) fn reword(mut error: ApiError, text: impl FnOnce(i16) -> String) -> A
 /// Gives an error from [`explain`] the message and exception class that Kafka has used since 4.4 for an unsupported
 /// field. `field` gets the node's newest version, and returns the field's name and the version that it needs.
 pub(crate) fn name_field(mut error: ApiError, field: impl FnOnce(i16) -> (String, i16)) -> ApiError {
-    if let Some(MissingApi {
-        key,
-        available: Some(available),
-        ..
-    }) = error.missing
+    if let Some(missing) = error.missing
+        && let Some(available) = missing.available
         && Output::Kafka4_4.applies()
     {
         let (field, needed) = field(available);
-        let api = kt_formats::wire::api::constant_name(key);
+        let api = kt_formats::wire::api::constant_name(missing.key);
         error.class = Some("org.apache.kafka.common.internals.UnsupportedProtocolFieldException");
         error.message = Some(format!(
             "The cluster does not support [{field}] in {api} API version {available}. Upgrade the cluster to {api} API \

@@ -2,6 +2,9 @@
 //!
 //! [`Conn::open`] connects over TCP, and then runs a sequential handshake: TLS, ApiVersions, and SASL. After the
 //! handshake, the `in_flight` module takes over the socket, and any number of callers can use [`Conn::call`] at once.
+//!
+//! Two other modules add to a connection. A `Route` can divert it through a tunnel (`--via`) or to another address
+//! (`--map`). The *node check* in `node_check` verifies that it has reached the expected cluster and broker.
 
 mod in_flight;
 
@@ -99,7 +102,9 @@ impl ConnSecurity {
     /// The error of [`Security::from_props`], or a `LoginException`.
     pub fn from_props(props: &Properties) -> Result<Self, ApiError> {
         let conn_security = Self::read(props)?;
-        conn_security.credentials.iter().try_for_each(security::prepare)?;
+        if let Some(credentials) = &conn_security.credentials {
+            security::prepare(credentials)?;
+        }
         Ok(conn_security)
     }
 
@@ -306,35 +311,9 @@ impl Conn {
         Self::from_tcp(tcp, address, settings).await
     }
 
-    /// Runs the handshake on a TCP connection: TLS, ApiVersions, and SASL.
+    /// Runs the handshake on a TCP connection within `request.timeout.ms`, and logs its result.
     pub(crate) async fn from_tcp(tcp: TcpStream, address: &Address, settings: &ConnSettings) -> Result<Conn, ApiError> {
-        let opening = async {
-            let mut handshake = Handshake::start(tcp, address, &settings.security, settings.client_id.clone()).await?;
-
-            let sent_at = Instant::now();
-            let versions = handshake.api_versions().await?;
-            let round_trip = sent_at.elapsed();
-
-            let renew_at = match &settings.security.credentials {
-                Some(credentials) => {
-                    credentials
-                        .log_in_to(&login_server(address, &versions)?, &mut handshake)
-                        .await?
-                }
-                None => None,
-            };
-
-            Ok(Conn {
-                address: address.clone(),
-                in_flight: InFlight::start(handshake.stream, handshake.next_id, round_trip),
-                client_id: handshake.client_id,
-                versions,
-                renew_at,
-                reached: tokio::sync::Mutex::default(),
-                thread: None,
-            })
-        };
-
+        let opening = Self::run_handshake(tcp, address, settings);
         let opened = match tokio::time::timeout(settings.request_timeout, opening).await {
             Ok(opened) => opened,
             Err(_) => Err(ApiError::disconnected(format!("{address} did not respond in time"))),
@@ -349,6 +328,33 @@ impl Conn {
             Err(e) => request_log::write(format_args!("{address} handshake failed: {}", e.text())),
         }
         opened
+    }
+
+    /// Runs TLS, ApiVersions and SASL, and then starts pipelining.
+    async fn run_handshake(tcp: TcpStream, address: &Address, settings: &ConnSettings) -> Result<Conn, ApiError> {
+        let mut handshake = Handshake::start(tcp, address, &settings.security, settings.client_id.clone()).await?;
+
+        let sent_at = Instant::now();
+        let versions = handshake.api_versions().await?;
+        let round_trip = sent_at.elapsed();
+
+        let renew_at = match &settings.security.credentials {
+            Some(credentials) => {
+                let server = login_server(address, &versions)?;
+                credentials.log_in_to(&server, &mut handshake).await?
+            }
+            None => None,
+        };
+
+        Ok(Conn {
+            address: address.clone(),
+            in_flight: InFlight::start(handshake.stream, handshake.next_id, round_trip),
+            client_id: handshake.client_id,
+            versions,
+            renew_at,
+            reached: tokio::sync::Mutex::default(),
+            thread: None,
+        })
     }
 
     /// Whether the connection is closed, as far as we know.
@@ -370,9 +376,12 @@ impl Conn {
 
     /// Whether the node check has verified the node id, and not only the cluster id.
     pub(super) fn has_checked_node(&self) -> bool {
-        let reached = self.reached.try_lock();
+        // The lock is held while a check is in progress.
+        let Ok(reached) = self.reached.try_lock() else {
+            return false;
+        };
 
-        reached.is_ok_and(|reached| reached.as_ref().is_some_and(|identity| identity.node_id.is_some()))
+        reached.as_ref().is_some_and(|identity| identity.node_id.is_some())
     }
 
     /// Whether even the fastest response took longer than it would within a data center.

@@ -1,4 +1,8 @@
-//! Tests of connections to a scripted broker.
+//! Tests of connections to a scripted broker: a local server whose `Script` decides the `Reply` to each request.
+//!
+//! `versions()` is a complete ApiVersions response. `one_broker` replies to the requests with which a client discovers
+//! a cluster of one broker, and returns `None` for any other request. A script that advertises its own port reads that
+//! port from an atomic, because the port is known only once the server runs.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
@@ -46,15 +50,16 @@ async fn open(host: &str, port: u16, props: &[(&str, &str)]) -> Result<Conn, Api
 async fn api_versions_falls_back_to_version_0() {
     let seen: Arc<Mutex<Vec<i16>>> = Arc::default();
     let log = seen.clone();
-    let script: Script = Arc::new(move |asked: &ScriptedRequest| {
-        log.lock().push(asked.version);
-        if asked.version == 0 {
-            return asked.answer(&versions());
+    let script: Script = Arc::new(move |incoming: &ScriptedRequest| {
+        log.lock().push(incoming.version);
+        if incoming.version == 0 {
+            return incoming.answer(&versions());
         }
         let refusal = ApiVersionsResponse::default().with_error_code(ErrorCode::UNSUPPORTED_VERSION.code());
         // The error response uses version 0, whatever the request version.
-        Reply::Bytes(kt_formats::wire::frame::encode_response(&refusal, 0, 0, asked.correlation_id).unwrap())
+        Reply::Bytes(kt_formats::wire::frame::encode_response(&refusal, 0, 0, incoming.correlation_id).unwrap())
     });
+
     let port = serve(None, script).await;
     let conn = open("127.0.0.1", port, &[]).await.unwrap();
     assert_eq!(*seen.lock(), [3, 0]);
@@ -64,12 +69,13 @@ async fn api_versions_falls_back_to_version_0() {
 #[tokio::test]
 async fn requests_are_pipelined_and_a_timeout_closes_the_connection() {
     let count = AtomicI32::new(0);
-    let script: Script = Arc::new(move |asked: &ScriptedRequest| match asked.key {
-        ApiKey::ApiVersions => asked.answer(&versions()),
+    let script: Script = Arc::new(move |incoming: &ScriptedRequest| match incoming.key {
+        ApiKey::ApiVersions => incoming.answer(&versions()),
         // Only the first request gets no response.
         _ if count.fetch_add(1, Ordering::Relaxed) == 0 => Reply::Silence,
-        _ => asked.answer(&ListGroupsResponse::default().with_throttle_time_ms(7)),
+        _ => incoming.answer(&ListGroupsResponse::default().with_throttle_time_ms(7)),
     });
+
     let port = serve(None, script).await;
     let conn = open("127.0.0.1", port, &[]).await.unwrap();
     let request = ListGroupsRequest::default();
@@ -84,17 +90,19 @@ async fn requests_are_pipelined_and_a_timeout_closes_the_connection() {
 
 #[tokio::test]
 async fn a_lost_connection_is_reopened_until_the_call_succeeds() {
-    let port_cell: Arc<AtomicI32> = Arc::default();
-    let (cell, tries) = (port_cell.clone(), AtomicI32::new(0));
-    let script: Script = Arc::new(move |asked: &ScriptedRequest| {
-        let port = u16::try_from(cell.load(Ordering::Relaxed)).unwrap();
-        one_broker(asked, "127.0.0.1", port).unwrap_or_else(|| match tries.fetch_add(1, Ordering::Relaxed) {
+    let advertised_port: Arc<AtomicI32> = Arc::default();
+    let port_in_script = advertised_port.clone();
+    let tries = AtomicI32::new(0);
+    let script: Script = Arc::new(move |incoming: &ScriptedRequest| {
+        let port = u16::try_from(port_in_script.load(Ordering::Relaxed)).unwrap();
+        one_broker(incoming, "127.0.0.1", port).unwrap_or_else(|| match tries.fetch_add(1, Ordering::Relaxed) {
             0 | 1 => Reply::HangUp,
-            _ => asked.answer(&DescribeClusterResponse::default().with_cluster_id(StrBytes::from_static_str("c"))),
+            _ => incoming.answer(&DescribeClusterResponse::default().with_cluster_id(StrBytes::from_static_str("c"))),
         })
     });
+
     let port = serve(None, script).await;
-    port_cell.store(i32::from(port), Ordering::Relaxed);
+    advertised_port.store(i32::from(port), Ordering::Relaxed);
     let bootstrap = Bootstrap::Servers(format!("127.0.0.1:{port}"));
     let admin = Admin::connect(&ConnectConfig {
         bootstrap,
@@ -124,14 +132,15 @@ async fn timeout_messages_match_kafka() {
     let e = admin.list_topics(true).await.unwrap_err();
     assert_eq!(e.text(), "Timed out waiting for a node assignment. Call: listTopics");
 
-    let port_cell: Arc<AtomicI32> = Arc::default();
-    let cell = port_cell.clone();
-    let script: Script = Arc::new(move |asked: &ScriptedRequest| {
-        let port = u16::try_from(cell.load(Ordering::Relaxed)).unwrap();
-        one_broker(asked, "127.0.0.1", port).unwrap_or(Reply::Silence)
+    let advertised_port: Arc<AtomicI32> = Arc::default();
+    let port_in_script = advertised_port.clone();
+    let script: Script = Arc::new(move |incoming: &ScriptedRequest| {
+        let port = u16::try_from(port_in_script.load(Ordering::Relaxed)).unwrap();
+        one_broker(incoming, "127.0.0.1", port).unwrap_or(Reply::Silence)
     });
+
     let port = serve(None, script).await;
-    port_cell.store(i32::from(port), Ordering::Relaxed);
+    advertised_port.store(i32::from(port), Ordering::Relaxed);
     let admin = Admin::connect(&connect(port)).await.unwrap();
     let e = admin
         .describe_cluster(DescribeClusterOptions::default())
@@ -165,10 +174,11 @@ fn tls_server(name: &str) -> Arc<rustls::ServerConfig> {
 async fn tls_verification_matches_java() {
     let port = serve(
         Some(tls_server("version1")),
-        Arc::new(|asked: &ScriptedRequest| asked.answer(&versions())),
+        Arc::new(|incoming: &ScriptedRequest| incoming.answer(&versions())),
     )
     .await;
-    let (trust, other) = (fixture("trust.jks"), fixture("client.pem"));
+    let trust = fixture("trust.jks");
+    let other = fixture("client.pem");
     let good = [
         ("security.protocol", "SSL"),
         ("ssl.truststore.location", trust.as_str()),
@@ -206,7 +216,7 @@ async fn a_login_has_the_newest_version_that_both_sides_know() {
     for (theirs, expected) in [(0, Some(0)), (1, Some(1)), (99, Some(ours)), (-1, None)] {
         let seen: Arc<Mutex<Option<i16>>> = Arc::default();
         let log = seen.clone();
-        let script: Script = Arc::new(move |asked: &ScriptedRequest| match asked.key {
+        let script: Script = Arc::new(move |incoming: &ScriptedRequest| match incoming.key {
             ApiKey::ApiVersions => {
                 let mut all = versions();
                 let authenticate = all
@@ -214,12 +224,12 @@ async fn a_login_has_the_newest_version_that_both_sides_know() {
                     .iter_mut()
                     .find(|api| api.api_key == ApiKey::SaslAuthenticate as i16);
                 authenticate.unwrap().max_version = theirs;
-                asked.answer(&all)
+                incoming.answer(&all)
             }
-            ApiKey::SaslHandshake => asked.answer(&SaslHandshakeResponse::default()),
+            ApiKey::SaslHandshake => incoming.answer(&SaslHandshakeResponse::default()),
             _ => {
-                *log.lock() = Some(asked.version);
-                asked.answer(&SaslAuthenticateResponse::default())
+                *log.lock() = Some(incoming.version);
+                incoming.answer(&SaslAuthenticateResponse::default())
             }
         });
         let opened = open("127.0.0.1", serve(None, script).await, &props).await;
@@ -230,13 +240,13 @@ async fn a_login_has_the_newest_version_that_both_sides_know() {
 /// A broker that authenticates one user with SCRAM-SHA-512, for a session of `session_ms`.
 fn scram_script(session_ms: i64) -> Script {
     let state: Mutex<Option<ScramServer>> = Mutex::default();
-    Arc::new(move |asked: &ScriptedRequest| match asked.key {
-        ApiKey::ApiVersions => asked.answer(&versions()),
+    Arc::new(move |incoming: &ScriptedRequest| match incoming.key {
+        ApiKey::ApiVersions => incoming.answer(&versions()),
         ApiKey::SaslHandshake => {
-            asked.answer(&SaslHandshakeResponse::default().with_mechanisms(vec![StrBytes::from_static_str("X")]))
+            incoming.answer(&SaslHandshakeResponse::default().with_mechanisms(vec![StrBytes::from_static_str("X")]))
         }
         ApiKey::SaslAuthenticate => {
-            let request = SaslAuthenticateRequest::decode(&mut asked.body.clone(), asked.version).unwrap();
+            let request = SaslAuthenticateRequest::decode(&mut incoming.body.clone(), incoming.version).unwrap();
             let mut state = state.lock();
             let answer = SaslAuthenticateResponse::default();
             let answer = match state.take() {
@@ -255,7 +265,7 @@ fn scram_script(session_ms: i64) -> Script {
                         .with_error_message(Some(StrBytes::from_static_str("no"))),
                 },
             };
-            asked.answer(&answer)
+            incoming.answer(&answer)
         }
         _ => Reply::HangUp,
     })
@@ -268,7 +278,8 @@ async fn scram_accepts_only_the_right_password_and_sessions_expire() {
             "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"u\" password=\"{password}\";"
         )
     };
-    let (good, bad) = (login("secret"), login("wrong"));
+    let good = login("secret");
+    let bad = login("wrong");
     fn props(jaas: &str) -> [(&str, &str); 3] {
         [
             ("security.protocol", "SASL_PLAINTEXT"),
@@ -276,6 +287,7 @@ async fn scram_accepts_only_the_right_password_and_sessions_expire() {
             ("sasl.jaas.config", jaas),
         ]
     }
+
     let port = serve(None, scram_script(0)).await;
     let conn = open("127.0.0.1", port, &props(&good)).await.unwrap();
     assert!(!conn.is_stale());
@@ -284,6 +296,7 @@ async fn scram_accepts_only_the_right_password_and_sessions_expire() {
         e.to_string(),
         "org.apache.kafka.common.errors.SaslAuthenticationException: no"
     );
+
     let port = serve(None, scram_script(1)).await;
     let conn = open("127.0.0.1", port, &props(&good)).await.unwrap();
     tokio::time::sleep(Duration::from_millis(2)).await;

@@ -35,7 +35,9 @@ pub(crate) struct NodeIdentity {
 
 impl NodeIdentity {
     fn satisfies(&self, expected: &Self) -> bool {
-        self.cluster_id == expected.cluster_id && (expected.node_id.is_none() || self.node_id == expected.node_id)
+        let is_right_node = expected.node_id.is_none() || self.node_id == expected.node_id;
+
+        self.cluster_id == expected.cluster_id && is_right_node
     }
 }
 
@@ -69,12 +71,15 @@ impl NodeCheck<'_> {
 
         let supports_check = self.conn.version_of::<ApiVersionsRequest>().unwrap_or(0) >= FIRST_WITH_NODE_ID;
         let mismatch = match self.expected.node_id {
-            Some(node_id) if supports_check => self.by_api_versions(node_id).await?,
+            Some(node_id) if supports_check => self.check_by_api_versions(node_id).await?,
             Some(node_id) if self.is_forwarded => {
-                let (cluster, node) = tokio::join!(self.by_metadata(), self.by_broker_config(node_id));
-                cluster?.or(node?)
+                let (cluster_check, node_check) =
+                    tokio::join!(self.check_cluster_id(), self.check_by_broker_config(node_id));
+                let cluster_mismatch = cluster_check?;
+                let node_mismatch = node_check?;
+                cluster_mismatch.or(node_mismatch)
             }
-            Some(_) | None => self.by_metadata().await?,
+            Some(_) | None => self.check_cluster_id().await?,
         };
 
         if mismatch.is_none() {
@@ -84,7 +89,7 @@ impl NodeCheck<'_> {
     }
 
     /// Has the broker itself compare the expected cluster id and node id with its own.
-    async fn by_api_versions(&self, node_id: i32) -> Result<Option<Mismatch>, ApiError> {
+    async fn check_by_api_versions(&self, node_id: i32) -> Result<Option<Mismatch>, ApiError> {
         let request = api_versions_request()
             .with_cluster_id(Some(StrBytes::from_string(self.expected.cluster_id.clone())))
             .with_node_id(node_id);
@@ -97,16 +102,16 @@ impl NodeCheck<'_> {
             ErrorCode::NONE => Ok(None),
             // The error does not say which of the two ids differs.
             ErrorCode::REBOOTSTRAP_REQUIRED => {
-                let cluster_mismatch = self.by_metadata().await.unwrap_or(None);
+                let cluster_mismatch = self.check_cluster_id().await.unwrap_or(None);
                 Ok(Some(cluster_mismatch.unwrap_or(Mismatch::Node)))
             }
             // A gateway may allow only one ApiVersions request on a connection.
-            _ => self.by_metadata().await,
+            _ => self.check_cluster_id().await,
         }
     }
 
     /// Compares only the cluster id, because metadata does not say which node has sent it.
-    async fn by_metadata(&self) -> Result<Option<Mismatch>, ApiError> {
+    async fn check_cluster_id(&self) -> Result<Option<Mismatch>, ApiError> {
         let view = View::fetch(self.conn, self.is_controller, self.timeouts).await?;
         let other_id = view.cluster_id.filter(|id| *id != self.expected.cluster_id);
 
@@ -116,12 +121,12 @@ impl NodeCheck<'_> {
         }))
     }
 
-    /// Checks the node id of a broker that is too old for [`Self::by_api_versions`]. This works because a broker
+    /// Checks the node id of a broker that is too old for [`Self::check_by_api_versions`]. This works because a broker
     /// refuses to describe another broker's configuration.
     ///
     /// The request needs a permission, and a denial shows up in audit logs. It is therefore only sent on forwarded
     /// connections, where an address is likely to be wrong.
-    async fn by_broker_config(&self, node_id: i32) -> Result<Option<Mismatch>, ApiError> {
+    async fn check_by_broker_config(&self, node_id: i32) -> Result<Option<Mismatch>, ApiError> {
         let Ok(version) = self.conn.version_of::<DescribeConfigsRequest>() else {
             return Ok(None);
         };
@@ -153,11 +158,14 @@ enum History {
 
 /// Distinguishes a broker that is moving, which is worth waiting for, from an address that has never been right.
 #[derive(Debug, Default)]
-pub(super) struct Mismatches(Mutex<HashMap<(i32, NodeIdentity), History>>);
+pub(super) struct Mismatches {
+    /// The key is a node's id in the metadata, and the identity that was expected at its address.
+    histories: Mutex<HashMap<(i32, NodeIdentity), History>>,
+}
 
 impl Mismatches {
     pub fn note_match(&self, node: &NodeInfo, expected: NodeIdentity) {
-        self.0.lock().insert((node.id, expected), History::Matched);
+        self.histories.lock().insert((node.id, expected), History::Matched);
     }
 
     /// Returns the error for a mismatch. It is retriable while newer metadata may resolve the mismatch, and final once
@@ -170,7 +178,7 @@ impl Mismatches {
             node.address()
         );
 
-        let mut histories = self.0.lock();
+        let mut histories = self.histories.lock();
         let first = History::NeverMatched { since: Instant::now() };
         match histories.entry((node.id, expected)).or_insert(first) {
             History::NeverMatched { since } if since.elapsed() >= STALE_METADATA_TIME => ApiError::config(text),

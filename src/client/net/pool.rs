@@ -2,7 +2,8 @@
 //!
 //! A broker handles the requests of a connection one at a time, so a long poll or a stuck write would block other
 //! clients. A client therefore pipelines its requests on one connection per broker, and another client takes that
-//! connection over only while it is idle.
+//! connection over only while it is idle. The pool knows each client as a [`Borrower`]. A connection is never
+//! handed back explicitly: it counts as borrowed for as long as anyone besides the pool holds its `Arc`.
 //!
 //! One thread serves all sockets, because clients run on different runtimes, which may block or end.
 
@@ -55,8 +56,10 @@ impl Entry {
     }
 
     fn is_available_to(&self, borrower: Borrower) -> bool {
-        let is_free = self.borrower == borrower || (!self.is_borrowed() && !self.is_abandoned());
-        is_free && borrower.can_use(&self.conn)
+        let was_last_user = self.borrower == borrower;
+        let is_idle = || !self.is_borrowed() && !self.is_abandoned();
+
+        (was_last_user || is_idle()) && borrower.can_use(&self.conn)
     }
 }
 
@@ -79,15 +82,19 @@ impl Pool {
     }
 
     /// Returns the connection that this client used last, or else an idle connection. Among those, it prefers a
-    /// connection that has passed the node check, which saves a round trip.
+    /// connection whose broker id has already been verified, which saves a round trip.
     pub fn borrow(&self, address: &Address, borrower: Borrower) -> Option<Arc<Conn>> {
         let mut by_address = self.entries.lock();
         let entries = by_address.get_mut(address)?;
         entries.retain(|entry| entry.borrower.can_use(&entry.conn));
 
         let available = entries.iter_mut().filter(|entry| entry.is_available_to(borrower));
-        // `false` sorts first, so the minimum is this client's own connection, or else one that has been checked.
-        let entry = available.min_by_key(|entry| (entry.borrower != borrower, !entry.conn.has_checked_node()))?;
+        // `false` sorts first, so the minimum is the connection that this client used last, or else a verified one.
+        let entry = available.min_by_key(|entry| {
+            let is_from_other_client = entry.borrower != borrower;
+            let is_unverified = !entry.conn.has_checked_node();
+            (is_from_other_client, is_unverified)
+        })?;
 
         entry.borrower = borrower;
         Some(entry.conn.clone())

@@ -3,6 +3,9 @@
 //! [`Servers::survey`] requests metadata from all bootstrap servers, and then from the brokers that they advertise. If
 //! a server closes the connection or sends garbage, the probe reconnects to find out which `security.protocol` the port
 //! expects.
+//!
+//! The result is a [`Finding`]. It has a [`Refusal`] for each address that failed, which stands for any reason: from a
+//! host name that does not resolve to a wrong password.
 
 use std::fmt;
 use std::io;
@@ -59,7 +62,9 @@ pub struct FailedProbe {
 pub enum Refusal {
     /// The host name cannot exist.
     InvalidName,
+    /// DNS does not know the host name.
     Unresolved,
+    /// The TCP connection was refused.
     Refused,
     /// Any other failure to connect, such as a missing route.
     Unreachable(String),
@@ -67,6 +72,7 @@ pub enum Refusal {
         /// Whether the port accepted the connection.
         connected: bool,
     },
+    /// The server closed the connection without a response.
     HungUp,
     /// The node is up, but knows no broker yet.
     NoBrokers,
@@ -137,9 +143,9 @@ impl fmt::Display for Refusal {
 /// How many of the advertised brokers are probed.
 const MAX_BROKERS: usize = 10;
 /// The minimum time for a probe, so that a refused connection is not mistaken for silence on a busy machine.
-const SHORTEST_SURVEY: Duration = Duration::from_millis(200);
-/// How long to look for the reason after a server has hung up.
-const EXPLAIN_LIMIT: Duration = Duration::from_secs(1);
+const MIN_PROBE_TIME: Duration = Duration::from_millis(200);
+/// The time for each follow-up: probing the advertised brokers, or finding out why a server has hung up.
+const FOLLOW_UP_TIME: Duration = Duration::from_secs(1);
 
 /// The step at which a probe failed, after its TCP connection was established.
 #[derive(Clone, Copy)]
@@ -178,7 +184,7 @@ impl Servers {
     #[doc(hidden)]
     #[boxed]
     pub async fn survey_by(&self, route: &Route, until: Instant) -> Finding {
-        let until = until.max(Instant::now() + SHORTEST_SURVEY);
+        let until = until.max(Instant::now() + MIN_PROBE_TIME);
         let (server, view) = match self.probe_all(route, &self.addresses, until).await {
             Ok(found) => found,
             Err(failures) => return Finding::Down(failures),
@@ -186,11 +192,13 @@ impl Servers {
 
         let brokers = view.nodes.values().take(MAX_BROKERS).map(NodeInfo::address);
         let brokers: Vec<Address> = brokers.collect();
+
+        // The server that has responded is itself one of the advertised brokers.
         if brokers.contains(&server) {
             return Finding::Up(view);
         }
 
-        let until = until.max(Instant::now() + EXPLAIN_LIMIT);
+        let until = until.max(Instant::now() + FOLLOW_UP_TIME);
         match self.probe_all(route, &brokers, until).await {
             Ok(_) => Finding::Up(view),
             Err(brokers) => Finding::BrokersUnreachable { server, view, brokers },
@@ -250,7 +258,8 @@ impl Servers {
 
         if error.code == ErrorCode::ILLEGAL_SASL_STATE {
             // The client has started SASL on a port that does not use it.
-            return Refusal::Expects(SecurityProtocol::new(security.tls.is_some(), false), Vec::new());
+            let uses_sasl = false;
+            return Refusal::Expects(SecurityProtocol::new(security.tls.is_some(), uses_sasl), Vec::new());
         }
         if error.exception() == "SslAuthenticationException" {
             return Refusal::Tls(error.cause().unwrap_or(error).text().to_owned());
@@ -272,7 +281,7 @@ impl Servers {
             return Refusal::Other(error.text().to_owned());
         }
 
-        match timeout(EXPLAIN_LIMIT, self.detect_protocol(route, address, stage)).await {
+        match timeout(FOLLOW_UP_TIME, self.detect_protocol(route, address, stage)).await {
             Ok(Some(expects)) => expects,
             _ if is_garbled => Refusal::NotKafka,
             _ => Refusal::HungUp,
@@ -283,9 +292,6 @@ impl Servers {
     /// [`Refusal::Expects`] if it does.
     async fn detect_protocol(&self, route: &Route, address: &Address, stage: Stage) -> Option<Refusal> {
         let tls = &self.settings.security.tls;
-        let expects = |uses_tls, mechanisms: Vec<String>| {
-            Refusal::Expects(SecurityProtocol::new(uses_tls, !mechanisms.is_empty()), mechanisms)
-        };
 
         match stage {
             // The handshake has succeeded, so the TLS setting is right, but the port may require SASL.
@@ -294,19 +300,21 @@ impl Servers {
                 if mechanisms.is_empty() {
                     return None;
                 }
-                Some(expects(tls.is_some(), mechanisms))
+                Some(expects_protocol(tls.is_some(), mechanisms))
             }
             // The handshake has failed with TLS, so try without it.
             Stage::Handshake if tls.is_some() => {
                 let mechanisms = self.mechanisms(route, address, None).await?;
-                Some(expects(false, mechanisms))
+                let uses_tls = false;
+                Some(expects_protocol(uses_tls, mechanisms))
             }
             // The handshake has failed without TLS, so try with it.
             Stage::Handshake => {
                 if !speaks_tls(route, address).await {
                     return None;
                 }
-                Some(expects(true, Vec::new()))
+                let uses_tls = true;
+                Some(expects_protocol(uses_tls, Vec::new()))
             }
         }
     }
@@ -328,6 +336,13 @@ impl Servers {
         let response = handshake.send_request(&SaslHandshakeRequest::default(), 1).await.ok()?;
         Some(response.mechanisms.iter().map(ToString::to_string).collect())
     }
+}
+
+/// Describes a port that uses TLS or not, and offers these SASL mechanisms.
+fn expects_protocol(uses_tls: bool, mechanisms: Vec<String>) -> Refusal {
+    let uses_sasl = !mechanisms.is_empty();
+
+    Refusal::Expects(SecurityProtocol::new(uses_tls, uses_sasl), mechanisms)
 }
 
 /// Opens a TCP connection, and classifies a failure.
@@ -352,6 +367,7 @@ async fn connect(route: &Route, address: &Address) -> Result<TcpStream, Refusal>
             // uses.
             Err(_) if last == Refusal::Refused => {}
             Err(e) => {
+                // Rust appends the number of a system error to its description.
                 let text = e.to_string().to_lowercase();
                 last = Refusal::Unreachable(text.split(" (os error").next().unwrap_or_default().to_owned());
             }
@@ -362,8 +378,12 @@ async fn connect(route: &Route, address: &Address) -> Result<TcpStream, Refusal>
 
 /// Whether `host` is an IP address or a name that DNS allows.
 fn is_valid_name(host: &str) -> bool {
-    let labels = host.strip_suffix('.').unwrap_or(host).split('.');
-    host.contains(':') || (host.len() <= 254 && labels.into_iter().all(|label| (1..=63).contains(&label.len())))
+    let is_ipv6 = host.contains(':');
+
+    let mut labels = host.strip_suffix('.').unwrap_or(host).split('.');
+    let is_dns_name = host.len() <= 254 && labels.all(|label| (1..=63).contains(&label.len()));
+
+    is_ipv6 || is_dns_name
 }
 
 /// Whether a port responds to a TLS handshake. The probe trusts no certificate, so a rejected certificate or a TLS

@@ -26,7 +26,7 @@ use crate::net::cluster::Clusters;
 use crate::net::metadata::Prefetch;
 use crate::net::probe::{FailedProbe, Refusal, Servers};
 use crate::net::route::Route;
-use crate::too_old::Missed;
+use crate::too_old::MissingFeatures;
 
 pub use process_wide::{is_awaited, listen, process_wide, reached};
 
@@ -50,29 +50,34 @@ pub enum Report {
 /// clients that it creates. One process can therefore talk to many clusters, each with its own observer. Clients with
 /// the same observer and the same credentials share connections and metadata.
 #[derive(Clone, Debug, Default)]
-pub struct Observer(pub(crate) Arc<Observed>);
+pub struct Observer(pub(crate) Arc<ObserverState>);
 
 #[derive(Debug, Default)]
-pub(crate) struct Observed {
+pub(crate) struct ObserverState {
     listener: OnceLock<mpsc::UnboundedSender<Report>>,
+    /// Whether any node has responded yet.
     is_reached: AtomicBool,
     /// The route of the first client. Holding it keeps the tunnels open for the later clients of a command.
     route: OnceLock<Route>,
+    /// The brokers in the latest metadata.
     brokers: Mutex<Vec<Address>>,
     /// The round-trip time as of the last metadata response. It is stored here because an outage closes the connections
     /// that measured it.
     round_trip: Mutex<Duration>,
+    /// The connection pools and metadata caches that the clients share.
     pub clusters: Mutex<Clusters>,
+    /// The topics that the first Metadata request should also fetch.
     pub prefetch: Mutex<Option<Prefetch>>,
+    /// The first server that rejected the credentials before any node had responded.
     rejected_credentials: OnceLock<FailedProbe>,
     /// What the calls in progress are waiting for.
     pub waits: Waits,
     /// The leaders and coordinators that producers and consumers depend on.
     pub needs: Mutex<BTreeSet<Need>>,
     /// A warning for each incomplete list of groups or transactions.
-    pub gaps: Mutex<BTreeSet<String>>,
-    /// The requests that the cluster was too old for.
-    pub missed: Missed,
+    pub listing_warnings: Mutex<BTreeSet<String>>,
+    /// The APIs and values that the cluster was too old for.
+    pub missing_features: MissingFeatures,
 }
 
 impl Observer {
@@ -94,7 +99,8 @@ impl Observer {
     /// Receives the reports from now on. Returns `None` if there is a listener already.
     pub fn listen(&self) -> Option<mpsc::UnboundedReceiver<Report>> {
         let (sender, reports) = mpsc::unbounded_channel();
-        self.0.listener.set(sender).ok().map(|()| reports)
+        self.0.listener.set(sender).ok()?;
+        Some(reports)
     }
 
     /// Whether a listener is still waiting for the cluster's first response.
@@ -155,6 +161,7 @@ impl Observer {
         self.0.route.get().cloned().unwrap_or_default()
     }
 
+    /// Reports that a client is about to connect, and keeps its route if it is the first.
     pub(crate) fn started(&self, servers: &Servers, route: &Route) {
         self.0.route.get_or_init(|| route.clone());
         self.report(|| Report::Started(Box::new(servers.clone())));

@@ -2,7 +2,13 @@
 //! builds without TLS and SASL, or a client of `kt proxy`.
 //!
 //! The relay does not decode the client's requests, and only tracks where each frame ends. Before the SASL session
-//! expires, it pauses the requests between two frames and re-authenticates on the same connection (KIP-368).
+//! expires, it pauses the requests between two frames and re-authenticates on the same connection (KIP-368). This
+//! file calls that a *renewal*.
+//!
+//! ```text
+//! client --- requests pipe ---> broker
+//! client <-- responses pipe --- broker
+//! ```
 
 use std::io;
 use std::time::Duration;
@@ -74,90 +80,150 @@ pub async fn open(route: &Route, address: &Address, settings: &ConnSettings) -> 
     }
 
     let (caller_end, relay_end) = tokio::io::duplex(BUFFER_BYTES);
-    tokio::spawn(run(Box::new(relay_end), handshake, renewal, false));
+    let must_drain = false;
+    tokio::spawn(run(Box::new(relay_end), handshake, renewal, must_drain));
     Ok(Box::new(caller_end) as Box<dyn Stream>)
 }
 
 /// Relays until either side closes the connection.
 ///
-/// If `drains` is set and the client closes first, the relay waits until the broker has read all requests of the
-/// client, and fails if it cannot confirm that.
+/// If `must_drain` is set and the client closes first, the relay waits until the broker has read all requests of the
+/// client, and fails if it cannot confirm that. A producer with `acks=0` needs this, because it gets no responses.
 pub(crate) async fn run(
-    local: Box<dyn Stream>,
+    client: Box<dyn Stream>,
     handshake: Handshake,
     mut renewal: Option<Renewal>,
-    drains: bool,
+    must_drain: bool,
 ) -> Result<(), ApiError> {
-    let (mut from_client, mut to_client) = tokio::io::split(local);
-    let (mut from_broker, mut to_broker) = tokio::io::split(handshake.into_stream());
-    let mut requests = Pipe::new();
-    let mut responses = Pipe::new();
+    let mut relay = Relay::new(client, handshake.into_stream());
 
     loop {
         let renew_at = renewal.as_ref().map(|renewal| renewal.at);
-        let end = tokio::select! {
-            end = requests.run(&mut from_client, &mut to_broker, renew_at) => end,
-            end = responses.run(&mut from_broker, &mut to_client, None) => match end {
-                // The client is gone, but its last requests may not have been read yet.
-                Err(e) if drains && e.kind() == io::ErrorKind::BrokenPipe => {
-                    requests.run(&mut from_client, &mut to_broker, None).await
+
+        match relay.forward(renew_at, must_drain).await {
+            Stop::RenewalDue => {
+                let Some(current) = renewal.take() else { break };
+                // If re-authentication fails, the broker closes the connection. The client's next connection reports
+                // the reason.
+                let Ok(next) = relay.renew(current).await else { break };
+                renewal = next;
+            }
+            Stop::RequestsEnded => {
+                // The relay cannot send a request of its own in the middle of one of the client's.
+                if must_drain && relay.requests.frames.is_between_frames() {
+                    relay.drain().await?;
                 }
-                _ => break,
-            },
-        };
-
-        // Tunnels and proxies buffer megabytes, which are lost when they close. The broker handles requests in order,
-        // so its response to one more request proves that it has read all of the client's requests. That request can
-        // only be sent between two frames.
-        let is_closing = !matches!(end, Ok(End::Renew));
-        if drains && is_closing && requests.frames.is_complete() {
-            let mut exchange = RelayRequests {
-                to_broker: &mut to_broker,
-                from_broker: &mut from_broker,
-                to_client: &mut tokio::io::sink(),
-                responses: &mut responses,
-                next_id: FIRST_CORRELATION_ID,
-            };
-            exchange.send_request(&ApiVersionsRequest::default(), 0).await?;
+                break;
+            }
+            Stop::ResponsesEnded => break,
         }
-
-        // The relay ends here, unless the requests have only paused for a re-authentication.
-        let Ok(End::Renew) = end else { break };
-        let Some(Renewal {
-            server, credentials, ..
-        }) = renewal.take()
-        else {
-            break;
-        };
-
-        let mut exchange = RelayRequests {
-            to_broker: &mut to_broker,
-            from_broker: &mut from_broker,
-            to_client: &mut to_client,
-            responses: &mut responses,
-            next_id: FIRST_CORRELATION_ID,
-        };
-        // If re-authentication fails, the broker closes the connection. The client's next connection reports the
-        // reason.
-        let renewed = tokio::time::timeout(RENEWAL_TIMEOUT, credentials.log_in_to(&server, &mut exchange)).await;
-        let Ok(Ok(renew_at)) = renewed else { break };
-        renewal = renew_at.map(|at| Renewal {
-            at,
-            server,
-            credentials,
-        });
     }
 
     // Sends TLS's close_notify. Fails if the broker has disconnected.
-    let _ = to_broker.shutdown().await;
+    let _ = relay.to_broker.shutdown().await;
     Ok(())
 }
 
+/// Why [`Relay::forward`] has returned.
+enum Stop {
+    /// The requests have paused between two frames, because it is time to re-authenticate.
+    RenewalDue,
+    /// The client has closed its connection, or a request could not be forwarded.
+    RequestsEnded,
+    /// The broker has closed its connection, or a response could not be forwarded.
+    ResponsesEnded,
+}
+
+/// The two connections, and a pipe for each direction between them.
+struct Relay {
+    from_broker: ReadHalf<Box<dyn Stream>>,
+    to_broker: WriteHalf<Box<dyn Stream>>,
+    from_client: ReadHalf<Box<dyn Stream>>,
+    to_client: WriteHalf<Box<dyn Stream>>,
+    requests: Pipe,
+    responses: Pipe,
+}
+
+impl Relay {
+    fn new(client: Box<dyn Stream>, broker: Box<dyn Stream>) -> Self {
+        let (from_client, to_client) = tokio::io::split(client);
+        let (from_broker, to_broker) = tokio::io::split(broker);
+
+        Self {
+            from_broker,
+            to_broker,
+            from_client,
+            to_client,
+            requests: Pipe::new(),
+            responses: Pipe::new(),
+        }
+    }
+
+    /// Copies bytes in both directions, until one direction ends or `renew_at` has passed.
+    async fn forward(&mut self, renew_at: Option<Instant>, must_drain: bool) -> Stop {
+        let requests_end = tokio::select! {
+            end = self.requests.run(&mut self.from_client, &mut self.to_broker, renew_at) => end,
+            end = self.responses.run(&mut self.from_broker, &mut self.to_client, None) => match end {
+                // The client is gone, but its last requests may not have been read yet.
+                Err(e) if must_drain && e.kind() == io::ErrorKind::BrokenPipe => {
+                    self.requests.run(&mut self.from_client, &mut self.to_broker, None).await
+                }
+                _ => return Stop::ResponsesEnded,
+            },
+        };
+
+        match requests_end {
+            Ok(PipeEnd::Paused) => Stop::RenewalDue,
+            Ok(PipeEnd::Closed) | Err(_) => Stop::RequestsEnded,
+        }
+    }
+
+    /// Re-authenticates. Returns the next renewal, or `None` if the new session does not expire.
+    async fn renew(&mut self, renewal: Renewal) -> Result<Option<Renewal>, ApiError> {
+        let Renewal {
+            server, credentials, ..
+        } = renewal;
+        let mut exchange = RelayRequests {
+            to_broker: &mut self.to_broker,
+            from_broker: &mut self.from_broker,
+            to_client: &mut self.to_client,
+            responses: &mut self.responses,
+            next_id: FIRST_CORRELATION_ID,
+        };
+
+        let renewed = tokio::time::timeout(RENEWAL_TIMEOUT, credentials.log_in_to(&server, &mut exchange)).await;
+        let renew_at = renewed.map_err(|_| ApiError::timeout("re-authentication timed out"))??;
+
+        Ok(renew_at.map(|at| Renewal {
+            at,
+            server,
+            credentials,
+        }))
+    }
+
+    /// Waits until the broker has read all requests of a client that has closed its connection.
+    ///
+    /// Tunnels and proxies buffer megabytes, which are lost when they close. The broker handles requests in order, so
+    /// its response to one more request proves that it has read all earlier ones.
+    async fn drain(&mut self) -> Result<(), ApiError> {
+        let mut exchange = RelayRequests {
+            to_broker: &mut self.to_broker,
+            from_broker: &mut self.from_broker,
+            to_client: &mut tokio::io::sink(),
+            responses: &mut self.responses,
+            next_id: FIRST_CORRELATION_ID,
+        };
+
+        exchange.send_request(&ApiVersionsRequest::default(), 0).await?;
+        Ok(())
+    }
+}
+
 /// Why a [`Pipe`] stopped.
-enum End {
+enum PipeEnd {
     Closed,
-    /// It is time to authenticate, and the last frame is complete.
-    Renew,
+    /// The time to pause has come, and the last frame is complete.
+    Paused,
 }
 
 /// One direction of a connection. Keeps its state outside of `run`, which can therefore be cancelled at any time.
@@ -177,33 +243,33 @@ impl Pipe {
         }
     }
 
-    /// Copies bytes until `from` closes, or until `renew_at` has passed and the current frame is complete.
+    /// Copies bytes until `from` closes, or until `pause_at` has passed and the current frame is complete.
     async fn run(
         &mut self,
         from: &mut (impl AsyncRead + Unpin),
         to: &mut (impl AsyncWrite + Unpin),
-        renew_at: Option<Instant>,
-    ) -> io::Result<End> {
+        pause_at: Option<Instant>,
+    ) -> io::Result<PipeEnd> {
         loop {
             self.write_pending(to).await?;
 
-            let is_due = renew_at.is_some_and(|at| Instant::now() >= at);
-            if is_due && self.frames.is_complete() {
-                return Ok(End::Renew);
+            let must_pause = pause_at.is_some_and(|at| Instant::now() >= at);
+            if must_pause && self.frames.is_between_frames() {
+                return Ok(PipeEnd::Paused);
             }
 
-            // Once re-authentication is due, the pipe must stop at the end of the current frame.
-            let limit = if is_due {
+            // A pipe that must pause may not read past the end of the current frame.
+            let limit = if must_pause {
                 self.frames.bytes_to_boundary().min(BUFFER_BYTES)
             } else {
                 BUFFER_BYTES
             };
             let read = tokio::select! {
                 read = from.read(&mut self.buffer[..limit]) => read?,
-                () = sleep_until(renew_at), if !is_due => continue,
+                () = sleep_until(pause_at), if !must_pause => continue,
             };
             if read == 0 {
-                return Ok(End::Closed);
+                return Ok(PipeEnd::Closed);
             }
 
             self.frames.advance(&self.buffer[..read]);
@@ -244,34 +310,40 @@ struct FrameTracker {
 }
 
 impl FrameTracker {
-    /// Whether the stream is between two frames.
-    fn is_complete(&self) -> bool {
+    fn is_between_frames(&self) -> bool {
         self.length_bytes_seen == 0
     }
 
     /// The number of bytes up to the end of the length prefix or, once the length is known, up to the end of the frame.
     fn bytes_to_boundary(&self) -> usize {
-        if self.length_bytes_seen < 4 {
-            4 - self.length_bytes_seen
-        } else {
+        if self.has_length() {
             self.content_left
+        } else {
+            self.length.len() - self.length_bytes_seen
         }
+    }
+
+    fn has_length(&self) -> bool {
+        self.length_bytes_seen == self.length.len()
     }
 
     fn advance(&mut self, mut bytes: &[u8]) {
         while !bytes.is_empty() {
-            let take = self.bytes_to_boundary().min(bytes.len());
-            let (head, rest) = bytes.split_at(take);
-            if self.length_bytes_seen < 4 {
-                self.length[self.length_bytes_seen..self.length_bytes_seen + take].copy_from_slice(head);
-                self.length_bytes_seen += take;
-                if self.length_bytes_seen == 4 {
+            let count = self.bytes_to_boundary().min(bytes.len());
+            let (head, rest) = bytes.split_at(count);
+
+            if self.has_length() {
+                self.content_left -= count;
+            } else {
+                self.length[self.length_bytes_seen..self.length_bytes_seen + count].copy_from_slice(head);
+                self.length_bytes_seen += count;
+                if self.has_length() {
                     self.content_left = u32::from_be_bytes(self.length) as usize;
                 }
-            } else {
-                self.content_left -= take;
             }
-            if self.length_bytes_seen == 4 && self.content_left == 0 {
+
+            let is_frame_complete = self.has_length() && self.content_left == 0;
+            if is_frame_complete {
                 self.length_bytes_seen = 0;
             }
             bytes = rest;
@@ -301,11 +373,11 @@ impl<W: AsyncWrite + Send + Unpin> SendRequest for RelayRequests<'_, W> {
         self.to_broker.write_all(&encoded).await.map_err(lost)?;
         self.to_broker.flush().await.map_err(lost)?;
 
-        // A response may be partly relayed, and has to be finished before whole frames can be read. With a `renew_at`
+        // A response may be partly relayed, and has to be finished before whole frames can be read. With a `pause_at`
         // that has already come, the pipe stops at the end of the current frame.
-        let due = Some(Instant::now());
+        let pause_at = Some(Instant::now());
         self.responses
-            .run(self.from_broker, self.to_client, due)
+            .run(self.from_broker, self.to_client, pause_at)
             .await
             .map_err(lost)?;
 
@@ -338,7 +410,11 @@ mod tests {
             for bytes in stream.chunks(chunk) {
                 frames.advance(bytes);
                 at += bytes.len();
-                assert_eq!(frames.is_complete(), ends.contains(&at), "chunks of {chunk}, at {at}");
+                assert_eq!(
+                    frames.is_between_frames(),
+                    ends.contains(&at),
+                    "chunks of {chunk}, at {at}"
+                );
             }
         }
     }

@@ -1,5 +1,8 @@
 //! Reaches brokers in Kubernetes by running one `kubectl port-forward` for each address. The advertised host name is
 //! matched against the running pods of the namespace to find the pod or service to forward to.
+//!
+//! For example, in the namespace `shop`, the host `k-0.brokers.shop.svc.cluster.local` leads to `pod/k-0`, and
+//! `bootstrap.shop.svc` leads to `service/bootstrap`. A *label* is one of the parts of a host name between its dots.
 
 use std::collections::HashMap;
 use std::io;
@@ -68,7 +71,10 @@ impl Kubectl {
         })?;
 
         let mut forward = self.command(&["port-forward", "--address=127.0.0.1"]);
-        tie::leave_terminal(forward.args(["--", &resource, &format!(":{}", target.port)]));
+        // With nothing before the colon, kubectl chooses a free local port, and prints it.
+        forward.args(["--", &resource, &format!(":{}", target.port)]);
+        tie::leave_terminal(&mut forward);
+
         Program::start(forward, LastOutput::default(), forwarded_port)
     }
 }
@@ -114,19 +120,22 @@ impl<'a> Pod<'a> {
     }
 }
 
+/// Returns `pod/NAME` for the best of the `pods` that match.
+fn best_pod(pods: &str, matches: &dyn Fn(&Pod<'_>) -> bool) -> Option<String> {
+    let matching = pods.lines().filter_map(Pod::parse).filter(matches);
+
+    // A pod with a matching subdomain is a better match than a pod without a subdomain, and `false` sorts first.
+    let best = matching.min_by_key(|pod| pod.subdomain.is_none())?;
+    Some(format!("pod/{}", best.name))
+}
+
 /// Returns the argument for `kubectl port-forward` that reaches `host`: `pod/NAME` or `service/NAME`. `pods` is the
 /// output of `kubectl get pods`.
 fn resource(host: &str, namespace: &str, pods: &str) -> Option<String> {
     let host = host.trim_end_matches('.').to_ascii_lowercase();
     let labels: Vec<&str> = host.split('.').collect();
 
-    let find_pod = |matches: &dyn Fn(&Pod<'_>) -> bool| {
-        let matching = pods.lines().filter_map(Pod::parse).filter(matches);
-
-        // A pod with a matching subdomain is a better match than a pod without a subdomain.
-        let best = matching.min_by_key(|pod| pod.subdomain.is_none())?;
-        Some(format!("pod/{}", best.name))
-    };
+    let find_pod = |matches: &dyn Fn(&Pod<'_>) -> bool| best_pod(pods, matches);
     let service = |name: &str| Some(format!("service/{name}"));
 
     if host.parse::<IpAddr>().is_ok() {
@@ -147,10 +156,10 @@ fn resource(host: &str, namespace: &str, pods: &str) -> Option<String> {
         [name] => find_pod(&|pod| pod.name == name)
             .or_else(|| find_pod(&|pod| pod.hostname == name))
             .or(service(name)),
-        // This is either `POD.SUBDOMAIN` or `SERVICE.NAMESPACE`. If `.svc` followed, so that the whole host has more
-        // than two labels, it can only be a service.
+        // This is either `POD.SUBDOMAIN` or `SERVICE.NAMESPACE`. If `.svc` followed, it can only be a service.
         [first, second] => {
-            let by_subdomain = find_pod(&|pod| labels.len() == 2 && pod.has_name(first, second));
+            let had_svc_suffix = labels.len() > 2;
+            let by_subdomain = find_pod(&|pod| !had_svc_suffix && pod.has_name(first, second));
             let by_namespace = if second == namespace { service(first) } else { None };
             by_subdomain.or(by_namespace)
         }

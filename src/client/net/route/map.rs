@@ -1,7 +1,8 @@
 //! Rewrites advertised addresses by the rules in `kt.map`, such as `kafka-*:9092=localhost:1909*`.
 //!
 //! The first rule that matches applies. Each `*` on the right is replaced with the text that the corresponding `*` on
-//! the left has matched. A rule without a port on the right keeps the advertised port.
+//! the left has matched. A rule without a port on the right keeps the advertised port. So the rule above turns
+//! `kafka-2:9092` into `localhost:19092`.
 
 use std::io;
 
@@ -28,22 +29,34 @@ struct Pattern {
 
 impl Pattern {
     fn parse(text: &str) -> Option<Self> {
-        let (host, port) = match text.strip_prefix('[') {
-            Some(rest) => match rest.split_once(']')? {
-                (host, "") => (host, None),
-                (host, port) => (host, Some(port.strip_prefix(':')?)),
-            },
-            None => text
-                .split_once(':')
-                .map_or((text, None), |(host, port)| (host, Some(port))),
-        };
+        let (host, port) = split_host_and_port(text)?;
 
+        // The stars are replaced with sample characters, so that the usual checks of hosts and ports apply.
         let is_port = |port: &str| !port.starts_with('+') && port.replace('*', "0").parse::<u16>().is_ok();
         let is_valid = super::is_plain_host(&host.replace('*', "x")) && port.is_none_or(is_port);
+
         is_valid.then(|| Self {
             host: host.to_owned(),
             port: port.map(str::to_owned),
         })
+    }
+}
+
+/// Splits `HOST`, `HOST:PORT`, `[IPV6]` or `[IPV6]:PORT`. Returns `None` if the brackets are malformed.
+fn split_host_and_port(text: &str) -> Option<(&str, Option<&str>)> {
+    if let Some(bracketed) = text.strip_prefix('[') {
+        let (host, rest) = bracketed.split_once(']')?;
+        let port = if rest.is_empty() {
+            None
+        } else {
+            Some(rest.strip_prefix(':')?)
+        };
+        return Some((host, port));
+    }
+
+    match text.split_once(':') {
+        Some((host, port)) => Some((host, Some(port))),
+        None => Some((text, None)),
     }
 }
 
@@ -60,6 +73,7 @@ impl Rule {
         let from = Pattern::parse(from.trim()).ok_or_else(malformed)?;
         let to = Pattern::parse(to.trim()).ok_or_else(malformed)?;
 
+        // The expression matches `HOST PORT`, ignoring case. A space separates the two, because IPv6 hosts have colons.
         let to_regex = |part: &str| part.replace('.', r"\.").replace('*', "([^ ]*?)");
         let port = from.port.as_deref().map_or("[0-9]+".to_owned(), to_regex);
         let from = Regex::new(&format!("(?i)^{} {port}$", to_regex(&from.host))).map_err(|_| malformed())?;
@@ -89,6 +103,7 @@ impl Map {
                 continue;
             };
 
+            // Group 0 is the whole match. The others are the texts that the stars have matched, from left to right.
             let mut captures = groups.iter().skip(1).flatten().map(|group| group.as_str());
             let host = fill_stars(&rule.to.host, &mut captures);
             let port = rule.to.port.as_deref().map(|port| fill_stars(port, &mut captures));

@@ -59,10 +59,9 @@ pub fn is_same(ours: &Properties, theirs: &Properties) -> bool {
 #[doc(hidden)]
 pub fn destination<'a>(props: &'a Properties, address: &Address) -> (Option<&'a str>, Address) {
     let map = Map::parse(setting(props, MAP).unwrap_or_default()).unwrap_or_default();
-    (
-        setting(props, VIA),
-        map.apply(address).unwrap_or_else(|_| address.clone()),
-    )
+    let mapped = map.apply(address).unwrap_or_else(|_| address.clone());
+
+    (setting(props, VIA), mapped)
 }
 
 /// Whether a host has only the characters of host names and IP addresses. A broker may advertise any string, so a host
@@ -102,7 +101,15 @@ impl Route {
 
     /// Whether connections to this address are tunneled or mapped. Such an address need not resolve on this machine.
     pub fn diverts(&self, address: &Address) -> bool {
-        self.via.is_some() || self.map.apply(address).ok().as_ref() != Some(address)
+        if self.via.is_some() {
+            return true;
+        }
+
+        match self.map.apply(address) {
+            Ok(mapped) => mapped != *address,
+            // A rule has matched, but gives an invalid port. `connect` reports that.
+            Err(_) => true,
+        }
     }
 
     /// Whether a proxy has rejected the password, so that no connection can succeed any more.
@@ -124,14 +131,18 @@ impl Route {
     pub(crate) fn prepare(&self, servers: &[Address]) -> Result<(), ApiError> {
         let Some(via) = &self.via else { return Ok(()) };
 
-        let mut result = Ok(());
+        let mut last_error = None;
         for server in servers {
-            result = self.target(server).and_then(|target| via.entrance(&target)).map(drop);
-            if result.is_ok() {
-                break;
+            match self.target(server).and_then(|target| via.entrance(&target)) {
+                Ok(_) => return Ok(()),
+                Err(e) => last_error = Some(e),
             }
         }
-        result.map_err(|e| ApiError::kafka(e.to_string()))
+
+        match last_error {
+            Some(e) => Err(ApiError::kafka(e.to_string())),
+            None => Ok(()),
+        }
     }
 
     /// Fails if `--map` sends two brokers to the same address. One broker would then respond in place of the other, and

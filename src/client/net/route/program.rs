@@ -13,7 +13,7 @@ use crate::prompts::Output;
 use crate::tie::Tie;
 
 /// Long enough to type a password and find a second factor.
-const START_LIMIT: Duration = Duration::from_secs(120);
+const START_TIMEOUT: Duration = Duration::from_secs(120);
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(60);
 /// A tunnel that ends sooner counts as a failed attempt.
@@ -30,25 +30,27 @@ pub(super) enum StartError {
 
 /// What a program has printed last.
 #[derive(Clone, Debug, Default)]
-pub(super) struct LastOutput(pub Arc<Mutex<String>>);
+pub(super) struct LastOutput {
+    pub text: Arc<Mutex<String>>,
+}
 
 /// A running tunnel program. It is killed when this value is dropped, or when kt exits.
 #[derive(Debug)]
 pub(super) struct Program {
     child: Child,
     /// Ends the child even if kt is killed before it can drop this value.
-    _tie: Option<Tie>,
+    _kill_on_exit: Option<Tie>,
     port: u16,
     /// What the program printed until the port was open.
     pub start_output: String,
 }
 
 impl Program {
-    /// Starts the program, and waits for a line of its output in which `port_in` finds the local port.
+    /// Starts the program, and waits for a line of its output in which `find_port` finds the local port.
     pub fn start(
         mut command: Command,
         last_output: LastOutput,
-        port_in: impl Fn(&str) -> Option<u16>,
+        find_port: impl Fn(&str) -> Option<u16>,
     ) -> Result<Self, StartError> {
         let name = command.get_program().display().to_string();
 
@@ -62,17 +64,18 @@ impl Program {
             spawned.map_err(|e| StartError::Failed(format!("cannot run {name}: {e}; is it on PATH?")))?;
 
         let mut program = Self {
-            _tie: Tie::of(&child).ok(),
+            _kill_on_exit: Tie::of(&child).ok(),
             child,
             port: 0,
             start_output: String::new(),
         };
         // A thread reads the pipe for as long as the program runs, and keeps the latest chunk in `last_output`.
         let mut output = Output::follow(pipe, move |chunk| {
-            *last_output.0.lock() = String::from_utf8_lossy(chunk).into_owned();
+            *last_output.text.lock() = String::from_utf8_lossy(chunk).into_owned();
         });
 
-        let deadline = Instant::now() + START_LIMIT;
+        // `wait` also shows the output to the user, who may have to follow a sign-on link in it.
+        let deadline = Instant::now() + START_TIMEOUT;
         while Instant::now() < deadline && output.wait(|| program.has_ended()) {
             program.start_output = output.text();
 
@@ -81,7 +84,7 @@ impl Program {
                 .start_output
                 .split_inclusive('\n')
                 .filter(|line| line.ends_with('\n'));
-            if let Some(port) = whole_lines.find_map(|line| port_in(line.trim())) {
+            if let Some(port) = whole_lines.find_map(|line| find_port(line.trim())) {
                 program.port = port;
                 return Ok(program);
             }
@@ -122,8 +125,36 @@ struct Attempt {
     earlier_failures: u32,
 }
 
+impl Attempt {
+    /// Returns the local port if the program is still running.
+    fn running_port(&mut self) -> Option<u16> {
+        let program = self.result.as_mut().ok()?;
+
+        if program.has_ended() { None } else { Some(program.port) }
+    }
+
+    /// Decides whether a program that is not running may be started again now. If so, returns how many attempts in a
+    /// row have failed.
+    fn check_restart(&self) -> io::Result<u32> {
+        let age = self.finished_at.elapsed();
+        let is_too_soon = age < Backoff::new(FIRST_BACKOFF, MAX_BACKOFF).before(self.earlier_failures);
+
+        match &self.result {
+            Err(e @ StartError::PasswordRejected(_)) => Err(io::Error::other(e.clone())),
+            Err(e) if is_too_soon => Err(io::Error::other(e.clone())),
+            Ok(_) if is_too_soon => Err(io::Error::other("the tunnel has closed")),
+            // The tunnel was stable before it closed, so the backoff starts over.
+            Ok(_) if age >= STABLE_TIME => Ok(0),
+            Ok(_) | Err(_) => Ok(self.earlier_failures + 1),
+        }
+    }
+}
+
+/// A local port that a program keeps forwarding, across restarts of that program.
 #[derive(Debug, Default)]
-pub(super) struct Tunnel(Mutex<Option<Attempt>>);
+pub(super) struct Tunnel {
+    last_attempt: Mutex<Option<Attempt>>,
+}
 
 impl Tunnel {
     /// Returns the local port of the running program, and calls `start` if no program is running.
@@ -131,29 +162,18 @@ impl Tunnel {
     /// Restarts back off, because clients reconnect many times a second, and a bastion host bans users who authenticate
     /// that often.
     pub fn port(&self, start: impl FnOnce() -> Result<Program, StartError>) -> io::Result<u16> {
-        let mut last = self.0.lock();
+        let mut last = self.last_attempt.lock();
         let mut earlier_failures = 0;
 
         if let Some(attempt) = last.as_mut() {
-            let age = attempt.finished_at.elapsed();
-            let pause = Backoff::new(FIRST_BACKOFF, MAX_BACKOFF).before(attempt.earlier_failures);
-            let is_too_soon = age < pause;
-            let has_ended = attempt.result.as_mut().is_ok_and(Program::has_ended);
-
-            match &attempt.result {
-                Ok(program) if !has_ended => return Ok(program.port),
-                Ok(_) if is_too_soon => return Err(io::Error::other("the tunnel has closed")),
-                // The tunnel was stable before it closed, so the backoff starts over.
-                Ok(_) if age >= STABLE_TIME => {}
-                Err(e) if is_too_soon || matches!(e, StartError::PasswordRejected(_)) => {
-                    return Err(io::Error::other(e.clone()));
-                }
-                Ok(_) | Err(_) => earlier_failures = attempt.earlier_failures + 1,
+            if let Some(port) = attempt.running_port() {
+                return Ok(port);
             }
+            earlier_failures = attempt.check_restart()?;
         }
 
-        // The old program is dropped first, because its tie would kill by process id, and that id may be reused while
-        // the new program waits for a password.
+        // The old program is dropped first. Its `_kill_on_exit` would kill by process id, and the system may reuse that
+        // id while the new program waits for a password.
         *last = None;
         let result = start();
         let port = result

@@ -1,4 +1,7 @@
 //! Connects to a server through a SOCKS5 or HTTP proxy. The proxy resolves the server's host name.
+//!
+//! [`socks`] and [`http`] take a connection to the proxy, and return it once it leads to the target. A [`Login`] makes
+//! sure that a wrong password is not sent again and again.
 
 use std::io;
 use std::sync::OnceLock;
@@ -22,8 +25,10 @@ const FIRST_ATTEMPT_TIME: Duration = Duration::from_secs(2);
 pub(super) struct Login {
     user: String,
     password: String,
-    first_attempt: tokio::sync::Mutex<()>,
+    /// Each attempt holds this lock, until the proxy has accepted the password.
+    attempt_lock: tokio::sync::Mutex<()>,
     is_accepted: AtomicBool,
+    /// The error message, once the proxy has rejected the password.
     rejection: OnceLock<String>,
 }
 
@@ -32,7 +37,7 @@ impl Login {
         Self {
             user,
             password,
-            first_attempt: tokio::sync::Mutex::default(),
+            attempt_lock: tokio::sync::Mutex::default(),
             is_accepted: AtomicBool::new(false),
             rejection: OnceLock::new(),
         }
@@ -45,11 +50,11 @@ impl Login {
     /// Runs an attempt to connect, unless the proxy has already rejected the password. Until the proxy has accepted the
     /// password, attempts take turns, because directory services lock an account after a few wrong passwords.
     pub async fn guard(&self, attempt: impl Future<Output = io::Result<TcpStream>>) -> io::Result<TcpStream> {
-        let mut turn = tokio::time::timeout(FIRST_ATTEMPT_TIME, self.first_attempt.lock())
+        let mut exclusive = tokio::time::timeout(FIRST_ATTEMPT_TIME, self.attempt_lock.lock())
             .await
             .ok();
         // Once the password is known to be right, the lock is released early so that attempts run concurrently.
-        turn.take_if(|_| self.is_accepted.load(Ordering::Relaxed));
+        exclusive.take_if(|_| self.is_accepted.load(Ordering::Relaxed));
 
         if let Some(reason) = self.rejection.get() {
             return Err(io::Error::other(reason.clone()));
@@ -106,18 +111,23 @@ pub(super) async fn http(mut proxy: TcpStream, login: Option<&Login>, target: &A
     while head.len() < MAX_HEAD_BYTES && proxy.read_buf(&mut head).await? > 0 {
         let mut headers = [httparse::EMPTY_HEADER; 64];
         let mut response = httparse::Response::new(&mut headers);
-        match (response.parse(&head), response.code) {
-            (Ok(httparse::Status::Partial), _) => {}
-            (Ok(_), Some(200..300)) => return Ok(proxy),
-            (Ok(_), Some(code)) => {
-                let status = format!("{code} {}", response.reason.unwrap_or_default());
-                return Err(match (code, login) {
-                    (401 | 407, Some(login)) => login.reject(status),
-                    _ => io::Error::other(format!("it responded with {status}")),
-                });
-            }
-            _ => break,
+        match response.parse(&head) {
+            Ok(httparse::Status::Complete(_)) => {}
+            Ok(httparse::Status::Partial) => continue,
+            Err(_) => break,
         }
+
+        let Some(code) = response.code else { break };
+        if (200..300).contains(&code) {
+            return Ok(proxy);
+        }
+
+        let status = format!("{code} {}", response.reason.unwrap_or_default());
+        let is_unauthorized = matches!(code, 401 | 407);
+        return Err(match login {
+            Some(login) if is_unauthorized => login.reject(status),
+            _ => io::Error::other(format!("it responded with {status}")),
+        });
     }
     Err(io::Error::other("it does not respond as an HTTP proxy"))
 }

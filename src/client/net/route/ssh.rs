@@ -89,12 +89,16 @@ impl Ssh {
         if let Some(port) = self.port {
             command.args(["-p", &port.to_string()]);
         }
-        // The accounts of services have no shell that could run `echo`. Without the variable, ssh takes /bin/sh.
+
+        // ssh runs `LocalCommand` with `$SHELL`, but a service account has no shell that could run `echo`. Without the
+        // variable, ssh takes /bin/sh.
         if std::env::var("SHELL").is_ok_and(|shell| shell.ends_with("/nologin") || shell.ends_with("/false")) {
             command.env_remove("SHELL");
         }
 
-        tie::ignore_interrupts(command.args(["--", &self.host]));
+        command.args(["--", &self.host]);
+        tie::ignore_interrupts(&mut command);
+
         Program::start(command, self.last_output.clone(), |line| {
             line.ends_with(READY).then_some(local_address.port())
         })
@@ -103,7 +107,7 @@ impl Ssh {
     /// Explains why the ssh host could not connect to a server. ssh just closes the SOCKS connection, so the reason
     /// comes from its last output.
     pub fn refusal(&self) -> String {
-        let output = self.last_output.0.lock();
+        let output = self.last_output.text.lock();
         match output.lines().last().and_then(|line| line.split_once("open failed: ")) {
             Some((_, why)) => format!("{} cannot reach it: {why}", self.host),
             None => format!("{} cannot reach it", self.host),

@@ -1,4 +1,7 @@
-//! Parses the URL in `kt.via`, and connects through the tunnel or proxy that it names.
+//! Parses the URL in the property `kt.via` (`--via`), and connects through the tunnel or proxy that it names.
+//!
+//! Every connection first goes to an *entrance*: the address of the proxy, or the local port that `ssh` or `kubectl`
+//! has opened. A SOCKS or HTTP handshake then names the target, except with kubectl, whose port leads to only one.
 
 use std::io;
 use std::sync::{Arc, Weak};
@@ -16,8 +19,10 @@ use super::{connect_directly, is_plain_host};
 use crate::config::Address;
 use crate::error::ApiError;
 
-const FORMS: &str = "write ssh://[USER@]HOST[:PORT], socks5://[USER:PASSWORD@]HOST:PORT, http://[USER:PASSWORD@]HOST:PORT, \
+const URL_FORMS_HINT: &str = "write ssh://[USER@]HOST[:PORT], socks5://[USER:PASSWORD@]HOST:PORT, http://[USER:PASSWORD@]HOST:PORT, \
                      kubectl://NAMESPACE[?context=NAME], or none";
+
+const DEFAULT_SOCKS_PORT: u16 = 1080;
 
 #[derive(Debug)]
 pub(super) enum Via {
@@ -53,7 +58,7 @@ impl Via {
             }
         }
 
-        let via = Arc::new(Self::parse(text).ok_or(FORMS)?);
+        let via = Arc::new(Self::parse(text).ok_or(URL_FORMS_HINT)?);
         in_use.push((text.to_owned(), Arc::downgrade(&via)));
         Ok(via)
     }
@@ -63,7 +68,7 @@ impl Via {
         if !matches!(url.path(), "" | "/") || url.fragment().is_some() {
             return None;
         }
-        let address = address_of(&url, 1080).filter(|address| is_plain_host(&address.host))?;
+        let address = address_of(&url, DEFAULT_SOCKS_PORT).filter(|address| is_plain_host(&address.host))?;
 
         let decode = |part| percent_decode_str(part).decode_utf8_lossy().into_owned();
         let user = Some(decode(url.username())).filter(|user| !user.is_empty());
@@ -107,6 +112,7 @@ impl Via {
     }
 
     pub async fn connect(self: &Arc<Self>, target: &Address) -> io::Result<TcpStream> {
+        // `entrance` may block, so it runs on another thread.
         let via = self.clone();
         let owned_target = target.clone();
         let entrance = unblock(move || via.entrance(&owned_target))
@@ -123,6 +129,7 @@ impl Via {
             }
         };
 
+        // `guard` keeps concurrent connections from all trying a wrong password.
         let connected = match self.login() {
             Some(login) => login.guard(connecting).await,
             None => connecting.await,
