@@ -1,12 +1,17 @@
 //! The consumer's background thread. It runs the fetches while the caller processes records, and refreshes the topics'
 //! metadata periodically. So the catalog stays up to date even if the caller does not poll, as with a paused connector.
 //!
-//! The `Catalog` holds what the consumer knows about its topics: their ids, partition counts and leaders.
+//! The `Catalog` holds what the consumer knows about its topics: their ids, partition counts and leaders. A refresh
+//! that finds a difference, such as a new partition, sends the consumer a [`Message`]. The consumer either names its
+//! topics, or has a *pattern*: a regular expression that selects them.
+//!
+//! [`Background`] owns the thread. [`Shared`] has the state that its tasks use, and the refresh logic.
 
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use kt_formats::TopicPartition;
+use kt_formats::wire::messages::MetadataResponse;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::runtime::Handle;
 use tokio::sync::{OnceCell, mpsc};
@@ -138,7 +143,7 @@ impl Shared {
 
                     if compared_at.elapsed() >= COMPARISON_INTERVAL {
                         compared_at = Instant::now();
-                        self.compare_leaders().await;
+                        self.switch_broker_if_stale().await;
                     }
                     pause.await;
                 }
@@ -153,30 +158,43 @@ impl Shared {
     /// Switches to another broker's metadata if that has newer leaders. A deposed leader that also serves the metadata
     /// would otherwise look like a partition without new records.
     ///
-    /// Returns `Some` if it has switched. A failure is ignored, because the comparison is repeated.
-    async fn compare_leaders(&self) -> Option<()> {
-        let admin = self.admin.get()?.with_timeout(COMPARISON_TIMEOUT).once();
-        let other_broker = Target::Node(admin.router.other_broker()?);
+    /// A failure is ignored, because the comparison is repeated.
+    async fn switch_broker_if_stale(&self) {
+        let Some(admin) = self.admin.get() else { return };
+        let admin = admin.with_timeout(COMPARISON_TIMEOUT).once();
+        let Some(other_broker) = admin.router.other_broker() else {
+            return;
+        };
 
         let names = self.catalog().names();
         let make_request = |version| TopicScope::Named(&names).request(version);
         let response = admin
-            .request("metadata", other_broker, make_request, |_| Verdict::Done)
-            .await
-            .ok()?;
+            .request("metadata", Target::Node(other_broker), make_request, |_| Verdict::Done)
+            .await;
 
+        if let Ok(response) = response
+            && self.has_newer_leader(&response)
+        {
+            admin.router.switch_broker();
+        }
+    }
+
+    /// Whether the response has a higher leader epoch than the catalog for any partition.
+    fn has_newer_leader(&self, response: &MetadataResponse) -> bool {
         let catalog = self.catalog();
+
         for topic in &response.topics {
-            let name: Arc<str> = topic.name.as_ref()?.as_str().into();
+            let Some(name) = &topic.name else { return false };
+            let name: Arc<str> = name.as_str().into();
+
             for partition in &topic.partitions {
                 let known_leader = catalog.leader(&TopicPartition::new(name.clone(), partition.partition_index));
                 if known_leader.is_some_and(|leader| leader.epoch < partition.leader_epoch) {
-                    admin.router.switch_broker();
-                    return Some(());
+                    return true;
                 }
             }
         }
-        None
+        false
     }
 
     /// Refreshes the metadata of all tracked topics. Returns how many partitions the response had.
@@ -212,13 +230,13 @@ impl Shared {
     #[cfg(feature = "librdkafka")]
     pub fn refresh_blocking(self: &Arc<Self>, names: Vec<Arc<str>>, limit: Duration) {
         let shared = self.clone();
-        let (done, is_done) = std::sync::mpsc::channel::<()>();
+        let (done_sender, done_receiver) = std::sync::mpsc::channel::<()>();
         let _task = Task(self.runtime.spawn(async move {
             let _ = shared.refresh_named(&names).await;
-            drop(done);
+            drop(done_sender);
         }));
         // Nothing is sent on the channel. The wait ends when the task drops the sender.
-        let _ = is_done.recv_timeout(limit);
+        let _ = done_receiver.recv_timeout(limit);
     }
 
     /// Requests the metadata of all topics, and updates the catalog with those that are tracked or match the pattern.
@@ -232,7 +250,8 @@ impl Shared {
         let mut updates = Vec::new();
         for (name, state) in &metadata.topics {
             let is_excluded = matches!(state, Answer::Exists(topic) if topic.is_internal && !with_internal);
-            if tracked.binary_search(name).is_ok() || (!is_excluded && pattern.matches(name)?) {
+            let is_tracked = tracked.binary_search(name).is_ok();
+            if is_tracked || (!is_excluded && pattern.matches(name)?) {
                 updates.push((name, state));
             }
         }
@@ -244,15 +263,16 @@ impl Shared {
         for (name, state) in updates {
             self.update_catalog(&mut catalog, name, state);
         }
-        catalog.mark_complete();
+        catalog.note_pattern_listed();
         let names = catalog.names();
         drop(catalog);
 
-        self.subscribe(names)?;
+        self.notify_subscriber(names)?;
         Ok(metadata)
     }
 
-    fn subscribe(&self, names: Vec<Arc<str>>) -> Result<(), ApiError> {
+    /// Passes the matching topics to the group member, if they have changed.
+    fn notify_subscriber(&self, names: Vec<Arc<str>>) -> Result<(), ApiError> {
         let mut subscribed = self.subscribed.lock();
         if let Some(subscriber) = self.subscriber.get()
             && *subscribed != names
@@ -279,7 +299,8 @@ impl Shared {
         }
     }
 
-    /// Starts a new incarnation of a topic without an id, after its records have shown that it was created again.
+    /// Reports that a topic without an id was deleted and created again. Only its records can show that, so the
+    /// fetch tasks call this.
     pub(super) fn note_recreated(&self, name: &Arc<str>, topic: &Topic) {
         let mut catalog = self.catalog();
         let change = catalog.note_recreated(&known_topic(name, topic), Instant::now());

@@ -4,6 +4,12 @@
 //! Brokers learn of changes at different times, so consecutive responses can contradict each other. The catalog
 //! therefore never lowers a partition count, waits before it considers a topic deleted, and ignores the previous id of
 //! a recreated topic for a while.
+//!
+//! An *incarnation* is one life of a topic name, from creation to deletion. A position in a partition is valid only for
+//! the incarnation that it was read from. A consumer with a *pattern* reads all topics that match a regular expression.
+//!
+//! The consumer's background thread updates the catalog with the `note_` methods. The tasks that fetch also store here
+//! which partitions they have read.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -63,6 +69,14 @@ enum Presence {
     Absent,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Recreation {
+    /// The topic's id before it was deleted and created again.
+    former_id: Uuid,
+    noticed_at: Instant,
+}
+
+/// What is known about the current incarnation of one topic.
 #[derive(Debug, Default)]
 struct Entry {
     incarnation: Incarnation,
@@ -72,8 +86,7 @@ struct Entry {
     partitions: i32,
     /// How many partitions this incarnation had when the consumer started.
     initial_partitions: i32,
-    /// The topic's id before it was recreated, and when the recreation was noticed.
-    former: Option<(Uuid, Instant)>,
+    last_recreation: Option<Recreation>,
     /// The leader of each partition in the last Metadata response.
     leaders: Vec<Option<Leader>>,
     /// The partitions in which a fetch has succeeded, each with the fingerprint of its log if one was taken. A
@@ -81,23 +94,35 @@ struct Entry {
     fetched: HashMap<i32, Option<Fingerprint>>,
 }
 
+impl Entry {
+    /// Whether `id` is the topic's id from before a recent recreation, which a lagging broker may still report.
+    fn is_stale_id(&self, id: Uuid, now: Instant) -> bool {
+        let Some(recreation) = self.last_recreation else {
+            return false;
+        };
+        let is_former_id = !id.is_nil() && id == recreation.former_id;
+
+        is_former_id && now < recreation.noticed_at + FORMER_ID_IGNORED_FOR
+    }
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Catalog {
     topics: BTreeMap<Arc<str>, Entry>,
     /// Whether all topics that match the consumer's pattern have been listed once. Any topic that appears afterwards is
     /// new. Always false for a consumer without a pattern.
-    is_complete: bool,
+    has_listed_pattern: bool,
     last_incarnation: Incarnation,
 }
 
 impl Catalog {
     /// Starts from the topics as the caller saw them, so that changes before the consumer's first refresh are reported.
-    pub(super) fn new(known: &[KnownTopic], is_complete: bool) -> Self {
+    pub(super) fn new(known: &[KnownTopic], has_listed_pattern: bool) -> Self {
         let mut catalog = Self::default();
         for topic in known {
             catalog.note_present(topic, Instant::now());
         }
-        catalog.is_complete = is_complete;
+        catalog.has_listed_pattern = has_listed_pattern;
         catalog
     }
 
@@ -136,39 +161,36 @@ impl Catalog {
     /// Whether a partition was created after the consumer started.
     #[cfg(feature = "librdkafka")]
     pub fn is_new(&self, partition: &TopicPartition) -> bool {
-        let entry = self.topics.get(&partition.topic);
-        entry
-            .is_some_and(|entry| entry.presence != Presence::Unknown && partition.partition >= entry.initial_partitions)
+        let Some(entry) = self.topics.get(&partition.topic) else {
+            return false;
+        };
+        entry.presence != Presence::Unknown && partition.partition >= entry.initial_partitions
     }
 
     pub(super) fn names(&self) -> Vec<Arc<str>> {
         self.topics.keys().cloned().collect()
     }
 
-    pub(super) fn mark_complete(&mut self) {
-        self.is_complete = true;
+    pub(super) fn note_pattern_listed(&mut self) {
+        self.has_listed_pattern = true;
     }
 
     /// Notes that a Metadata response lists a topic. Returns what has changed, if anything.
     pub(super) fn note_present(&mut self, topic: &KnownTopic, now: Instant) -> Option<Change> {
-        let is_complete = self.is_complete;
+        let has_listed_pattern = self.has_listed_pattern;
         let entry = self.entry(&topic.name);
 
-        // A lagging broker still reports the id from before the recreation.
-        if let Some((former_id, recreated_at)) = entry.former
-            && !former_id.is_nil()
-            && former_id == topic.id
-            && now < recreated_at + FORMER_ID_IGNORED_FOR
-        {
+        if entry.is_stale_id(topic.id, now) {
             return None;
         }
 
         let previous = std::mem::replace(&mut entry.presence, Presence::Present);
         // Without topic ids, the only sign of a recreation in the metadata is that the topic was absent in between.
         let has_returned_without_id = previous == Presence::Absent && topic.id.is_nil();
+        // The first response about a topic is no change, unless the topic has appeared after the pattern was listed.
+        let is_baseline = previous == Presence::Unknown && !has_listed_pattern;
 
-        let kind = if previous == Presence::Unknown && !is_complete {
-            // The first response about a topic is the baseline for later changes.
+        let kind = if is_baseline {
             entry.initial_partitions = topic.partitions;
             None
         } else if entry.partitions == 0 {
@@ -203,7 +225,10 @@ impl Catalog {
             presence: Presence::Present,
             id: topic.id,
             partitions: topic.partitions,
-            former: Some((entry.id, now)),
+            last_recreation: Some(Recreation {
+                former_id: entry.id,
+                noticed_at: now,
+            }),
             ..Entry::default()
         };
         Change {
@@ -216,24 +241,28 @@ impl Catalog {
     /// Notes that a Metadata response lacks a topic. Returns a change once it has been missing for [`DELETION_DELAY`].
     pub(super) fn note_missing(&mut self, name: &Arc<str>, now: Instant) -> Option<Change> {
         let entry = self.topics.get_mut(name)?;
-        let is_deleted = matches!(entry.presence, Presence::MissingSince(since) if now >= since + DELETION_DELAY);
-        entry.presence = match entry.presence {
-            Presence::Present => Presence::MissingSince(now),
-            missing @ Presence::MissingSince(_) if !is_deleted => missing,
-            _ => Presence::Absent,
-        };
 
-        let change = is_deleted.then(|| Change {
-            kind: ChangeKind::Deleted,
-            topic: KnownTopic {
-                name: name.clone(),
-                id: entry.id,
-                partitions: entry.partitions,
-            },
-            incarnation: entry.incarnation,
-        });
+        let mut change = None;
+        match entry.presence {
+            Presence::Present => entry.presence = Presence::MissingSince(now),
+            Presence::MissingSince(since) if now < since + DELETION_DELAY => {}
+            Presence::MissingSince(_) => {
+                entry.presence = Presence::Absent;
+                change = Some(Change {
+                    kind: ChangeKind::Deleted,
+                    topic: KnownTopic {
+                        name: name.clone(),
+                        id: entry.id,
+                        partitions: entry.partitions,
+                    },
+                    incarnation: entry.incarnation,
+                });
+            }
+            Presence::Unknown | Presence::Absent => entry.presence = Presence::Absent,
+        }
+
         // With a pattern, any number of topics may come and go, so deleted ones are forgotten.
-        if self.is_complete && entry.presence == Presence::Absent {
+        if self.has_listed_pattern && entry.presence == Presence::Absent {
             self.topics.remove(name);
         }
         change
@@ -249,7 +278,9 @@ impl Catalog {
 
     pub(super) fn leader(&self, partition: &TopicPartition) -> Option<Leader> {
         let leaders = &self.topics.get(&partition.topic)?.leaders;
-        *leaders.get(usize::try_from(partition.partition).ok()?)?
+        let index = usize::try_from(partition.partition).ok()?;
+
+        leaders.get(index).copied().flatten()
     }
 
     /// Notes that a fetch has succeeded. Without a new fingerprint, the previous one is kept.
@@ -259,8 +290,9 @@ impl Catalog {
         incarnation: Incarnation,
         fingerprint: Option<Fingerprint>,
     ) {
-        let entry = self.topics.get_mut(&partition.topic);
-        if let Some(entry) = entry.filter(|entry| entry.incarnation == incarnation) {
+        if let Some(entry) = self.topics.get_mut(&partition.topic)
+            && entry.incarnation == incarnation
+        {
             let known = entry.fetched.entry(partition.partition).or_default();
             *known = fingerprint.or(*known);
         }
@@ -272,7 +304,8 @@ impl Catalog {
     }
 
     pub(super) fn fingerprint(&self, partition: &TopicPartition) -> Option<Fingerprint> {
-        *self.topics.get(&partition.topic)?.fetched.get(&partition.partition)?
+        let entry = self.topics.get(&partition.topic)?;
+        entry.fetched.get(&partition.partition).copied().flatten()
     }
 
     pub(super) fn forget_fingerprint(&mut self, partition: &TopicPartition) {
@@ -306,20 +339,22 @@ mod tests {
     }
 
     #[test]
-    fn the_first_answer_is_no_news() {
-        let (mut catalog, now) = (Catalog::default(), Instant::now());
-        let life = catalog.incarnation(&"t".into());
+    fn the_first_response_is_not_a_change() {
+        let mut catalog = Catalog::default();
+        let now = Instant::now();
+        let incarnation = catalog.incarnation(&"t".into());
         assert_eq!(kind(catalog.note_present(&topic(1, 2), now)), None);
         assert_eq!(
             kind(catalog.note_present(&topic(1, 3), now)),
             Some(ChangeKind::Grown { from: 2 })
         );
-        assert!(catalog.is_alive("t", life));
+        assert!(catalog.is_alive("t", incarnation));
     }
 
     #[test]
     fn a_broker_that_lags_behind_changes_nothing() {
-        let (mut catalog, now) = (Catalog::new(&[topic(1, 2)], false), Instant::now());
+        let mut catalog = Catalog::new(&[topic(1, 2)], false);
+        let now = Instant::now();
         let first = catalog.incarnation(&"t".into());
         assert_eq!(kind(catalog.note_present(&topic(1, 1), now)), None);
         assert_eq!(kind(catalog.note_missing(&"t".into(), now)), None);
@@ -334,8 +369,9 @@ mod tests {
     }
 
     #[test]
-    fn without_ids_a_topic_that_was_gone_is_another() {
-        let (mut catalog, now) = (Catalog::new(&[topic(0, 1)], false), Instant::now());
+    fn without_ids_a_topic_that_returns_counts_as_recreated() {
+        let mut catalog = Catalog::new(&[topic(0, 1)], false);
+        let now = Instant::now();
         let later = now + DELETION_DELAY;
         assert_eq!(kind(catalog.note_missing(&"t".into(), now)), None);
         assert_eq!(
@@ -351,7 +387,8 @@ mod tests {
 
     #[test]
     fn the_topics_of_a_pattern_come_and_go() {
-        let (mut catalog, now) = (Catalog::new(&[], true), Instant::now());
+        let mut catalog = Catalog::new(&[], true);
+        let now = Instant::now();
         assert_eq!(kind(catalog.note_present(&topic(1, 1), now)), Some(ChangeKind::Created));
         catalog.note_missing(&"t".into(), now);
         catalog.note_missing(&"t".into(), now + DELETION_DELAY);

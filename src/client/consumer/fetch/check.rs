@@ -1,10 +1,13 @@
-//! Checks whether a topic was created again, on clusters that fetch by topic name.
+//! Checks whether a topic was deleted and created again, on clusters that fetch by topic name (before Kafka 3.1).
 //!
 //! On those clusters, a fetch from a recreated topic succeeds, and returns other records at the same offsets. So the
-//! consumer keeps a [`Fingerprint`] of each partition: the offset, timestamp and checksum of a recent record.
+//! consumer remembers a [`Fingerprint`] for each partition: the offset, timestamp and checksum of a recent record. For
+//! example, it has read offset 41 and then pauses. Before it fetches offset 42, it fetches offset 41 again. If another
+//! record is there, or the log ends before it, the log has been replaced.
 //!
-//! A cursor is the fetch state of one partition. Its log is unverified at the start and after each interruption. The
-//! fetcher then requests the fingerprint's offset again, and compares the record.
+//! [`BrokerFetcher`], the task that fetches from one broker, runs this check before each fetch. It only checks the
+//! *cursors* (the fetch state of one partition) that are *unverified*: those that are new, or have paused. The
+//! fingerprints are stored in the *catalog*, the consumer's state of its topics.
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::FetchRequest;
@@ -12,9 +15,9 @@ use kt_formats::wire::messages::fetch_request::FetchPartition;
 use kt_formats::wire::messages::fetch_response::PartitionData;
 
 use super::cursor::{Cursor, LogIdentity};
-use super::data::{NO_EPOCH, end_of};
+use super::data::{NO_EPOCH, complete_batches};
 use super::evidence::{Fingerprint, Verdict};
-use super::request::{FIRST_WITH_FETCHED_EPOCH, FetchTopics};
+use super::request::{FIRST_WITH_FETCHED_EPOCH, FetchTopics, PartitionResponses};
 use super::source::{BrokerFetcher, clear_preferred_replicas};
 use crate::admin::{IsolationLevel, OffsetSpec};
 use crate::error::ApiError;
@@ -25,10 +28,11 @@ const CHECK_BYTES: usize = 64 << 10;
 
 /// What the response says about one partition.
 enum CheckResult {
-    Verdict(Verdict),
+    /// The log was compared with the fingerprint, as far as that is possible.
+    Checked(Verdict),
     /// The response has nothing for this partition, usually because others have filled it. If the partition is still
     /// unverified, the next request includes it again.
-    NoRoom,
+    NotInResponse,
     /// The leader has to be looked up again.
     NeedsLookup,
 }
@@ -38,54 +42,66 @@ impl BrokerFetcher {
         self.context.shared.catalog().fingerprint(&cursor.partition)
     }
 
-    /// Checks all unverified cursors. Those whose logs were replaced are handed back for a new lookup.
+    /// Checks all unverified cursors. Those whose logs were replaced go back to the task that looks up leaders.
     pub async fn check_logs(&mut self) -> Result<(), ApiError> {
-        let mut previously_requested = usize::MAX;
+        let mut previous_count = usize::MAX;
         loop {
             let request = self.check_request();
-            let requested: usize = request.topics.iter().map(|topic| topic.partitions.len()).sum();
-            // Stop when all cursors are checked, or when the last response made no progress. A log that cannot be
-            // checked counts as unchanged, so that fetching continues.
-            if requested == 0 || requested == previously_requested {
-                for cursor in &mut self.cursors {
-                    if cursor.log_identity == LogIdentity::Unverified {
-                        cursor.log_identity = LogIdentity::Verified;
-                    }
-                }
+            let partition_count: usize = request.topics.iter().map(|topic| topic.partitions.len()).sum();
+
+            let is_done = partition_count == 0;
+            let made_no_progress = partition_count == previous_count;
+            if is_done || made_no_progress {
+                self.assume_remaining_logs_unchanged();
                 return Ok(());
             }
-            previously_requested = requested;
+            previous_count = partition_count;
 
-            // `None` is a retriable failure, after which `call` has handed all cursors back for a new lookup.
-            let Some(mut responses) = self.call(request).await? else {
+            // `None` is a retriable failure, after which `send_fetch` has handed all cursors back for a new lookup.
+            let Some(responses) = self.send_fetch(request).await? else {
                 return Ok(());
             };
-
-            let mut needs_lookup = Vec::new();
-            for mut cursor in std::mem::take(&mut self.cursors) {
-                let result = match responses.take(&cursor) {
-                    Some(data) => self.examine(&cursor, data).await,
-                    None => CheckResult::NoRoom,
-                };
-                match result {
-                    CheckResult::Verdict(Verdict::Same | Verdict::Unknown) => {
-                        cursor.log_identity = LogIdentity::Verified;
-                    }
-                    CheckResult::Verdict(Verdict::Other) => cursor.log_identity = self.identity_after_mismatch(&cursor),
-                    CheckResult::NoRoom | CheckResult::NeedsLookup => {}
-                }
-
-                let is_replaced = matches!(cursor.log_identity, LogIdentity::Replaced { .. });
-                if is_replaced || matches!(result, CheckResult::NeedsLookup) {
-                    needs_lookup.push(cursor);
-                } else {
-                    self.cursors.push(cursor);
-                }
-            }
-            self.context.retry_later(clear_preferred_replicas(needs_lookup), None);
+            self.apply_check_responses(responses).await;
         }
     }
 
+    /// A log that cannot be checked counts as unchanged, so that fetching continues.
+    fn assume_remaining_logs_unchanged(&mut self) {
+        for cursor in &mut self.cursors {
+            if cursor.log_identity == LogIdentity::Unverified {
+                cursor.log_identity = LogIdentity::Verified;
+            }
+        }
+    }
+
+    /// Marks each cursor in the response as verified or replaced, and hands back those that cannot continue here.
+    async fn apply_check_responses(&mut self, mut responses: PartitionResponses) {
+        let mut needs_lookup = Vec::new();
+
+        for mut cursor in std::mem::take(&mut self.cursors) {
+            let result = match responses.take(&cursor) {
+                Some(data) => self.check_partition(&cursor, data).await,
+                None => CheckResult::NotInResponse,
+            };
+            if let CheckResult::Checked(verdict) = result {
+                cursor.log_identity = match verdict {
+                    Verdict::SameRecord | Verdict::Inconclusive => LogIdentity::Verified,
+                    Verdict::OtherRecord => self.identity_after_mismatch(&cursor),
+                };
+            }
+
+            let is_replaced = matches!(cursor.log_identity, LogIdentity::Replaced { .. });
+            if is_replaced || matches!(result, CheckResult::NeedsLookup) {
+                needs_lookup.push(cursor);
+            } else {
+                self.cursors.push(cursor);
+            }
+        }
+
+        self.context.retry_later(clear_preferred_replicas(needs_lookup), None);
+    }
+
+    /// Builds a request for the fingerprinted record of each unverified cursor.
     fn check_request(&self) -> FetchRequest {
         let mut topics = FetchTopics::new(self.version);
         for cursor in &self.cursors {
@@ -94,7 +110,8 @@ impl BrokerFetcher {
             }
             let (offset, bytes) = match self.fingerprint(cursor) {
                 Some(fingerprint) => (fingerprint.offset, fingerprint.batch_bytes.max(CHECK_BYTES)),
-                // A consumer may wait a long time for its first record, so it fingerprints the record before its start.
+                // There is no fingerprint yet. A consumer without an end offset may wait a long time for its first
+                // record, so it fetches the record before its start to take one.
                 None if cursor.end.is_none() && cursor.offset > 0 => (cursor.offset - 1, CHECK_BYTES),
                 None => continue,
             };
@@ -107,28 +124,28 @@ impl BrokerFetcher {
     }
 
     /// Compares a partition's response with its fingerprint, or takes the first fingerprint if there is none yet.
-    async fn examine(&self, cursor: &Cursor, data: PartitionData) -> CheckResult {
+    async fn check_partition(&self, cursor: &Cursor, data: PartitionData) -> CheckResult {
         let fingerprint = self.fingerprint(cursor);
         let records = data.records.unwrap_or_default();
-        let has_batch = matches!(end_of(&records), Ok(Some(_)));
+        let has_batch = matches!(complete_batches(&records), Ok(Some(_)));
 
         match (ErrorCode::from(data.error_code), fingerprint) {
-            (ErrorCode::NONE, Some(fingerprint)) if has_batch => CheckResult::Verdict(fingerprint.compare(&records)),
+            (ErrorCode::NONE, Some(fingerprint)) if has_batch => CheckResult::Checked(fingerprint.compare(&records)),
             (ErrorCode::NONE, None) if has_batch => {
                 let first = Fingerprint::of(&records, cursor.offset, cursor.leader_epoch);
                 let mut catalog = self.context.shared.catalog();
                 catalog.note_fetch(&cursor.partition, cursor.incarnation, first);
-                CheckResult::Verdict(Verdict::Unknown)
+                CheckResult::Checked(Verdict::Inconclusive)
             }
             // No batch has arrived. Either the offset is not readable, or other partitions have filled the response.
             (ErrorCode::NONE, Some(fingerprint)) if data.high_watermark <= fingerprint.offset => {
                 self.compare_with_log_end(cursor, fingerprint).await
             }
-            (ErrorCode::NONE, _) => CheckResult::NoRoom,
+            (ErrorCode::NONE, _) => CheckResult::NotInResponse,
             (ErrorCode::OFFSET_OUT_OF_RANGE, Some(fingerprint)) => self.compare_with_log_end(cursor, fingerprint).await,
             (code, _) if code.is_retriable() && code != ErrorCode::CORRUPT_MESSAGE => CheckResult::NeedsLookup,
             // The next fetch gets the same error if it matters.
-            _ => CheckResult::Verdict(Verdict::Unknown),
+            _ => CheckResult::Checked(Verdict::Inconclusive),
         }
     }
 
@@ -139,9 +156,9 @@ impl BrokerFetcher {
         let specs = [(cursor.partition.clone(), OffsetSpec::Latest)];
 
         match admin.list_offsets(&specs, IsolationLevel::ReadUncommitted).await.pop() {
-            Some((_, Ok(end))) if end.offset <= fingerprint.offset => CheckResult::Verdict(Verdict::Other),
+            Some((_, Ok(end))) if end.offset <= fingerprint.offset => CheckResult::Checked(Verdict::OtherRecord),
             Some((_, Err(e))) if e.is_retriable() => CheckResult::NeedsLookup,
-            _ => CheckResult::Verdict(Verdict::Unknown),
+            _ => CheckResult::Checked(Verdict::Inconclusive),
         }
     }
 
@@ -150,10 +167,11 @@ impl BrokerFetcher {
         let has_later_leader = self
             .fingerprint(cursor)
             .is_some_and(|fingerprint| cursor.leader_epoch > fingerprint.leader_epoch);
+        let next_fetch_sends_epoch = self.version >= FIRST_WITH_FETCHED_EPOCH && cursor.last_fetched_epoch != NO_EPOCH;
 
         // A later leader may have truncated the log. If the next fetch carries the last fetched epoch, that leader
         // reports exactly where its log diverges, so the cursor can stay.
-        if has_later_leader && self.version >= FIRST_WITH_FETCHED_EPOCH && cursor.fetched_epoch != NO_EPOCH {
+        if has_later_leader && next_fetch_sends_epoch {
             self.context.shared.catalog().forget_fingerprint(&cursor.partition);
             return LogIdentity::Verified;
         }

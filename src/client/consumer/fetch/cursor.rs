@@ -48,6 +48,7 @@ pub(super) struct PreferredReplica {
 #[derive(Clone, Debug)]
 pub(super) struct Cursor {
     pub partition: TopicPartition,
+    /// Distinguishes the topic from an earlier or later topic of the same name.
     pub incarnation: Incarnation,
     /// The next offset to fetch.
     pub offset: i64,
@@ -56,40 +57,45 @@ pub(super) struct Cursor {
     /// The offset at which reading stops, exclusive. `None` reads for ever.
     pub end: Option<i64>,
     /// The leader epoch of the record before `offset`; -1 if unknown. Lets the leader detect a diverging log.
-    pub fetched_epoch: i32,
+    pub last_fetched_epoch: i32,
     /// The leader epoch of the record before the start offset, until records arrive. It is used to check before the
     /// first fetch that the log has not been truncated below that offset (KIP-320).
     pub start_epoch: Option<i32>,
     pub topic_id: Uuid,
     /// The partition's current leader epoch, from the metadata.
     pub leader_epoch: i32,
-    pub replica: Option<PreferredReplica>,
+    pub preferred_replica: Option<PreferredReplica>,
     pub log_identity: LogIdentity,
     /// Whether a successful fetch has been recorded in the catalog, where the consumer keeps the state of its topics.
     pub is_noted_in_catalog: bool,
     pub backoff: Backoff,
     /// Warns the user if fetches keep failing. Partitions that fail together share one warning.
-    pub wait: Option<Arc<Wait>>,
+    pub failure_warning: Option<Arc<Wait>>,
 }
 
 impl Cursor {
     pub fn new(partition: TopicPartition, position: Position, backoff: Backoff) -> Self {
-        let offset = position.next.offset();
+        // A start such as `Earliest` has no offset yet, and has to be looked up.
+        let (offset, reset) = match position.next.offset() {
+            Some(offset) => (offset, None),
+            None => (0, Some(Reset::To(position.next))),
+        };
+
         Self {
             partition,
             incarnation: position.incarnation,
-            offset: offset.unwrap_or(0),
-            reset: offset.is_none().then_some(Reset::To(position.next)),
+            offset,
+            reset,
             end: position.end,
-            fetched_epoch: NO_EPOCH,
+            last_fetched_epoch: NO_EPOCH,
             start_epoch: position.leader_epoch,
             topic_id: Uuid::nil(),
             leader_epoch: NO_EPOCH,
-            replica: None,
+            preferred_replica: None,
             log_identity: LogIdentity::Unverified,
             is_noted_in_catalog: false,
             backoff,
-            wait: None,
+            failure_warning: None,
         }
     }
 
@@ -99,7 +105,7 @@ impl Cursor {
 
     pub fn reset_to(&mut self, reset: Reset) {
         self.reset = Some(reset);
-        self.fetched_epoch = NO_EPOCH;
+        self.last_fetched_epoch = NO_EPOCH;
         self.start_epoch = None;
     }
 }

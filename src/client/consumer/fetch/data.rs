@@ -2,6 +2,10 @@
 //!
 //! A [`Fetched`] keeps the bytes of the response, and parses its batches only when they are visited. "Legacy" batches
 //! are those of message formats 0 and 1, from before Kafka 0.11.
+//!
+//! The consumer's fetch thread creates a [`Fetched`] for each partition of a response, and the caller's thread reads it
+//! with [`Fetched::visit`] or [`Fetched::batches`]. Both skip control batches and, with `read_committed`, the batches
+//! of aborted transactions. [`TransactionFilter`] decides which batches those are.
 
 use std::collections::HashSet;
 use std::ops::ControlFlow;
@@ -45,8 +49,9 @@ pub struct Fetched {
     /// `None` for `read_uncommitted`.
     pub(super) aborted: Option<Vec<Aborted>>,
     pub(super) check_crcs: bool,
-    /// The decompressed bodies of the first batches.
-    pub(super) inflated: Vec<Vec<u8>>,
+    /// The bodies of the first batches, if the fetch thread has already decompressed them.
+    pub(super) decompressed: Vec<Vec<u8>>,
+    /// Returns the space in the fetcher's buffer when it is dropped.
     pub(super) _buffer_permit: Option<Arc<OwnedSemaphorePermit>>,
 }
 
@@ -86,40 +91,65 @@ pub(super) fn is_legacy(bytes: &[u8]) -> bool {
     bytes.get(MAGIC_OFFSET).is_some_and(|magic| *magic < 2)
 }
 
-/// The end of a sequence of batches.
+/// Where a batch or a log ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct End {
-    /// The offset after the last complete batch.
+pub(super) struct OffsetAndEpoch {
+    /// The offset after the last record.
     pub(super) offset: i64,
-    /// The leader epoch of that batch; -1 if it has none.
+    /// The leader epoch of the last record; -1 if it has none.
     pub(super) leader_epoch: i32,
 }
 
-/// Returns where the last complete batch ends, and the size up to there. Stops before a batch whose header is
-/// damaged, so that the records before it are still read.
+/// The readable part of a response. A broker may cut off the last batch at the size limit.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct CompleteBatches {
+    pub(super) end: OffsetAndEpoch,
+    pub(super) size_in_bytes: usize,
+}
+
+/// Finds the complete batches at the start of `records`, or returns `None` if there are none. Stops before a batch
+/// whose header is damaged, so that the records before it are still read.
 ///
 /// # Errors
 /// The first batch is damaged.
-pub(super) fn end_of(records: &[u8]) -> Result<Option<(End, usize)>, RecordError> {
+pub(super) fn complete_batches(records: &[u8]) -> Result<Option<CompleteBatches>, RecordError> {
     let mut rest = records;
-    let mut found = None;
+    let mut complete = None;
     loop {
-        match next_batch(&mut rest).and_then(|bytes| bytes.map(end_of_batch).transpose()) {
-            Ok(Some(end)) => found = Some((end, records.len() - rest.len())),
-            Err(e) if found.is_none() => return Err(e),
-            Ok(None) | Err(_) => return Ok(found),
+        match end_of_next_batch(&mut rest) {
+            Ok(Some(end)) => {
+                let size_in_bytes = records.len() - rest.len();
+                complete = Some(CompleteBatches { end, size_in_bytes });
+            }
+            Err(e) if complete.is_none() => return Err(e),
+            Ok(None) | Err(_) => return Ok(complete),
         }
     }
 }
 
-fn end_of_batch(bytes: &[u8]) -> Result<End, RecordError> {
+fn end_of_next_batch(rest: &mut &[u8]) -> Result<Option<OffsetAndEpoch>, RecordError> {
+    let Some(bytes) = next_batch(rest)? else {
+        return Ok(None);
+    };
+    end_of_batch(bytes).map(Some)
+}
+
+/// Moves `offset` to the end of a batch. It never moves backwards, and stays if the batch's header is damaged.
+fn advance_past_batch(offset: i64, bytes: &[u8]) -> i64 {
+    match end_of_batch(bytes) {
+        Ok(end) => end.offset.max(offset),
+        Err(_) => offset,
+    }
+}
+
+fn end_of_batch(bytes: &[u8]) -> Result<OffsetAndEpoch, RecordError> {
     let (last, leader_epoch) = if is_legacy(bytes) {
         (LegacyBatch::new(bytes).last_offset(), NO_EPOCH)
     } else {
         let header = parse(bytes)?.header;
         (header.last_offset(), header.partition_leader_epoch)
     };
-    Ok(End {
+    Ok(OffsetAndEpoch {
         offset: last.wrapping_add(1),
         leader_epoch,
     })
@@ -152,13 +182,13 @@ impl Fetched {
             records,
             aborted: None,
             check_crcs,
-            inflated: Vec::new(),
+            decompressed: Vec::new(),
             _buffer_permit: None,
         }
     }
 
     /// Returns an empty value that only tells the consumer that reading resumes at `offset`.
-    pub(super) fn position(partition: TopicPartition, topic_id: Uuid, offset: i64) -> Self {
+    pub(super) fn position_only(partition: TopicPartition, topic_id: Uuid, offset: i64) -> Self {
         Self {
             from: offset,
             next_offset: offset,
@@ -193,7 +223,7 @@ impl Fetched {
     /// Decompresses the first batches on the fetch thread, so that the caller's thread does not have to. Returns their
     /// decompressed size. Batches that exceed `limit` or are damaged are left to the caller's thread, which
     /// decompresses them as a stream and reports the damage.
-    pub(super) fn inflate(&mut self, limit: usize) -> usize {
+    pub(super) fn decompress_ahead(&mut self, limit: usize) -> usize {
         let mut rest = &self.records[..];
         let mut size = 0;
         while let Ok(Some(bytes)) = next_batch(&mut rest)
@@ -209,7 +239,7 @@ impl Fetched {
                 break;
             };
             size += body.capacity().min(limit - size);
-            self.inflated.push(body);
+            self.decompressed.push(body);
         }
         size
     }
@@ -230,32 +260,38 @@ impl Fetched {
     pub fn read(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, Damage> {
         let mut filter = TransactionFilter::new(self.aborted.as_deref());
         let mut rest = &self.records[..];
-        let mut inflated = self.inflated.iter();
+        let mut decompressed = self.decompressed.iter();
         // The offset to report if the next batch is corrupt.
         let mut offset = self.from;
+
         while let Some(bytes) = next_batch(&mut rest).map_err(|error| Damage { offset, error })? {
             let flow = if is_legacy(bytes) {
                 self.visit_legacy_batch(bytes, each)
             } else {
                 parse(bytes).and_then(|batch| {
                     offset = offset.max(batch.header.base_offset);
-                    self.visit_batch(&batch, inflated.next(), &mut filter, each)
+                    self.visit_batch(&batch, decompressed.next(), &mut filter, each)
                 })
             };
             if let ControlFlow::Break(next) = flow.map_err(|error| Damage { offset, error })? {
                 return Ok(next);
             }
-            offset = end_of_batch(bytes).map_or(offset, |end| end.offset.max(offset));
+            offset = advance_past_batch(offset, bytes);
         }
         Ok(self.next_offset)
     }
 
     /// Wraps the records of a Fetch request that the caller sent itself. `aborted` is `None` for `read_uncommitted`.
-    pub(crate) fn of(partition: TopicPartition, from: i64, records: Bytes, aborted: Option<Vec<Aborted>>) -> Self {
+    pub(crate) fn from_response(
+        partition: TopicPartition,
+        from: i64,
+        records: Bytes,
+        aborted: Option<Vec<Aborted>>,
+    ) -> Self {
         let mut rest = &records[..];
         let mut next_offset = from;
         while let Ok(Some(bytes)) = next_batch(&mut rest) {
-            next_offset = end_of_batch(bytes).map_or(next_offset, |end| end.offset.max(next_offset));
+            next_offset = advance_past_batch(next_offset, bytes);
         }
         Self {
             partition,
@@ -266,7 +302,7 @@ impl Fetched {
             records,
             aborted,
             check_crcs: true,
-            inflated: Vec::new(),
+            decompressed: Vec::new(),
             _buffer_permit: None,
         }
     }
@@ -280,11 +316,13 @@ impl Fetched {
         // The filter rejects control batches and aborted batches. It must also see the control batches, because they
         // end the transactions.
         while let Ok(Some(bytes)) = next_batch(&mut rest) {
-            if !is_legacy(bytes)
-                && let Ok(batch) = parse(bytes)
-                && filter.accepts(&batch) == Ok(false)
-                && !batch.header.is_control()
-            {
+            if is_legacy(bytes) {
+                continue;
+            }
+            let Ok(batch) = parse(bytes) else { continue };
+
+            let is_hidden = filter.accepts(&batch) == Ok(false);
+            if is_hidden && !batch.header.is_control() {
                 aborted_offsets.push(batch.header.base_offset..batch.header.next_offset());
             }
         }
@@ -327,31 +365,41 @@ impl Fetched {
             let visible = if is_legacy(bytes) {
                 self.convert_legacy_batch(bytes)
             } else {
-                parse(bytes).and_then(|batch| {
-                    batch.ensure_valid()?;
-                    let is_visible = filter.accepts(&batch)? && batch.header.record_count > 0;
-                    Ok(is_visible.then(|| self.records.slice_ref(bytes)))
-                })
+                self.batch_if_visible(bytes, &mut filter)
             };
 
             batches.extend(visible.map_err(|error| Damage { offset, error })?);
-            offset = end_of_batch(bytes).map_or(offset, |end| end.offset.max(offset));
+            offset = advance_past_batch(offset, bytes);
         }
         Ok(batches)
+    }
+
+    /// Returns a batch without copying it, or `None` if it is empty, aborted or a control batch.
+    fn batch_if_visible(&self, bytes: &[u8], filter: &mut TransactionFilter) -> Result<Option<Bytes>, RecordError> {
+        let batch = parse(bytes)?;
+        batch.ensure_valid()?;
+
+        let is_visible = filter.accepts(&batch)? && batch.header.record_count > 0;
+        Ok(is_visible.then(|| self.records.slice_ref(bytes)))
     }
 
     /// Rebuilds a legacy batch in the current format. Returns `None` if all its records are before [`Fetched::from`].
     fn convert_legacy_batch(&self, bytes: &[u8]) -> Result<Option<Bytes>, RecordError> {
         let compression = LegacyBatch::new(bytes).compression()?;
         let mut builder: Option<RecordBatchBuilder> = None;
-        // Offsets must increase, and the current format stores them as 32-bit deltas from the first offset. So each
-        // record raises the start of this range, and the first record fixes its end.
-        let mut allowed = i64::MIN..i64::MAX;
+
+        // Offsets must increase, and the current format stores them as 32-bit deltas from the first offset. After a
+        // first record at offset 100, the valid offsets are 101..100 + i32::MAX. Later records only raise the start.
+        let mut valid_offsets = i64::MIN..i64::MAX;
+
         let flow = self.visit_legacy_batch(bytes, &mut |record| {
-            if !allowed.contains(&record.offset) {
+            if !valid_offsets.contains(&record.offset) {
                 return ControlFlow::Break(());
             }
-            allowed = record.offset + 1..allowed.end.min(record.offset.saturating_add(i32::MAX.into()));
+            let delta_limit = record.offset.saturating_add(i32::MAX.into());
+            valid_offsets.start = record.offset + 1;
+            valid_offsets.end = valid_offsets.end.min(delta_limit);
+
             let options = || BatchOptions {
                 base_offset: record.offset,
                 compression,
@@ -362,6 +410,7 @@ impl Fetched {
                 .append_record_with_offset(record);
             ControlFlow::Continue(())
         })?;
+
         match flow {
             ControlFlow::Break(_) => Err(RecordError::Corrupt(
                 "the offsets in a batch are not increasing".to_owned(),
@@ -370,12 +419,12 @@ impl Fetched {
         }
     }
 
-    /// Visits the visible records of one batch. `inflated` is its body, if that is already decompressed. If `each`
+    /// Visits the visible records of one batch. `decompressed` is its body, if that is already decompressed. If `each`
     /// breaks, the result is `Break` with the next offset to read.
     fn visit_batch(
         &self,
         batch: &Batch<'_>,
-        inflated: Option<&Vec<u8>>,
+        decompressed: Option<&Vec<u8>>,
         filter: &mut TransactionFilter,
         each: &mut RecordVisitor<'_>,
     ) -> Result<ControlFlow<i64>, RecordError> {
@@ -385,7 +434,7 @@ impl Fetched {
         if !filter.accepts(batch)? || batch.header.record_count == 0 {
             return Ok(ControlFlow::Continue(()));
         }
-        let records = match inflated {
+        let records = match decompressed {
             Some(body) => RecordReader::decompressed(&batch.header, body),
             None => batch.records(),
         };
@@ -423,11 +472,15 @@ impl Fetched {
 }
 
 /// Skips control batches and aborted transactions.
+///
+/// A Fetch response lists each aborted transaction by its producer and first offset. If it lists producer 7 at offset
+/// 10, and that producer's abort marker is at offset 15, then its batches from 10 to 15 are skipped. The batches of
+/// other producers in that range stay visible.
 struct TransactionFilter {
     /// Aborted transactions not reached yet, the next one last. `None` keeps aborted transactions.
     upcoming: Option<Vec<Aborted>>,
     /// Producers whose current transaction was aborted.
-    aborting: HashSet<i64>,
+    aborted_producers: HashSet<i64>,
 }
 
 impl TransactionFilter {
@@ -439,7 +492,7 @@ impl TransactionFilter {
         });
         TransactionFilter {
             upcoming,
-            aborting: HashSet::new(),
+            aborted_producers: HashSet::new(),
         }
     }
 
@@ -452,20 +505,35 @@ impl TransactionFilter {
         if !header.has_producer_id() {
             return Ok(!header.is_control());
         }
+
         // An aborted transaction hides its producer's batches from its first offset up to its abort marker.
         while let Some(txn) = upcoming.pop_if(|txn| txn.first_offset <= header.last_offset()) {
-            self.aborting.insert(txn.producer_id);
+            self.aborted_producers.insert(txn.producer_id);
         }
+
         if header.is_control() {
-            // Compaction can leave an empty control batch in place of a marker.
-            if header.record_count > 0
-                && let Some(record) = batch.records()?.next()
-                && EndTxnMarker::parse(&record?)?.is_some_and(|marker| !marker.committed)
-            {
-                self.aborting.remove(&header.producer_id);
+            if is_abort_marker(batch)? {
+                self.aborted_producers.remove(&header.producer_id);
             }
             return Ok(false);
         }
-        Ok(!(header.is_transactional() && self.aborting.contains(&header.producer_id)))
+
+        let is_aborted = header.is_transactional() && self.aborted_producers.contains(&header.producer_id);
+        Ok(!is_aborted)
     }
+}
+
+/// Whether a control batch holds an abort marker.
+fn is_abort_marker(batch: &Batch<'_>) -> Result<bool, RecordError> {
+    // Compaction can leave an empty control batch in place of a marker.
+    if batch.header.record_count <= 0 {
+        return Ok(false);
+    }
+
+    let mut records = batch.records()?;
+    let Some(record) = records.next() else {
+        return Ok(false);
+    };
+    let marker = EndTxnMarker::parse(&record?)?;
+    Ok(marker.is_some_and(|marker| !marker.committed))
 }

@@ -20,13 +20,15 @@ pub(crate) struct Fingerprint {
     pub(super) leader_epoch: i32,
 }
 
+/// The result of comparing a log with a fingerprint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
-    Same,
+    /// The fingerprinted record is still there.
+    SameRecord,
     /// A different record is at the fingerprint's offset.
-    Other,
+    OtherRecord,
     /// The record is gone, for example by compaction.
-    Unknown,
+    Inconclusive,
 }
 
 fn checksum(record: &Record<'_>) -> u32 {
@@ -38,7 +40,10 @@ fn checksum(record: &Record<'_>) -> u32 {
 fn batches(mut rest: &[u8]) -> impl Iterator<Item = Batch<'_>> {
     std::iter::from_fn(move || {
         let bytes = next_batch(&mut rest).ok()??;
-        parse(bytes).ok().filter(|_| !is_legacy(bytes))
+        if is_legacy(bytes) {
+            return None;
+        }
+        parse(bytes).ok()
     })
 }
 
@@ -62,18 +67,22 @@ impl Fingerprint {
     /// Compares the fingerprint with `records`, which were fetched from its offset.
     pub(super) fn compare(&self, records: &[u8]) -> Verdict {
         let Some(batch) = batches(records).next() else {
-            return Verdict::Unknown;
+            return Verdict::Inconclusive;
         };
         let Ok(mut records) = batch.records() else {
-            return Verdict::Unknown;
+            return Verdict::Inconclusive;
         };
         while let Some(Ok(record)) = records.next() {
             if record.offset == self.offset {
                 let is_same = record.timestamp == self.timestamp && checksum(&record) == self.checksum;
-                return if is_same { Verdict::Same } else { Verdict::Other };
+                return if is_same {
+                    Verdict::SameRecord
+                } else {
+                    Verdict::OtherRecord
+                };
             }
         }
-        Verdict::Unknown
+        Verdict::Inconclusive
     }
 }
 
@@ -102,12 +111,21 @@ mod tests {
             batch(1, Compression::Gzip, &["b", "c"]),
         ]
         .concat();
-        let mark = Fingerprint::of(&read, 3, 0).unwrap();
+        let fingerprint = Fingerprint::of(&read, 3, 0).unwrap();
 
-        assert_eq!(mark.offset, 1);
-        assert_eq!(mark.compare(&batch(0, Compression::Lz4, &["a", "b"])), Verdict::Same);
-        assert_eq!(mark.compare(&batch(0, Compression::None, &["x", "y"])), Verdict::Other);
-        assert_eq!(mark.compare(&batch(2, Compression::None, &["c"])), Verdict::Unknown);
-        assert_eq!(mark.compare(&[]), Verdict::Unknown);
+        assert_eq!(fingerprint.offset, 1);
+        assert_eq!(
+            fingerprint.compare(&batch(0, Compression::Lz4, &["a", "b"])),
+            Verdict::SameRecord
+        );
+        assert_eq!(
+            fingerprint.compare(&batch(0, Compression::None, &["x", "y"])),
+            Verdict::OtherRecord
+        );
+        assert_eq!(
+            fingerprint.compare(&batch(2, Compression::None, &["c"])),
+            Verdict::Inconclusive
+        );
+        assert_eq!(fingerprint.compare(&[]), Verdict::Inconclusive);
     }
 }

@@ -1,4 +1,7 @@
 //! Turns symbolic start positions (earliest, latest, by duration) into offsets, with ListOffsets requests.
+//!
+//! The task that fetches from a broker calls [`resolve`] for the cursors that it receives. A cursor is the fetch state
+//! of one partition. Its `reset` is set if it has no offset yet, or if its offset was out of range.
 
 use std::collections::HashMap;
 
@@ -103,8 +106,13 @@ async fn by_duration(
         match found {
             // No record is recent enough, so the partition starts at its end.
             Ok(found) if found.offset < 0 => {}
-            Err(e) if e.is_retriable() => drop(starts.remove(&partition)),
-            found => drop(starts.insert(partition, found?.offset)),
+            Ok(found) => {
+                starts.insert(partition, found.offset);
+            }
+            Err(e) if e.is_retriable() => {
+                starts.remove(&partition);
+            }
+            Err(e) => return Err(e),
         }
     }
     Ok(starts)
@@ -123,16 +131,22 @@ async fn look_up(
     let mut requested = Vec::new();
     for (partition, start) in partitions {
         match start {
-            Start::Offset(offset) => drop(known.insert(partition, offset)),
+            Start::Offset(offset) => {
+                known.insert(partition, offset);
+            }
             Start::Earliest => requested.push((partition, OffsetSpec::Earliest)),
             Start::Latest => requested.push((partition, OffsetSpec::Latest)),
         }
     }
+
     if !requested.is_empty() {
         for (partition, found) in admin.list_offsets(&requested, isolation).await {
             match found {
+                Ok(found) => {
+                    known.insert(partition, found.offset);
+                }
                 Err(e) if e.is_retriable() => {}
-                found => drop(known.insert(partition, found?.offset)),
+                Err(e) => return Err(e),
             }
         }
     }

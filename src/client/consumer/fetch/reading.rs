@@ -1,11 +1,15 @@
-//! Routes partitions to the brokers that serve them.
+//! The consumer's routing task, which sends each partition to the task that fetches from its broker.
 //!
-//! One task looks up the leader of each partition's [`Cursor`], and sends the cursor to that broker's
-//! [`BrokerFetcher`]. When a fetcher cannot continue with a partition, for example after a leader change, it hands the
-//! cursor back through [`Context::retry_later`]. The cursor is routed again after a back-off.
+//! The consumer starts a [`Reading`] for a set of start positions, and replaces it when those change. The reading has a
+//! [`Cursor`] for each partition: its fetch state, mainly the next offset. Cursors move in a circle:
 //!
-//! A cursor is the fetch state of one partition. The catalog holds the consumer's knowledge of its topics, including
-//! their current incarnation: a number that changes when a topic is deleted and created again.
+//! 1. The routing task ([`route_cursors`]) looks up the leaders, and sends each cursor to a [`BrokerFetcher`].
+//! 2. The fetcher fetches, and passes the records to the consumer through [`Context::deliver`].
+//! 3. When the fetcher cannot continue, for example after a leader change, it hands the cursor back through
+//!    [`Context::retry_later`]. The cursor is routed again after a back-off.
+//!
+//! The *catalog* holds the consumer's knowledge of its topics, including their current *incarnation*: a number that
+//! changes when a topic is deleted and created again. The *diagnostics* warn the user about long waits.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -37,9 +41,9 @@ pub(in crate::consumer) struct Reading {
     _task: Task<()>,
 }
 
-/// Cursors whose leaders are to be looked up once `due` has passed.
+/// Cursors that wait for a back-off to end before their leaders are looked up.
 struct PendingLookup {
-    due: Instant,
+    not_before: Instant,
     cursors: Vec<Cursor>,
 }
 
@@ -48,11 +52,11 @@ pub(super) struct Context {
     pub shared: Arc<Shared>,
     pub admin: Admin,
     /// How many brokers have a fetcher.
-    pub brokers: AtomicUsize,
+    pub broker_count: AtomicUsize,
     reading_id: u64,
     /// Returns cursors to the routing task.
     retry_sender: mpsc::UnboundedSender<PendingLookup>,
-    /// Free buffer space, one permit per KiB.
+    /// Limits the records that are fetched but not yet processed. Each permit is one KiB of free space.
     buffer: Arc<Semaphore>,
     buffer_kib: u32,
 }
@@ -73,12 +77,12 @@ impl Reading {
         let positions = positions.clone();
 
         let task = runtime.spawn(async move {
-            let needs = async {
-                note_needs(&shared, &positions).await;
+            let registration = async {
+                register_with_diagnostics(&shared, &positions).await;
                 Ok(())
             };
 
-            if let Err(e) = tokio::try_join!(needs, read(&shared, reading_id, positions.clone())) {
+            if let Err(e) = tokio::try_join!(registration, route_cursors(&shared, reading_id, positions.clone())) {
                 shared.send(Message::Read(reading_id, Err(e)));
             }
         });
@@ -88,11 +92,13 @@ impl Reading {
 
 /// Registers the partitions with the diagnostics, which warn the user about partitions that are unavailable.
 ///
-/// The diagnostics open new connections and keep checking until the command ends. A short range is read before that
-/// would help, so a range registers its partitions only after a delay.
-async fn note_needs(shared: &Shared, positions: &BTreeMap<TopicPartition, Position>) {
+/// The diagnostics open new connections and keep checking until the command ends. If every partition has an end offset,
+/// the reading often finishes before that would help, so the partitions are registered only after a delay.
+async fn register_with_diagnostics(shared: &Shared, positions: &BTreeMap<TopicPartition, Position>) {
     let observer = shared.settings.connect.props.observer();
-    if positions.values().all(|position| position.end.is_some()) {
+
+    let all_have_ends = positions.values().all(|position| position.end.is_some());
+    if all_have_ends {
         tokio::time::sleep(dependencies::DELAY + observer.time_to_connect()).await;
     }
 
@@ -101,7 +107,7 @@ async fn note_needs(shared: &Shared, positions: &BTreeMap<TopicPartition, Positi
 }
 
 /// The routing task. It only ends with an error.
-async fn read(
+async fn route_cursors(
     shared: &Arc<Shared>,
     reading_id: u64,
     positions: BTreeMap<TopicPartition, Position>,
@@ -109,35 +115,25 @@ async fn read(
     let admin = shared.admin().await?.clone();
     let new_cursor = |(partition, position)| Cursor::new(partition, position, admin.backoff());
     let mut pending = vec![PendingLookup {
-        due: Instant::now(),
+        not_before: Instant::now(),
         cursors: positions.into_iter().map(new_cursor).collect(),
     }];
 
     let (retry_sender, mut retries) = mpsc::unbounded_channel();
-    // A huge buffer falls back to a size within the semaphore's limit, which is `usize::MAX >> 3` permits.
-    let buffer_kib = u32::try_from(shared.settings.fetch.buffer_bytes / 1024).unwrap_or(u32::MAX >> 4);
-    let buffer_kib = buffer_kib.max(1);
-    let context = Arc::new(Context {
-        shared: shared.clone(),
-        admin,
-        brokers: AtomicUsize::new(1),
-        reading_id,
-        retry_sender,
-        buffer: Arc::new(Semaphore::new(buffer_kib as usize)),
-        buffer_kib,
-    });
+    let context = Arc::new(Context::new(shared.clone(), admin, reading_id, retry_sender));
 
     let mut fetchers = JoinSet::new();
+    // The channel to each broker's fetcher, by broker id.
     let mut inboxes = HashMap::new();
     // Only the first lookup may use cached metadata. Later lookups are retries, which need fresh leaders.
     let mut may_use_cache = true;
 
     loop {
         let now = Instant::now();
-        let due_lookups = pending.extract_if(.., |lookup| lookup.due <= now);
-        let due_cursors: Vec<_> = due_lookups.flat_map(|lookup| lookup.cursors).collect();
+        let ready_lookups = pending.extract_if(.., |lookup| lookup.not_before <= now);
+        let ready_cursors: Vec<_> = ready_lookups.flat_map(|lookup| lookup.cursors).collect();
 
-        let by_broker = context.locate(due_cursors, may_use_cache).await?;
+        let by_broker = context.group_by_broker(ready_cursors, may_use_cache).await?;
         may_use_cache = false;
 
         for (broker, cursors) in by_broker {
@@ -149,12 +145,13 @@ async fn read(
             // This fails only if the fetcher has failed, which ends the reading.
             let _ = inbox.send(cursors);
         }
-        context.brokers.store(inboxes.len(), Ordering::Relaxed);
+        context.broker_count.store(inboxes.len(), Ordering::Relaxed);
 
-        let next_due = pending.iter().map(|lookup| lookup.due).min();
+        // Sleep until a fetcher hands cursors back, a back-off ends, or a fetcher fails.
+        let next_lookup_at = pending.iter().map(|lookup| lookup.not_before).min();
         tokio::select! {
             Some(lookup) = retries.recv() => pending.push(lookup),
-            () = tokio::time::sleep_until(next_due.unwrap_or(now)), if next_due.is_some() => {}
+            () = tokio::time::sleep_until(next_lookup_at.unwrap_or(now)), if next_lookup_at.is_some() => {}
             Some(ended) = fetchers.join_next() => {
                 ended.map_err(|e| ApiError::kafka(format!("A fetch task ended unexpectedly: {e}")))??;
             }
@@ -163,8 +160,33 @@ async fn read(
 }
 
 impl Context {
+    fn new(
+        shared: Arc<Shared>,
+        admin: Admin,
+        reading_id: u64,
+        retry_sender: mpsc::UnboundedSender<PendingLookup>,
+    ) -> Self {
+        // A huge buffer falls back to a size within the semaphore's limit, which is `usize::MAX >> 3` permits.
+        let buffer_kib = u32::try_from(shared.settings.fetch.buffer_bytes / 1024).unwrap_or(u32::MAX >> 4);
+        let buffer_kib = buffer_kib.max(1);
+
+        Self {
+            shared,
+            admin,
+            broker_count: AtomicUsize::new(1),
+            reading_id,
+            retry_sender,
+            buffer: Arc::new(Semaphore::new(buffer_kib as usize)),
+            buffer_kib,
+        }
+    }
+
     /// Groups cursors by the broker to fetch from. Cursors without such a broker are queued for another lookup.
-    async fn locate(&self, cursors: Vec<Cursor>, may_use_cache: bool) -> Result<HashMap<i32, Vec<Cursor>>, ApiError> {
+    async fn group_by_broker(
+        &self,
+        cursors: Vec<Cursor>,
+        may_use_cache: bool,
+    ) -> Result<HashMap<i32, Vec<Cursor>>, ApiError> {
         let names: BTreeSet<_> = cursors.iter().map(|cursor| cursor.partition.topic.clone()).collect();
         let names: Vec<_> = names.into_iter().collect();
 
@@ -191,7 +213,7 @@ impl Context {
                 Route::Broker(broker) => brokers.entry(broker).or_default().push(cursor),
                 Route::Waiting => {
                     // Stop warning about the last failed fetch. The diagnostics report the missing leader instead.
-                    cursor.wait = None;
+                    cursor.failure_warning = None;
                     waiting.push(cursor);
                 }
                 Route::Outdated => {}
@@ -207,13 +229,13 @@ impl Context {
         let metadata = Metadata::cached(&self.admin, names)?;
         let catalog = self.shared.catalog();
 
-        let is_described = |cursor: &Cursor| match metadata.topics.get(&cursor.partition.topic) {
+        let has_current_id = |cursor: &Cursor| match metadata.topics.get(&cursor.partition.topic) {
             Some(Answer::Exists(topic)) => {
                 !topic.id.is_nil() && catalog.id(&cursor.partition.topic, cursor.incarnation) == Some(topic.id)
             }
             _ => false,
         };
-        cursors.iter().all(is_described).then_some(metadata)
+        cursors.iter().all(has_current_id).then_some(metadata)
     }
 
     /// Chooses the broker for a cursor, and updates the cursor's topic id and leader epoch from the metadata.
@@ -232,11 +254,13 @@ impl Context {
         if let LogIdentity::Replaced { has_later_leader } = cursor.log_identity {
             // Without a new leader, the log cannot have been truncated. So the topic was created again, which the
             // metadata does not show if there are no topic ids.
-            if topic_id.is_nil() && !has_later_leader {
+            let is_recreated = topic_id.is_nil() && !has_later_leader;
+            if is_recreated {
                 self.shared.note_recreated(name, topic);
                 return Ok(Route::Outdated);
             }
 
+            // Otherwise the cursor's offset is treated like one that is out of range.
             let reset = self.out_of_range_reset(cursor)?;
             cursor.reset_to(reset);
             self.shared.catalog().forget_fetches(&cursor.partition);
@@ -251,10 +275,13 @@ impl Context {
         cursor.topic_id = topic_id;
         cursor.leader_epoch = leader.epoch;
 
+        // A preferred read replica (KIP-392) is used for as long as it is a live follower.
         let is_live_follower = |broker: i32| broker != leader.broker && metadata.brokers.contains(&broker);
-        cursor.replica = cursor.replica.filter(|replica| is_live_follower(replica.broker));
+        cursor.preferred_replica = cursor
+            .preferred_replica
+            .filter(|replica| is_live_follower(replica.broker));
 
-        let broker = cursor.replica.map_or(leader.broker, |replica| replica.broker);
+        let broker = cursor.preferred_replica.map_or(leader.broker, |replica| replica.broker);
         Ok(Route::Broker(broker))
     }
 
@@ -286,26 +313,26 @@ impl Context {
     pub fn retry_later(&self, mut cursors: Vec<Cursor>, cause: Option<&ApiError>) {
         let pauses = cursors.iter_mut().map(|cursor| cursor.backoff.next_pause(cause));
         if let Some(pause) = pauses.min() {
-            let due = Instant::now() + pause;
+            let not_before = Instant::now() + pause;
             // Fails only if the reading is being dropped.
-            let _ = self.retry_sender.send(PendingLookup { due, cursors });
+            let _ = self.retry_sender.send(PendingLookup { not_before, cursors });
         }
     }
 
     /// Notes why a fetch has failed, so that the user is warned if it keeps failing.
     pub fn note_failure(&self, cursors: &mut [Cursor], cause: &ApiError) {
-        let earlier = cursors.iter().find_map(|cursor| cursor.wait.clone());
+        let earlier = cursors.iter().find_map(|cursor| cursor.failure_warning.clone());
         let partitions = cursors.iter().map(|cursor| &cursor.partition).collect();
         let wait = Wait::for_partitions(earlier, self.admin.observer(), partitions, cause);
 
         for cursor in cursors {
-            cursor.wait = Some(wait.clone());
+            cursor.failure_warning = Some(wait.clone());
         }
     }
 
     /// Tells the consumer that a cursor's offset has moved without records, so that it can report skipped offsets.
     pub fn report_position(&self, cursor: &Cursor) {
-        let position = Fetched::position(cursor.partition.clone(), cursor.topic_id, cursor.offset);
+        let position = Fetched::position_only(cursor.partition.clone(), cursor.topic_id, cursor.offset);
         self.shared.send(Message::Read(self.reading_id, Ok(position)));
     }
 
@@ -314,14 +341,14 @@ impl Context {
         // An empty buffer means that the caller is waiting, so it gets the records at once and decompresses them
         // itself. While the caller is busy, this thread decompresses ahead, using at most half of the buffer.
         let is_caller_waiting = self.buffer.available_permits() == self.buffer_kib as usize;
-        let inflated_bytes = if is_caller_waiting {
+        let decompressed_bytes = if is_caller_waiting {
             0
         } else {
-            fetched.inflate(self.shared.settings.fetch.buffer_bytes / 2)
+            fetched.decompress_ahead(self.shared.settings.fetch.buffer_bytes / 2)
         };
 
         // Records that are larger than the whole buffer take all of it, because they would otherwise wait for ever.
-        let kib = u32::try_from((fetched.records.len() + inflated_bytes) / 1024 + 1).unwrap_or(u32::MAX);
+        let kib = u32::try_from((fetched.records.len() + decompressed_bytes) / 1024 + 1).unwrap_or(u32::MAX);
         let permit = self.buffer.clone().acquire_many_owned(kib.min(self.buffer_kib)).await;
         fetched._buffer_permit = permit.ok().map(Arc::new);
 

@@ -1,5 +1,7 @@
 //! Groups partitions by topic for a Fetch request, and finds each partition in the response. Both identify a topic by
 //! its id or by its name, depending on the version.
+//!
+//! A [`Cursor`] is the consumer's fetch state of one partition, and has both the topic's name and its id.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -23,6 +25,7 @@ pub(super) const FIRST_WITH_IDS: i16 = 13;
 pub(super) struct FetchTopics {
     version: i16,
     pub topics: Vec<FetchTopic>,
+    /// The index in `topics` of each topic name.
     indexes: HashMap<Arc<str>, usize>,
 }
 
@@ -38,7 +41,8 @@ impl FetchTopics {
     pub fn add(&mut self, cursor: &Cursor, partition: FetchPartition) {
         let name = &cursor.partition.topic;
         let index = *self.indexes.entry(name.clone()).or_insert(self.topics.len());
-        if index == self.topics.len() {
+        let is_new_topic = index == self.topics.len();
+        if is_new_topic {
             let topic = if self.version >= FIRST_WITH_IDS {
                 FetchTopic::default().with_topic_id(cursor.topic_id)
             } else {
@@ -46,6 +50,7 @@ impl FetchTopics {
             };
             self.topics.push(topic);
         }
+
         let partition = partition
             .with_partition(cursor.partition.partition)
             .with_current_leader_epoch(cursor.leader_epoch);

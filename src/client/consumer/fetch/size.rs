@@ -29,9 +29,11 @@ impl FetchSize {
     pub fn new(settings: &Settings) -> Self {
         let fetch = &settings.fetch;
         let props = &settings.connect.props;
-        let is_fixed = settings.policy == Policy::AsKafka
-            || props.contains_key("max.partition.fetch.bytes")
+
+        let imitates_java_consumer = settings.policy == Policy::AsKafka;
+        let has_partition_limit = props.contains_key("max.partition.fetch.bytes")
             || fetch.partition_bytes != FetchSettings::default().partition_bytes;
+        let is_fixed = imitates_java_consumer || has_partition_limit;
 
         // Unless the user has set `fetch.max.bytes`, the responses may grow to twice its default in total.
         let budget_bytes = if is_fixed {
@@ -60,9 +62,11 @@ impl FetchSize {
     }
 
     /// Sizes the next fetch by the throughput of the last one. `brokers` is how many brokers share the budget.
+    ///
+    /// If 4 MiB arrived in 0.5 s, the next response may have 8 MiB. With four partitions that have more records, each
+    /// may fill half of it.
     pub fn adapt(&mut self, received: &[Fetched], took: Duration, brokers: usize) {
         let bytes: usize = received.iter().map(Fetched::size_in_bytes).sum();
-        // A response that took half of the target time may be followed by one of twice its size.
         let growth = TARGET_TIME.div_duration_f64(took).min(MAX_GROWTH);
         let budget_per_broker = f64::from(self.budget_bytes) / brokers as f64;
         let response_bytes = (bytes as f64 * growth).min(budget_per_broker);

@@ -1,12 +1,18 @@
-//! The task that fetches from one broker. It holds a connection of its own for as long as it has partitions, because a
-//! long poll would delay any other request on that connection.
+//! [`BrokerFetcher`] is the consumer's task that sends Fetch requests to one broker, and delivers the records.
 //!
-//! Each response moves the partitions' cursors. A cursor that cannot continue at this broker goes back to
-//! [`super::reading`], which looks up its leader again.
+//! A *cursor* is the fetch state of one partition, mainly its next offset. The routing task in [`super::reading`] looks
+//! up each partition's leader, and sends the cursor to that broker's fetcher. The fetcher then repeats three steps:
 //!
-//! A cursor is the fetch state of one partition. Before Kafka 3.1, fetches name a topic without its id, so they also
-//! succeed if it was deleted and created again. There, a cursor's log is *unverified* after any interruption, until
-//! `check_logs` has fetched a known record again and compared it with its *fingerprint*.
+//! 1. It sends one Fetch request for all its cursors.
+//! 2. It classifies each partition's response as an [`Outcome`], and moves the cursor accordingly.
+//! 3. It delivers the records. A cursor that cannot continue at this broker goes back to the routing task.
+//!
+//! The fetcher does not share its connection, because a long poll would delay any other request on it.
+//!
+//! Before Kafka 3.1, a fetch names its topic without an id, so it also succeeds if the topic was deleted and created
+//! again. On those clusters the fetcher stores a *fingerprint* of a recent record (offset, timestamp and checksum) in
+//! the *catalog*, the consumer's state of its topics. After any pause in fetching, a cursor's log is *unverified* until
+//! `check_logs` has fetched that record again and compared it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +28,7 @@ use kt_formats::wire::protocol::{StrBytes, VersionRange};
 use tokio::sync::mpsc;
 
 use super::cursor::{Cursor, LogIdentity, PreferredReplica, Reset};
-use super::data::{Aborted, End, Fetched, NO_EPOCH, end_of};
+use super::data::{Aborted, Fetched, NO_EPOCH, OffsetAndEpoch, complete_batches};
 use super::evidence::Fingerprint;
 use super::position;
 use super::reading::Context;
@@ -38,31 +44,35 @@ use crate::net::router::Reuse;
 
 /// How long to read from a preferred replica before the leader chooses again (`metadata.max.age.ms` by default).
 const REPLICA_LEASE: Duration = Duration::from_secs(300);
-/// If no request is at the broker for this long, a topic may have been deleted and created again without an error.
-const INTERRUPTION: Duration = Duration::from_millis(200);
+/// If no request is at the broker for longer, a topic may have been deleted and created again without an error.
+const MAX_PAUSE_WITHOUT_CHECK: Duration = Duration::from_millis(200);
 
 pub(super) struct BrokerFetcher {
     pub context: Arc<Context>,
     conn: Option<Arc<Conn>>,
+    /// The size limits of the next request, which grow if the broker is distant.
     size: FetchSize,
     /// The version of Fetch in use.
     pub version: i16,
     pub cursors: Vec<Cursor>,
     /// The shortest response time so far, among the requests that did not allow the broker to wait.
-    round_trip: Option<Duration>,
+    fastest_round_trip: Option<Duration>,
     /// Warns the user about a quota for as long as the broker throttles the fetches.
-    throttled: Option<Arc<Wait>>,
+    throttle_warning: Option<Arc<Wait>>,
 }
 
 /// The result for one partition in a response.
 enum Outcome {
-    /// Records, and the leader epoch of the last one.
-    Data(Fetched, i32),
-    Nothing,
+    Records {
+        fetched: Fetched,
+        /// The leader epoch of the last record.
+        last_epoch: i32,
+    },
+    NoRecords,
     /// The response reports a truncation or an invalid offset, but the topic may have been created again instead.
     NeedsLogCheck,
     /// Records already read were truncated. The log diverges from this offset on.
-    Truncated(End),
+    Truncated(OffsetAndEpoch),
     /// The leader has to be looked up again.
     NeedsLookup,
     /// A retriable error. The leader is looked up again, and the user is told if the error lasts.
@@ -75,7 +85,7 @@ enum Outcome {
 
 /// The cursors of one fetch, grouped by what happens to them next.
 #[derive(Default)]
-struct SortedCursors {
+struct CursorsByOutcome {
     /// These received no records, and stay with this broker.
     idle: Vec<Cursor>,
     /// These received records, and stay with this broker.
@@ -98,12 +108,12 @@ impl BrokerFetcher {
             conn: None,
             version: 0,
             cursors: Vec::new(),
-            round_trip: None,
-            throttled: None,
+            fastest_round_trip: None,
+            throttle_warning: None,
         };
 
         while let Some(cursors) = assigned.recv().await {
-            fetcher.add(broker, cursors).await?;
+            fetcher.add_cursors(broker, cursors).await?;
 
             while !fetcher.cursors.is_empty() {
                 if fetcher.fetches_by_name() {
@@ -113,7 +123,7 @@ impl BrokerFetcher {
                 fetcher.release_if_idle();
 
                 while let Ok(cursors) = assigned.try_recv() {
-                    fetcher.add(broker, cursors).await?;
+                    fetcher.add_cursors(broker, cursors).await?;
                 }
             }
         }
@@ -122,7 +132,7 @@ impl BrokerFetcher {
     }
 
     /// Takes over cursors: validates or looks up their offsets, connects if needed, and chooses the version of Fetch.
-    async fn add(&mut self, broker: i32, cursors: Vec<Cursor>) -> Result<(), ApiError> {
+    async fn add_cursors(&mut self, broker: i32, cursors: Vec<Cursor>) -> Result<(), ApiError> {
         let cursors = validation::validate(&self.context, cursors).await?;
         let mut cursors = position::resolve(&self.context, cursors).await?;
         if cursors.is_empty() {
@@ -137,7 +147,7 @@ impl BrokerFetcher {
             Ok(conn) => self.conn.insert(conn),
             Err(e) => {
                 // Stop warning about the last failed fetch. The diagnostics report the unreachable broker instead.
-                cursors.iter_mut().for_each(|cursor| cursor.wait = None);
+                cursors.iter_mut().for_each(|cursor| cursor.failure_warning = None);
                 return retry_or_fail(&self.context, cursors, e);
             }
         };
@@ -145,9 +155,10 @@ impl BrokerFetcher {
         self.cursors.append(&mut cursors);
 
         // Newer versions identify topics only by id, so they can be used only if every topic has one.
-        let has_ids = self.cursors.iter().all(|cursor| !cursor.topic_id.is_nil());
-        let max = if has_ids { i16::MAX } else { FIRST_WITH_IDS - 1 };
-        self.version = conn.newest_version(ApiRange::of::<FetchRequest>().within(VersionRange { min: 0, max }))?;
+        let all_have_ids = self.cursors.iter().all(|cursor| !cursor.topic_id.is_nil());
+        let max = if all_have_ids { i16::MAX } else { FIRST_WITH_IDS - 1 };
+        let usable_versions = ApiRange::of::<FetchRequest>().within(VersionRange { min: 0, max });
+        self.version = conn.newest_version(usable_versions)?;
         Ok(())
     }
 
@@ -155,7 +166,7 @@ impl BrokerFetcher {
     fn release_if_idle(&mut self) {
         if self.cursors.is_empty() {
             self.conn = None;
-            self.throttled = None;
+            self.throttle_warning = None;
         }
     }
 
@@ -168,7 +179,7 @@ impl BrokerFetcher {
     }
 
     /// Sends a Fetch request. After a retriable failure, hands all cursors back for a new lookup and returns `None`.
-    pub async fn call(&mut self, request: FetchRequest) -> Result<Option<PartitionResponses>, ApiError> {
+    pub async fn send_fetch(&mut self, request: FetchRequest) -> Result<Option<PartitionResponses>, ApiError> {
         let admin = &self.context.admin;
         let Some(conn) = self.conn.as_ref().filter(|conn| admin.is_usable(conn)) else {
             let cursors = std::mem::take(&mut self.cursors);
@@ -177,11 +188,14 @@ impl BrokerFetcher {
         };
 
         let request = request.with_max_bytes(self.size.response_bytes());
-        let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
+        let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
+        let timeout = admin.request_timeout() + max_wait;
+
         let sent_at = Instant::now();
-        let response = conn.call(&request, self.version, admin.request_timeout() + wait).await;
-        if wait.is_zero() {
-            self.round_trip = Some(sent_at.elapsed().min(self.round_trip.unwrap_or(Duration::MAX)));
+        let response = conn.call(&request, self.version, timeout).await;
+        if max_wait.is_zero() {
+            let fastest_so_far = self.fastest_round_trip.unwrap_or(Duration::MAX);
+            self.fastest_round_trip = Some(sent_at.elapsed().min(fastest_so_far));
         }
 
         let checked = response.and_then(|response| {
@@ -199,14 +213,15 @@ impl BrokerFetcher {
         }
     }
 
+    /// Starts or continues the warning about a quota if the response was throttled. Otherwise the warning ends.
     fn note_throttling(&mut self, response: &FetchResponse) {
-        let earlier = self.throttled.take();
+        let earlier = self.throttle_warning.take();
 
         if response.throttle_time_ms > 0 {
             let cause =
                 ApiError::kafka("the broker throttles this client; check its consumer_byte_rate and request quotas");
             let partitions = self.cursors.iter().map(|cursor| &cursor.partition).collect();
-            self.throttled = Some(Wait::for_partitions(
+            self.throttle_warning = Some(Wait::for_partitions(
                 earlier,
                 self.context.admin.observer(),
                 partitions,
@@ -230,15 +245,19 @@ impl BrokerFetcher {
         }
     }
 
-    fn request(&self) -> FetchRequest {
+    fn build_request(&self) -> FetchRequest {
         let settings = self.settings();
         let mut topics = FetchTopics::new(self.version);
         for cursor in &self.cursors {
             // The last fetched epoch goes only to the leader. A follower that merely lags would report a diverging log.
-            let sends_epoch = self.version >= FIRST_WITH_FETCHED_EPOCH && cursor.replica.is_none();
+            let sends_epoch = self.version >= FIRST_WITH_FETCHED_EPOCH && cursor.preferred_replica.is_none();
             let partition = FetchPartition::default()
                 .with_fetch_offset(cursor.offset)
-                .with_last_fetched_epoch(if sends_epoch { cursor.fetched_epoch } else { NO_EPOCH })
+                .with_last_fetched_epoch(if sends_epoch {
+                    cursor.last_fetched_epoch
+                } else {
+                    NO_EPOCH
+                })
                 .with_partition_max_bytes(self.size.partition_bytes());
             topics.add(cursor, partition);
         }
@@ -262,43 +281,41 @@ impl BrokerFetcher {
         }
 
         let sent_at = Instant::now();
-        let Some(mut responses) = self.call(self.request()).await? else {
+        let Some(mut responses) = self.send_fetch(self.build_request()).await? else {
             return Ok(());
         };
 
-        // `responded_at` estimates since when the broker has had no request, to detect an interruption at the end of
-        // this function. The broker responds within `fetch.max.wait.ms` and a round trip, so any longer delay is
-        // attributed to this process, which may have been suspended.
-        let longest_wait = Duration::from_millis(u64::try_from(self.settings().max_wait_ms).unwrap_or(0));
-        let responded_at = Instant::now().min(sent_at + longest_wait + self.round_trip.unwrap_or_default());
+        let broker_idle_since = self.estimate_response_time(sent_at);
 
-        let mut sorted = SortedCursors::default();
+        let mut by_outcome = CursorsByOutcome::default();
         let mut received = Vec::new();
         for cursor in std::mem::take(&mut self.cursors) {
             let outcome = match responses.take(&cursor) {
                 Some(data) => self.classify(data, &cursor),
-                None => Ok(Outcome::Nothing),
+                None => Ok(Outcome::NoRecords),
             };
             match outcome {
-                Ok(outcome) => self.apply(outcome, cursor, &mut sorted, &mut received),
+                Ok(outcome) => self.apply_outcome(outcome, cursor, &mut by_outcome, &mut received),
                 Err(e) => {
                     self.deliver(received).await;
                     return Err(e);
                 }
             }
         }
-        self.requeue(sorted);
+        self.requeue(by_outcome);
 
-        if self.conn.as_ref().is_some_and(|conn| conn.is_far()) {
-            let brokers = self.context.brokers.load(Ordering::Relaxed);
-            self.size.adapt(&received, sent_at.elapsed(), brokers);
+        let is_broker_distant = self.conn.as_ref().is_some_and(|conn| conn.is_far());
+        if is_broker_distant {
+            let broker_count = self.context.broker_count.load(Ordering::Relaxed);
+            self.size.adapt(&received, sent_at.elapsed(), broker_count);
         }
 
         // The caller may need the connection as soon as it has the last records.
         self.release_if_idle();
         self.deliver(received).await;
 
-        if responded_at.elapsed() > INTERRUPTION {
+        // Delivery waits while the consumer's buffer is full. The topic may have been created again in that time.
+        if broker_idle_since.elapsed() > MAX_PAUSE_WITHOUT_CHECK {
             for cursor in &mut self.cursors {
                 cursor.log_identity = LogIdentity::Unverified;
             }
@@ -306,69 +323,86 @@ impl BrokerFetcher {
         Ok(())
     }
 
-    /// Moves a cursor according to its outcome, and adds it to `sorted`. Any records are added to `received`.
-    fn apply(&self, outcome: Outcome, mut cursor: Cursor, sorted: &mut SortedCursors, received: &mut Vec<Fetched>) {
+    /// Estimates when the broker sent the response that has just been read.
+    ///
+    /// That is usually now. But a broker responds within `fetch.max.wait.ms` and a round trip. If a response with a
+    /// wait of 500 ms is read after a minute, this process was suspended, and the broker had no request meanwhile.
+    fn estimate_response_time(&self, sent_at: Instant) -> Instant {
+        let max_wait = Duration::from_millis(u64::try_from(self.settings().max_wait_ms).unwrap_or(0));
+        let latest_possible = sent_at + max_wait + self.fastest_round_trip.unwrap_or_default();
+
+        Instant::now().min(latest_possible)
+    }
+
+    /// Moves a cursor according to its outcome, and adds it to `by_outcome`. Any records are added to `received`.
+    fn apply_outcome(
+        &self,
+        outcome: Outcome,
+        mut cursor: Cursor,
+        by_outcome: &mut CursorsByOutcome,
+        received: &mut Vec<Fetched>,
+    ) {
         cursor.log_identity = LogIdentity::Assumed;
 
         match outcome {
-            Outcome::Data(fetched, epoch) => {
+            Outcome::Records { fetched, last_epoch } => {
                 cursor.offset = fetched.next_offset;
-                cursor.fetched_epoch = epoch;
+                cursor.last_fetched_epoch = last_epoch;
                 cursor.start_epoch = None;
                 self.note_success(&mut cursor, &fetched.records);
 
                 received.push(fetched);
                 if !cursor.is_finished() {
-                    sorted.served.push(cursor);
+                    by_outcome.served.push(cursor);
                 }
             }
-            Outcome::Nothing if self.is_deposed(&cursor) => {
-                cursor.replica = None;
-                sorted.needs_lookup.push(cursor);
+            Outcome::NoRecords if self.has_newer_leader(&cursor) => {
+                cursor.preferred_replica = None;
+                by_outcome.needs_lookup.push(cursor);
             }
-            Outcome::Nothing => {
+            Outcome::NoRecords => {
                 self.note_success(&mut cursor, &[]);
-                sorted.idle.push(cursor);
+                by_outcome.idle.push(cursor);
             }
             Outcome::NeedsLogCheck => {
                 cursor.log_identity = LogIdentity::Unverified;
-                sorted.idle.push(cursor);
+                by_outcome.idle.push(cursor);
             }
             Outcome::Truncated(end) => {
                 cursor.offset = end.offset;
-                cursor.fetched_epoch = end.leader_epoch;
+                cursor.last_fetched_epoch = end.leader_epoch;
                 self.context.report_position(&cursor);
-                sorted.idle.push(cursor);
+                by_outcome.idle.push(cursor);
             }
             Outcome::NeedsLookup => {
-                cursor.replica = None;
-                sorted.needs_lookup.push(cursor);
+                cursor.preferred_replica = None;
+                by_outcome.needs_lookup.push(cursor);
             }
-            Outcome::Failed(code) => sorted.failed.entry(code.code()).or_default().push(cursor),
+            Outcome::Failed(code) => by_outcome.failed.entry(code.code()).or_default().push(cursor),
             Outcome::Reset(reset) => {
                 cursor.reset_to(reset);
-                sorted.needs_lookup.push(cursor);
+                by_outcome.needs_lookup.push(cursor);
             }
             Outcome::Redirected(broker) => {
                 let since = Instant::now();
-                cursor.replica = Some(PreferredReplica { broker, since });
-                sorted.needs_lookup.push(cursor);
+                cursor.preferred_replica = Some(PreferredReplica { broker, since });
+                by_outcome.needs_lookup.push(cursor);
             }
         }
     }
 
     /// Keeps the cursors that stay with this broker for the next fetch, and hands the others back for a new lookup.
-    fn requeue(&mut self, mut sorted: SortedCursors) {
-        for (code, mut cursors) in sorted.failed {
+    fn requeue(&mut self, mut by_outcome: CursorsByOutcome) {
+        for (code, mut cursors) in by_outcome.failed {
             self.context.note_failure(&mut cursors, &ErrorCode::from(code).into());
-            sorted.needs_lookup.extend(clear_preferred_replicas(cursors));
+            by_outcome.needs_lookup.extend(clear_preferred_replicas(cursors));
         }
-        self.context.retry_later(sorted.needs_lookup, None);
+        self.context.retry_later(by_outcome.needs_lookup, None);
 
         // The broker fills a response in the order of the request. Partitions that were served move to the end, so
         // that they cannot starve the others.
-        self.cursors = sorted.idle;
-        self.cursors.append(&mut sorted.served);
+        self.cursors = by_outcome.idle;
+        self.cursors.append(&mut by_outcome.served);
     }
 
     async fn deliver(&self, received: Vec<Fetched>) {
@@ -380,14 +414,15 @@ impl BrokerFetcher {
     /// Whether the catalog knows a newer leader. A leader that is cut off from the controller does not know that it has
     /// been replaced. Its responses have neither records nor errors, so only the metadata of other brokers shows the
     /// change.
-    fn is_deposed(&self, cursor: &Cursor) -> bool {
+    fn has_newer_leader(&self, cursor: &Cursor) -> bool {
         let leader = self.context.shared.catalog().leader(&cursor.partition);
         leader.is_some_and(|leader| leader.epoch > cursor.leader_epoch)
     }
 
+    /// Ends the cursor's back-off and its warning, and records the fetch and any new fingerprint in the catalog.
     fn note_success(&self, cursor: &mut Cursor, records: &[u8]) {
         cursor.backoff.reset();
-        cursor.wait = None;
+        cursor.failure_warning = None;
 
         let fingerprint = if self.fetches_by_name() {
             Fingerprint::of(records, cursor.offset, cursor.leader_epoch)
@@ -403,11 +438,12 @@ impl BrokerFetcher {
         }
     }
 
+    /// Interprets the response for one partition. An error is fatal to the consumer.
     fn classify(&self, data: PartitionData, cursor: &Cursor) -> Result<Outcome, ApiError> {
-        if cursor
-            .replica
-            .is_some_and(|replica| replica.since.elapsed() > REPLICA_LEASE)
-        {
+        let has_lease_expired = cursor
+            .preferred_replica
+            .is_some_and(|replica| replica.since.elapsed() > REPLICA_LEASE);
+        if has_lease_expired {
             return Ok(Outcome::NeedsLookup);
         }
 
@@ -415,15 +451,15 @@ impl BrokerFetcher {
         // count if the log was checked just before this fetch.
         let is_unverified = self.fetches_by_name() && cursor.log_identity != LogIdentity::Verified;
         let diverges = data.diverging_epoch.end_offset >= 0;
+        let preferred_replica = data.preferred_read_replica.0;
+
         match ErrorCode::from(data.error_code) {
-            ErrorCode::NONE if data.preferred_read_replica.0 >= 0 => {
-                Ok(Outcome::Redirected(data.preferred_read_replica.0))
-            }
+            ErrorCode::NONE if preferred_replica >= 0 => Ok(Outcome::Redirected(preferred_replica)),
             ErrorCode::NONE if diverges && is_unverified => Ok(Outcome::NeedsLogCheck),
             ErrorCode::NONE if diverges => self.divergence_outcome(&data, cursor),
             ErrorCode::NONE => self.records_outcome(data, cursor),
             // Only the leader knows whether the offset is really out of range.
-            ErrorCode::OFFSET_OUT_OF_RANGE if cursor.replica.is_some() => Ok(Outcome::NeedsLookup),
+            ErrorCode::OFFSET_OUT_OF_RANGE if cursor.preferred_replica.is_some() => Ok(Outcome::NeedsLookup),
             ErrorCode::OFFSET_OUT_OF_RANGE if is_unverified => Ok(Outcome::NeedsLogCheck),
             ErrorCode::OFFSET_OUT_OF_RANGE => self.context.out_of_range_reset(cursor).map(Outcome::Reset),
             ErrorCode::CORRUPT_MESSAGE => Err(corrupt(
@@ -431,7 +467,7 @@ impl BrokerFetcher {
                 cursor.offset,
                 "the broker reports it as corrupt",
             )),
-            // Java's consumer retries this error for ever, but a range must either reach its end or fail.
+            // Java's consumer retries this error for ever, but a read up to an end offset must finish or fail.
             code @ ErrorCode::UNKNOWN_SERVER_ERROR if cursor.end.is_some() && cursor.backoff.is_persistent() => {
                 let offset = cursor.offset;
                 let partition = &cursor.partition;
@@ -446,7 +482,7 @@ impl BrokerFetcher {
 
     /// Like `FetchCollector`, continues where the logs diverge, or fails if `auto.offset.reset` is `none`.
     fn divergence_outcome(&self, data: &PartitionData, cursor: &Cursor) -> Result<Outcome, ApiError> {
-        let end = End {
+        let end = OffsetAndEpoch {
             offset: data.diverging_epoch.end_offset.min(cursor.offset),
             leader_epoch: data.diverging_epoch.epoch,
         };
@@ -456,15 +492,19 @@ impl BrokerFetcher {
         Err(validation::log_truncation(&cursor.partition, &end))
     }
 
+    /// Wraps the complete batches of a successful response, without reading their records.
     fn records_outcome(&self, data: PartitionData, cursor: &Cursor) -> Result<Outcome, ApiError> {
         let records: Bytes = data.records.unwrap_or_default();
         if records.is_empty() {
-            return Ok(Outcome::Nothing);
+            return Ok(Outcome::NoRecords);
         }
 
         let damaged = |why: String| corrupt(&cursor.partition, cursor.offset, why);
-        let found = end_of(&records).map_err(|e| damaged(e.to_string()))?;
-        let (end, size) = found.ok_or_else(|| damaged(format!("no complete batch in {} bytes", records.len())))?;
+        let Some(batches) = complete_batches(&records).map_err(|e| damaged(e.to_string()))? else {
+            return Err(damaged(format!("no complete batch in {} bytes", records.len())));
+        };
+        let end = batches.end;
+
         // A response must start with the batch that contains the offset. Otherwise the cursor would not advance, and
         // the same request would repeat for ever.
         if end.offset <= cursor.offset {
@@ -486,13 +526,16 @@ impl BrokerFetcher {
             next_offset: end.offset,
             high_watermark: data.high_watermark,
             topic_id: cursor.topic_id,
-            records: records.slice(..size),
+            records: records.slice(..batches.size_in_bytes),
             aborted: reads_committed.then(|| aborted.collect()),
             check_crcs: self.settings().check_crcs,
-            inflated: Vec::new(),
+            decompressed: Vec::new(),
             _buffer_permit: None,
         };
-        Ok(Outcome::Data(fetched, end.leader_epoch))
+        Ok(Outcome::Records {
+            fetched,
+            last_epoch: end.leader_epoch,
+        })
     }
 }
 
@@ -508,6 +551,6 @@ fn retry_or_fail(context: &Context, cursors: Vec<Cursor>, error: ApiError) -> Re
 
 /// Makes the next fetch of these cursors go to their leaders.
 pub(super) fn clear_preferred_replicas(mut cursors: Vec<Cursor>) -> Vec<Cursor> {
-    cursors.iter_mut().for_each(|cursor| cursor.replica = None);
+    cursors.iter_mut().for_each(|cursor| cursor.preferred_replica = None);
     cursors
 }

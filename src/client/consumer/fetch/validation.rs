@@ -3,6 +3,12 @@
 //! An unclean election can truncate a log below a committed offset, and new records then reuse the lost offsets. A
 //! fetch at the committed offset would succeed and skip those records, so the start offset is checked with
 //! OffsetForLeaderEpoch first. Once a cursor has read records, its Fetch requests detect a truncation themselves.
+//!
+//! For example, a group has committed offset 100 in epoch 3. The new leader reports that epoch 3 ends at offset 80, so
+//! the consumer starts at 80.
+//!
+//! The task that fetches from a broker calls [`validate`] for the cursors that it receives. A cursor is the fetch state
+//! of one partition.
 
 use std::collections::HashMap;
 
@@ -10,7 +16,7 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
 use super::cursor::Cursor;
-use super::data::End;
+use super::data::OffsetAndEpoch;
 use super::reading::Context;
 use crate::error::ApiError;
 
@@ -31,7 +37,7 @@ pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<
     for mut cursor in cursors {
         match epoch_ends.remove(&cursor.partition) {
             Some(Ok(Some(end))) if end.offset < cursor.offset => {
-                let divergence = End {
+                let divergence = OffsetAndEpoch {
                     offset: end.offset,
                     leader_epoch: end.epoch,
                 };
@@ -43,7 +49,8 @@ pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<
                 waiting.push(cursor);
             }
             // Before Kafka 2.3, the request needs a broker's permissions, and Java's consumer skips the validation too.
-            // If access to the topic itself is denied, the fetch reports that.
+            // If access to the topic itself is denied, the fetch reports that. `tolerates` is true if the broker is
+            // too old for the request.
             Some(Err(e)) if e.is_authorization() || admin.tolerates(&e) => validated.push(cursor),
             Some(Err(e)) => return Err(e.about(format!("cannot validate the offset of {}", cursor.partition))),
             Some(Ok(_)) | None => validated.push(cursor),
@@ -64,7 +71,7 @@ fn epoch_to_validate(cursor: &Cursor) -> Option<(TopicPartition, i32)> {
     (epoch < cursor.leader_epoch).then(|| (cursor.partition.clone(), epoch))
 }
 
-fn rewind(context: &Context, cursor: &mut Cursor, divergence: &End) -> Result<(), ApiError> {
+fn rewind(context: &Context, cursor: &mut Cursor, divergence: &OffsetAndEpoch) -> Result<(), ApiError> {
     if context.shared.settings.fetch.reset.is_none() {
         return Err(log_truncation(&cursor.partition, divergence));
     }
@@ -78,7 +85,7 @@ fn rewind(context: &Context, cursor: &mut Cursor, divergence: &End) -> Result<()
 }
 
 /// Java's error for a truncated log if `auto.offset.reset` is `none`.
-pub(super) fn log_truncation(partition: &TopicPartition, divergence: &End) -> ApiError {
+pub(super) fn log_truncation(partition: &TopicPartition, divergence: &OffsetAndEpoch) -> ApiError {
     let text = format!(
         "Truncated partitions detected with divergent offsets {{{partition}=OffsetAndMetadata{{offset={}, leaderEpoch={}, \
          metadata=''}}}}",
