@@ -208,7 +208,7 @@ impl Admin {
                 .with_operation(fields.operation)
                 .with_permission_type(fields.permission_type)
         };
-        let judge = |response: &DescribeAclsResponse| judge_codes([response.error_code]);
+        let judge = |response: &DescribeAclsResponse| retry_if_not_controller([response.error_code]);
         let response = self
             .request("describeAcls", self.any_or_controller(), make, judge)
             .await?;
@@ -248,17 +248,17 @@ impl Admin {
                 .with_permission_type(entry.permission as i8)
         };
         let make = |_| CreateAclsRequest::default().with_creations(acls.iter().map(creation).collect());
-        let judge =
-            |response: &CreateAclsResponse| judge_codes(response.results.iter().map(|result| result.error_code));
+        let judge = |response: &CreateAclsResponse| {
+            retry_if_not_controller(response.results.iter().map(|result| result.error_code))
+        };
         let response = self.request("createAcls", self.any_or_controller(), make, judge).await;
 
-        // An old broker rejects a newer kind of ACL as invalid. `note_rejected` lets the user know which release it
-        // needs.
+        // An old broker rejects a newer kind of ACL as invalid, so the user is told which release it needs.
         let all_created = response
             .as_ref()
             .is_ok_and(|response| response.results.iter().all(|result| result.error_code == 0));
         if !all_created {
-            self.note_rejected(acls.iter().filter_map(newer_feature).collect())
+            self.note_required_releases(acls.iter().filter_map(newer_feature).collect())
                 .await;
         }
         let response = response?;
@@ -283,8 +283,9 @@ impl Admin {
         filters: &[AclBindingFilter],
     ) -> Result<Vec<Result<Items<AclBinding, ()>, ApiError>>, AdminError> {
         let make = |_| DeleteAclsRequest::default().with_filters(filters.iter().map(filter_fields).collect());
-        let judge =
-            |response: &DeleteAclsResponse| judge_codes(response.filter_results.iter().map(|result| result.error_code));
+        let judge = |response: &DeleteAclsResponse| {
+            retry_if_not_controller(response.filter_results.iter().map(|result| result.error_code))
+        };
         let response = self
             .request("deleteAcls", self.any_or_controller(), make, judge)
             .await?;
@@ -301,8 +302,14 @@ impl Admin {
 /// The release that this ACL needs, if older brokers would reject it.
 fn newer_feature(acl: &AclBinding) -> Option<NewerFeature> {
     match (acl.pattern.resource_type, acl.entry.operation) {
-        (_, AclOperation::TwoPhaseCommit) => Some(("4.1", "the operation TwoPhaseCommit")),
-        (AclResourceType::User, _) => Some(("3.3", "ACLs on users")),
+        (_, AclOperation::TwoPhaseCommit) => Some(NewerFeature {
+            release: "4.1",
+            description: "the operation TwoPhaseCommit",
+        }),
+        (AclResourceType::User, _) => Some(NewerFeature {
+            release: "3.3",
+            description: "ACLs on users",
+        }),
         _ => None,
     }
 }

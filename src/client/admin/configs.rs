@@ -1,14 +1,20 @@
 //! Describes, alters and lists the configurations of topics, brokers, groups and other resources (KIP-226, KIP-339,
 //! KIP-1142).
+//!
+//! A request for a broker's configuration or log levels normally goes to that broker. So a call groups its resources
+//! by node, sends the requests concurrently, and puts the results back into the order of the resources.
 
 use indexmap::{IndexMap, IndexSet};
 use kt_formats::boxed;
 use kt_formats::wire::messages::describe_configs_request::DescribeConfigsResource;
 use kt_formats::wire::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsSynonym};
 use kt_formats::wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
-use kt_formats::wire::messages::{DescribeConfigsRequest, IncrementalAlterConfigsRequest, ListConfigResourcesRequest};
+use kt_formats::wire::messages::{
+    DescribeConfigsRequest, IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,
+    ListConfigResourcesRequest, ListConfigResourcesResponse,
+};
 
-use super::versions::{NewerFeature, OrTooOld};
+use super::versions::{NewerFeature, RewordTooOld};
 use super::*;
 
 /// Kafka: `ConfigResource.Type`, with its codes on the wire.
@@ -47,9 +53,18 @@ impl ResourceType {
     fn newer_feature(self) -> Option<NewerFeature> {
         match self {
             Self::Topic | Self::Broker => None,
-            Self::BrokerLogger => Some(("2.4", "log levels as configurations")),
-            Self::ClientMetrics => Some(("3.7", "client metrics")),
-            Self::Group => Some(("4.0", "configurations of groups")),
+            Self::BrokerLogger => Some(NewerFeature {
+                release: "2.4",
+                description: "log levels as configurations",
+            }),
+            Self::ClientMetrics => Some(NewerFeature {
+                release: "3.7",
+                description: "client metrics",
+            }),
+            Self::Group => Some(NewerFeature {
+                release: "4.0",
+                description: "configurations of groups",
+            }),
         }
     }
 
@@ -74,7 +89,7 @@ impl ConfigResource {
     }
 
     /// The broker that must handle requests for this resource, or `None` if any broker will do.
-    fn node(&self) -> Option<i32> {
+    fn required_node(&self) -> Option<i32> {
         match self.resource_type {
             ResourceType::Broker if self.name.is_empty() => None,
             ResourceType::Broker | ResourceType::BrokerLogger => self.name.parse().ok(),
@@ -232,12 +247,12 @@ impl Admin {
         resources: &[ConfigResource],
         options: DescribeConfigsOptions,
     ) -> Items<ConfigResource, Vec<ConfigEntry>> {
-        let by_node = self.by_node(resources, ConfigResource::node);
+        let by_node = self.group_by_node(resources, ConfigResource::required_node);
         let requests = by_node
             .into_iter()
             .map(|(target, resources)| self.describe_configs_at(target, resources, options));
         let results = join_all(requests).await.into_iter().flatten().collect();
-        self.in_order(resources, results).await
+        self.collect_results(resources, results).await
     }
 
     async fn describe_configs_at(
@@ -260,25 +275,21 @@ impl Admin {
         };
         let response = match self.request("describeConfigs", target, make, |_| Verdict::Done).await {
             Ok(response) => response,
-            Err(e) => {
-                return resources
-                    .into_iter()
-                    .map(|resource| (resource, Err(e.clone())))
-                    .collect();
-            }
+            Err(e) => return fail_all(resources, &e),
         };
 
-        let item = |result: &kt_formats::wire::messages::describe_configs_response::DescribeConfigsResult| {
-            let resource_type = ResourceType::from_code(result.resource_type)?;
-            let outcome = ApiError::check(result.error_code, result.error_message.as_deref());
-            let outcome = outcome.map_err(|e| classify_refusal(resource_type, e));
-            let entries = outcome.map(|()| result.configs.iter().map(config_entry).collect());
-            Some((
-                ConfigResource::new(resource_type, result.resource_name.to_string()),
-                entries,
-            ))
-        };
-        let mut items: Items<_, _> = response.results.iter().filter_map(item).collect();
+        let mut items: Items<ConfigResource, Vec<ConfigEntry>> = Items::new();
+        for result in &response.results {
+            let Some(resource_type) = ResourceType::from_code(result.resource_type) else {
+                continue;
+            };
+            let entries = match ApiError::check(result.error_code, result.error_message.as_deref()) {
+                Ok(()) => Ok(result.configs.iter().map(config_entry).collect()),
+                Err(e) => Err(classify_refusal(resource_type, e)),
+            };
+            let resource = ConfigResource::new(resource_type, result.resource_name.to_string());
+            items.push((resource, entries));
+        }
 
         // An old broker that does not know a resource type responds with another type, so a result can be missing.
         let described: IndexSet<ConfigResource> = items.iter().map(|(resource, _)| resource.clone()).collect();
@@ -303,17 +314,17 @@ impl Admin {
         let to_controllers = self.uses_controllers();
 
         // A client that talks to controllers sends everything but log levels to the active controller.
-        let by_node = self.by_node(&resources, |resource| match resource.resource_type {
-            ResourceType::BrokerLogger => resource.node(),
+        let by_node = self.group_by_node(&resources, |resource| match resource.resource_type {
+            ResourceType::BrokerLogger => resource.required_node(),
             _ if to_controllers => None,
-            _ => resource.node(),
+            _ => resource.required_node(),
         });
 
         let requests = by_node
             .into_iter()
             .map(|(target, resources)| self.alter_configs_at(target, resources, changes, validate_only));
         let results = join_all(requests).await.into_iter().flatten().collect();
-        self.in_order(&resources, results).await
+        self.collect_results(&resources, results).await
     }
 
     /// Sends one node the `changes` to `resources`.
@@ -336,18 +347,13 @@ impl Admin {
                 .with_resources(resources.collect())
                 .with_validate_only(validate_only)
         };
-        let judge = |response: &kt_formats::wire::messages::IncrementalAlterConfigsResponse| {
-            judge_codes(response.responses.iter().map(|item| item.error_code))
+        let judge = |response: &IncrementalAlterConfigsResponse| {
+            retry_if_not_controller(response.responses.iter().map(|item| item.error_code))
         };
         let admin = self.validating_if(validate_only);
         let response = match admin.request("incrementalAlterConfigs", target, make, judge).await {
             Ok(response) => response,
-            Err(e) => {
-                return resources
-                    .into_iter()
-                    .map(|resource| (resource, Err(e.clone())))
-                    .collect();
-            }
+            Err(e) => return fail_all(resources, &e),
         };
 
         let mut items = Items::new();
@@ -375,25 +381,32 @@ impl Admin {
             };
             ListConfigResourcesRequest::default().with_resource_types(resource_types)
         };
-        let judge =
-            |response: &kt_formats::wire::messages::ListConfigResourcesResponse| Verdict::of_code(response.error_code);
-        let spec = self.spec("listConfigResources", Target::Any);
+        let judge = |response: &ListConfigResourcesResponse| Verdict::of_code(response.error_code);
+
         // Version 0 has no filter and always lists client metrics, so any other selection requires version 1.
-        let spec = spec.since(1, types != [ResourceType::ClientMetrics]);
+        let needs_filter = types != [ResourceType::ClientMetrics];
+        let spec = self
+            .spec("listConfigResources", Target::Any)
+            .require_version_if(1, needs_filter);
         let too_old_message = |_| "The v0 ListConfigResources only supports CLIENT_METRICS".to_owned();
-        let response = self.router.call(spec, make, judge).await.or_too_old(too_old_message)?;
+        let response = self
+            .router
+            .call(spec, make, judge)
+            .await
+            .reword_if_too_old(too_old_message)?;
         ApiError::check(response.error_code, None)?;
-        let resource = |resource: &kt_formats::wire::messages::list_config_resources_response::ConfigResource| {
-            Some(ConfigResource::new(
-                ResourceType::from_code(resource.resource_type)?,
-                resource.resource_name.to_string(),
-            ))
-        };
-        Ok(response.config_resources.iter().filter_map(resource).collect())
+
+        let mut resources = Vec::new();
+        for listed in &response.config_resources {
+            if let Some(resource_type) = ResourceType::from_code(listed.resource_type) {
+                resources.push(ConfigResource::new(resource_type, listed.resource_name.to_string()));
+            }
+        }
+        Ok(resources)
     }
 
     /// Returns the results in request order, and notes the types of resources that the cluster is too old for.
-    async fn in_order<V>(
+    async fn collect_results<V>(
         &self,
         resources: &[ConfigResource],
         results: Items<ConfigResource, V>,
@@ -404,12 +417,12 @@ impl Admin {
         let newer_features = failed
             .filter_map(|(resource, _)| resource.resource_type.newer_feature())
             .collect();
-        self.note_rejected(newer_features).await;
+        self.note_required_releases(newer_features).await;
         items
     }
 
     /// Groups resources by the node that must get their request, and drops duplicates.
-    fn by_node(
+    fn group_by_node(
         &self,
         resources: &[ConfigResource],
         node: impl Fn(&ConfigResource) -> Option<i32>,
@@ -424,6 +437,14 @@ impl Admin {
             .map(|(id, resources)| (target(id), resources))
             .collect()
     }
+}
+
+/// Gives every resource the error of the request as a whole.
+fn fail_all<V>(resources: Vec<ConfigResource>, error: &ApiError) -> Items<ConfigResource, V> {
+    resources
+        .into_iter()
+        .map(|resource| (resource, Err(error.clone())))
+        .collect()
 }
 
 /// Marks an error as a hosted service's refusal to show its brokers' configs. Some services respond as if the broker

@@ -1,5 +1,11 @@
 //! Collects the list of groups or transactions from all brokers. Each broker lists only the groups and transactions
 //! that it coordinates, so a list is complete only if every current broker has contributed.
+//!
+//! `list_groups` and `list_transactions` call [`Admin::list_at_all_brokers`]. A `View` is the cluster's id and list of
+//! brokers, from one Metadata response. The listing starts with the cached view, and starts over if that was outdated.
+//!
+//! A listing also shows which broker coordinates each item. A client can keep that in a [`CoordinatorCache`], to save
+//! the FindCoordinator requests of a later call.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -24,7 +30,24 @@ pub(super) enum CoordinatorType {
 
 /// The broker id of the coordinator of each group and transactional id, as of the latest listing.
 #[derive(Debug, Default)]
-pub(super) struct Listed(Mutex<HashMap<CoordinatorType, HashMap<String, i32>>>);
+pub(super) struct CoordinatorCache {
+    by_type: Mutex<HashMap<CoordinatorType, HashMap<String, i32>>>,
+}
+
+impl CoordinatorCache {
+    /// Replaces the coordinators of one type. `lists` has one entry per broker of `view`, in the same order.
+    fn store<V>(&self, kind: CoordinatorType, view: &View, lists: &[Result<Vec<V>, ApiError>], key: fn(&V) -> &str) {
+        let mut coordinators = HashMap::new();
+        for (broker, list) in view.nodes.keys().zip(lists) {
+            let Ok(items) = list else { continue };
+            for item in items {
+                coordinators.insert(key(item).to_owned(), *broker);
+            }
+        }
+
+        self.by_type.lock().insert(kind, coordinators);
+    }
+}
 
 /// Why a listing that was based on the cached brokers must be discarded.
 enum Unconfirmed {
@@ -48,13 +71,13 @@ impl Admin {
     }
 
     /// Returns the coordinator of each key, or `None` unless the latest listing had all the keys.
-    pub(super) fn coordinators_as_listed(&self, kind: CoordinatorType, keys: &[String]) -> Option<Vec<i32>> {
+    pub(super) fn cached_coordinators(&self, kind: CoordinatorType, keys: &[String]) -> Option<Vec<i32>> {
         // The driver sets the maximum age to zero for retries, which must not use cached nodes.
         if self.leader_max_age.is_zero() {
             return None;
         }
 
-        let listed = self.listed_coordinators.as_ref()?.0.lock();
+        let listed = self.listed_coordinators.as_ref()?.by_type.lock();
         let brokers = listed.get(&kind)?;
         keys.iter().map(|key| brokers.get(key).copied()).collect()
     }
@@ -77,7 +100,7 @@ impl Admin {
     where
         F: Future<Output = Result<Vec<V>, ApiError>> + Send,
     {
-        let (topic, what) = match kind {
+        let (internal_topic, noun) = match kind {
             CoordinatorType::Group => (GROUP_METADATA, "groups"),
             CoordinatorType::Transaction => (TRANSACTION_STATE, "transactions"),
         };
@@ -87,7 +110,7 @@ impl Admin {
         let mut is_cached = self.router.cache().view().is_some();
         let mut view = self.router.view(spec).await?;
 
-        let (lists, offline) = loop {
+        let (lists, offline_partitions) = loop {
             let confirmation = async {
                 if is_cached {
                     self.confirm_brokers(spec, &view).await?;
@@ -96,13 +119,14 @@ impl Admin {
             };
             let listing = join_all(view.nodes.keys().map(|&id| list_at(id)));
             // No broker lists the entries of an offline partition of the internal topic, so the user is warned below.
-            let listing = join(listing, gaps::offline_partitions(self, topic));
+            let listing = join(listing, gaps::offline_partitions(self, internal_topic));
 
-            // The loop ends with a confirmed listing. Otherwise it starts over with the newer list of brokers.
+            // The loop ends once every broker has responded and the list of brokers is confirmed. It starts over with a
+            // newer list if the cached one was wrong, or if a broker leaves before the listing is complete.
             view = tokio::select! {
                 biased;
                 confirmed = try_join(confirmation, listing.map(Ok)) => match confirmed {
-                    Ok(((), results)) => break results,
+                    Ok(((), lists_and_offline)) => break lists_and_offline,
                     Err(Unconfirmed::Changed(fresh)) => fresh,
                     Err(Unconfirmed::Failed(e)) => return Err(e),
                 },
@@ -111,22 +135,19 @@ impl Admin {
             is_cached = false;
         };
 
-        // A broker's error already tells the user that the list is incomplete.
+        // Warn that offline partitions make the list incomplete, unless a broker's error already says so.
         if lists.iter().all(Result::is_ok) {
-            self.observer().note_gap(&offline, what);
+            self.observer().note_gap(&offline_partitions, noun);
         }
 
-        if let Some(listed) = &self.listed_coordinators {
-            let mut brokers = HashMap::new();
-            for (id, list) in view.nodes.keys().zip(&lists) {
-                brokers.extend(list.iter().flatten().map(|item| (key(item).to_owned(), *id)));
-            }
-            listed.0.lock().insert(kind, brokers);
+        if let Some(cache) = &self.listed_coordinators {
+            cache.store(kind, &view, &lists, key);
         }
 
         Ok(view.nodes.values().cloned().zip(lists).collect())
     }
 
+    /// Checks with a new Metadata request that the cached brokers are still those of the cluster.
     async fn confirm_brokers(&self, spec: &CallSpec, cached: &View) -> Result<(), Unconfirmed> {
         let fresh = self.router.fresh_view(spec).await.map_err(Unconfirmed::Failed)?;
 

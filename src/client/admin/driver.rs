@@ -7,6 +7,13 @@
 //! 2. Send each node one request for all its keys. These requests run concurrently, and each is tried only once.
 //! 3. Sort the keys by their [`Outcome`]: finished, to be retried at the same node, or to be looked up again.
 //!
+//! For example, `list_offsets` for partitions 0 and 1 sends one request to each of their leaders. If the leader of
+//! partition 1 responds with `NOT_LEADER_OR_FOLLOWER`, partition 0 is finished, and the next round looks up and
+//! requests only partition 1.
+//!
+//! A `CallSpec` holds a call's name, target node, deadline and permitted API versions. `Items` is a list with one
+//! result per key.
+//!
 //! The rest of the file has the lookups: [`Admin::find_leaders`], [`Admin::find_coordinators`] and [`fixed_node`].
 
 use std::collections::HashMap;
@@ -51,7 +58,7 @@ impl<V> Outcome<V> {
     }
 
     /// Replaces the text of a final error.
-    pub(super) fn explain(self, why: impl FnOnce(ErrorCode) -> String) -> Self {
+    pub(super) fn with_error_text(self, why: impl FnOnce(ErrorCode) -> String) -> Self {
         match self {
             Outcome::Done(Err(e)) => Outcome::Done(Err(ApiError::with_text(e.code, why(e.code)))),
             other => other,
@@ -99,7 +106,7 @@ pub(super) struct CallNames {
 
 impl CallNames {
     /// Describes for the user what a call is waiting for while these keys have no result.
-    fn awaited<K: std::fmt::Display>(self, keys: &[K]) -> String {
+    fn describe_wait<K: std::fmt::Display>(self, keys: &[K]) -> String {
         // The kind of key is inferred from the lookup's name, such as `fenceProducer(api=FIND_COORDINATOR)`.
         if !self.lookup.contains("FIND_COORDINATOR") {
             return wording::list("partition", keys);
@@ -112,14 +119,14 @@ impl CallNames {
 }
 
 /// A key that has to be tried again.
-struct Failed<K> {
+struct RetriableFailure<K> {
     key: K,
     /// The node that got the request, or `None` if the lookup failed.
     node: Option<i32>,
     error: ApiError,
 }
 
-impl<K> Failed<K> {
+impl<K> RetriableFailure<K> {
     /// Describes the failure for the user.
     fn reason(&self) -> String {
         let reason = wording::obstacle(&self.error);
@@ -138,7 +145,7 @@ struct Progress<K, V> {
     /// The keys whose node is known, by node id.
     to_send: IndexMap<i32, Vec<K>>,
     /// The retriable failures of the current round. Their keys are also in `to_look_up` or `to_send`.
-    failures: Vec<Failed<K>>,
+    failures: Vec<RetriableFailure<K>>,
 }
 
 impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
@@ -160,7 +167,7 @@ impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
                 }
                 Outcome::Retry(error) | Outcome::Relocate(error) => {
                     self.to_look_up.push(key.clone());
-                    self.failures.push(Failed { key, node: None, error });
+                    self.failures.push(RetriableFailure { key, node: None, error });
                 }
             }
         }
@@ -177,8 +184,12 @@ impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
         };
 
         for key in keys {
-            let outcome = outcomes.remove(&key);
-            let error = match outcome.unwrap_or_else(|| Outcome::Done(Err(missing_result(node, &key)))) {
+            let outcome = match outcomes.remove(&key) {
+                Some(outcome) => outcome,
+                None => Outcome::Done(Err(missing_result(node, &key))),
+            };
+
+            let error = match outcome {
                 Outcome::Done(result) => {
                     self.finished.insert(key, result);
                     continue;
@@ -193,7 +204,7 @@ impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
                 }
             };
 
-            self.failures.push(Failed {
+            self.failures.push(RetriableFailure {
                 key,
                 node: Some(node),
                 error,
@@ -208,6 +219,20 @@ impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
         }
     }
 
+    /// Ends the keys that have failed in this round, each with the error of its last attempt.
+    fn fail_with_last_errors(&mut self) {
+        for failure in self.failures.drain(..) {
+            self.finished.insert(failure.key, Err(failure.error));
+        }
+    }
+
+    /// Ends the keys that have failed in this round, all with the call's timeout error.
+    fn fail_with_timeout(&mut self, timeout: &ApiError) {
+        for failure in self.failures.drain(..) {
+            self.finished.insert(failure.key, Err(timeout.clone()));
+        }
+    }
+
     /// Makes the next round look up every unfinished key again.
     fn forget_nodes(&mut self) {
         for (_, keys) in self.to_send.drain(..) {
@@ -217,7 +242,8 @@ impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
 
     /// Stops retrying the keys whose topic or partition is unknown.
     fn give_up_on_unknown_topics(&mut self) {
-        let is_unknown = |failure: &mut Failed<K>| failure.error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+        let is_unknown =
+            |failure: &mut RetriableFailure<K>| failure.error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
         for unknown in self.failures.extract_if(.., is_unknown) {
             let error = ApiError::with_text(unknown.error.code, format!("{} does not exist", unknown.key));
             self.finished.insert(unknown.key, Err(error));
@@ -231,7 +257,7 @@ impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
     }
 
     /// The keys that have failed at the same node and with the same error code as `example`.
-    fn keys_failed_like(&self, example: &Failed<K>) -> Vec<&K> {
+    fn keys_failed_like(&self, example: &RetriableFailure<K>) -> Vec<&K> {
         self.failures
             .iter()
             .filter(|failure| failure.node == example.node && failure.error.code == example.error.code)
@@ -287,12 +313,14 @@ impl Admin {
         let mut progress = Progress::new(keys);
         let mut attempts = Attempts::new(&self.router, request_spec);
         let started = Instant::now();
+        // Tells the user what the call is waiting for, if it takes long.
         let wait = Wait::begin(self.observer());
         let mut cache_max_age = self.leader_max_age;
 
         loop {
             progress.failures.clear();
 
+            // Step 1: look up the nodes that are unknown.
             let mut used_cache = false;
             if !progress.to_look_up.is_empty() {
                 let keys = std::mem::take(&mut progress.to_look_up);
@@ -309,7 +337,8 @@ impl Admin {
                 }
             }
 
-            // Each request is tried once, because this loop may have to send its retry to another node.
+            // Step 2: send each node its request. `once` turns off the router's retries, because this loop may have to
+            // send the retry to another node.
             let requests = progress.to_send.drain(..).map(|(node, keys)| {
                 let spec = CallSpec {
                     target: Target::Node(node),
@@ -325,35 +354,36 @@ impl Admin {
                 progress.record_response(node, keys, response);
             }
 
-            // Cached nodes may be out of date, so their errors do not count as an attempt and need no backoff.
+            // Step 3: decide whether to retry. Cached nodes may be out of date, so their errors do not count as an
+            // attempt and need no backoff.
             let has_timed_out = started.elapsed() >= self.request_timeout() || Instant::now() >= request_spec.deadline;
             if used_cache && !progress.failures.is_empty() && !has_timed_out {
                 progress.forget_nodes();
                 continue;
             }
 
-            if self.unknown_topic_limit.is_some_and(|limit| started.elapsed() >= limit) {
+            let is_past_unknown_topic_limit = self.unknown_topic_limit.is_some_and(|limit| started.elapsed() >= limit);
+            if is_past_unknown_topic_limit {
                 progress.give_up_on_unknown_topics();
             }
 
             // Without a failure, every key is finished. Otherwise the last failure represents the round, both in
             // progress reports and in the timeout error.
             let Some(last) = progress.failures.last() else { break };
-            wait.set(|| names.awaited(&progress.keys_failed_like(last)), || last.reason());
+            wait.set(
+                || names.describe_wait(&progress.keys_failed_like(last)),
+                || last.reason(),
+            );
             attempts.rename(match last.node {
                 Some(_) => names.request,
                 None => names.lookup,
             });
 
             if let Err(timeout) = attempts.wait_to_retry(last.error.clone()).await {
-                for failure in progress.failures.drain(..) {
-                    // A caller that allows only one attempt gets each key's own error.
-                    let error = if self.router.tries_once() {
-                        failure.error
-                    } else {
-                        timeout.clone()
-                    };
-                    progress.finished.insert(failure.key, Err(error));
+                if self.router.tries_once() {
+                    progress.fail_with_last_errors();
+                } else {
+                    progress.fail_with_timeout(&timeout);
                 }
                 break;
             }
@@ -392,29 +422,7 @@ impl Admin {
         let response = self.router.call(spec, make, |_| Verdict::Done).await?;
         self.update_cache(&response);
 
-        let mut found: HashMap<TopicPartition, Outcome<i32>> = HashMap::new();
-        let mut topic_errors: HashMap<String, ErrorCode> = HashMap::new();
-        for topic in &response.topics {
-            let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
-            if topic.error_code != 0 {
-                topic_errors.insert(name, topic.error_code.into());
-                continue;
-            }
-
-            for partition in &topic.partitions {
-                let tp = TopicPartition::new(name.as_str(), partition.partition_index);
-                let outcome = leader_outcome(&tp, partition.error_code.into(), partition.leader_id.0);
-                found.insert(tp, outcome);
-            }
-        }
-
-        let outcome = |tp: &TopicPartition| match topic_errors.get(&*tp.topic) {
-            Some(code) => topic_outcome(tp, *code, unknown_topics),
-            None => found
-                .remove(tp)
-                .unwrap_or(Outcome::Retry(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into())),
-        };
-        Ok(keys.iter().cloned().zip(keys.iter().map(outcome)).collect())
+        Ok(leaders_in_response(&response, keys, unknown_topics))
     }
 
     /// Finds the coordinator of each group or transactional id (Kafka: `CoordinatorStrategy`). Sends one request for
@@ -425,7 +433,8 @@ impl Admin {
         kind: CoordinatorType,
         keys: &[String],
     ) -> Result<Lookup<String>, ApiError> {
-        if let Some(brokers) = self.coordinators_as_listed(kind, keys) {
+        // An earlier listing of all groups or transactions may have shown which broker coordinates each key.
+        if let Some(brokers) = self.cached_coordinators(kind, keys) {
             let outcomes = brokers.into_iter().map(|broker| Outcome::Done(Ok(broker)));
 
             return Ok(Lookup {
@@ -527,7 +536,7 @@ pub(super) fn leaders<'a>(
     spec: CallSpec,
     keys: Vec<TopicPartition>,
 ) -> BoxFuture<'a, Result<Lookup<TopicPartition>, ApiError>> {
-    async move { admin.find_leaders(spec, &keys, UnknownTopics::Await).await }.boxed()
+    async move { admin.find_leaders(spec, &keys, UnknownTopics::Retry).await }.boxed()
 }
 
 /// Removes duplicates, and keeps the order.
@@ -543,6 +552,46 @@ fn missing_result(node: i32, key: &impl std::fmt::Display) -> ApiError {
     ApiError::kafka(format!(
         "The response from broker {node} did not contain a result for {key}"
     ))
+}
+
+/// Finds each of the partitions in a Metadata response.
+fn leaders_in_response(
+    response: &MetadataResponse,
+    partitions: &[TopicPartition],
+    unknown_topics: UnknownTopics,
+) -> Lookup<TopicPartition> {
+    let mut found: HashMap<TopicPartition, Outcome<i32>> = HashMap::new();
+    let mut topic_errors: HashMap<String, ErrorCode> = HashMap::new();
+    for topic in &response.topics {
+        let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
+        if topic.error_code != 0 {
+            topic_errors.insert(name, topic.error_code.into());
+            continue;
+        }
+
+        for partition in &topic.partitions {
+            let tp = TopicPartition::new(name.as_str(), partition.partition_index);
+            let outcome = leader_outcome(&tp, partition.error_code.into(), partition.leader_id.0);
+            found.insert(tp, outcome);
+        }
+    }
+
+    let mut nodes = Vec::with_capacity(partitions.len());
+    for tp in partitions {
+        let outcome = if let Some(code) = topic_errors.get(&*tp.topic) {
+            topic_outcome(tp, *code, unknown_topics)
+        } else if let Some(outcome) = found.remove(tp) {
+            outcome
+        } else {
+            Outcome::Retry(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into())
+        };
+        nodes.push((tp.clone(), outcome));
+    }
+
+    Lookup {
+        nodes,
+        is_cached: false,
+    }
 }
 
 /// Maps a partition to its leader. A partition without a leader is retried, as in Kafka.
@@ -566,8 +615,8 @@ fn leader_outcome(tp: &TopicPartition, code: ErrorCode, leader: i32) -> Outcome<
 /// What a lookup does about a topic that the broker does not know (Kafka: `tolerateUnknownTopics`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum UnknownTopics {
-    /// Retry: another broker may already know the topic.
-    Await,
+    /// Another broker may already know the topic.
+    Retry,
     Fail,
 }
 

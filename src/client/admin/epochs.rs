@@ -1,4 +1,10 @@
 //! Looks up the offset at which a leader epoch ends in a partition's log, with OffsetForLeaderEpoch (KIP-101, KIP-320).
+//!
+//! A consumer uses this to find out whether a new leader has truncated the log.
+//!
+//! The requests go to partition leaders. `drive` looks up the leaders, calls `send` once for each leader with its
+//! partitions, and retries according to the `Outcome` that `send` returns for each partition. `CallNames` only appear
+//! in timeout messages.
 
 use std::collections::HashMap;
 
@@ -8,7 +14,7 @@ use kt_formats::wire::messages::OffsetForLeaderEpochRequest;
 use kt_formats::wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use kt_formats::{TopicPartition, boxed};
 
-use super::driver::{CallNames, Outcome, leaders_of_known_topics};
+use super::driver::{CallNames, NodeOutcomes, Outcome, leaders_of_known_topics};
 use super::*;
 
 /// Where a leader epoch ends in the log.
@@ -50,28 +56,34 @@ impl Admin {
             request: "epochEnds(api=OFFSET_FOR_LEADER_EPOCH)",
         };
         let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
-            async move {
-                let response = admin
-                    .router
-                    .call(spec, |_| request(&keys, epochs), |_| Verdict::Done)
-                    .await?;
-
-                let mut outcomes = Vec::new();
-                for topic in &response.topics {
-                    for partition in &topic.partitions {
-                        let end = EpochEnd {
-                            epoch: partition.leader_epoch,
-                            offset: partition.end_offset,
-                        };
-                        let known = || (end.epoch >= 0 && end.offset >= 0).then_some(end);
-                        let tp = TopicPartition::new(topic.topic.as_str(), partition.partition);
-                        outcomes.push((tp, Outcome::from_leader_code(partition.error_code, known)));
-                    }
-                }
-                Ok(outcomes)
-            }
-            .boxed()
+            async move { admin.epoch_ends_at(spec, &keys, epochs).await }.boxed()
         };
         self.drive(names, &keys, leaders_of_known_topics, send).await
+    }
+
+    /// Sends one leader the request for its `partitions`.
+    async fn epoch_ends_at(
+        &self,
+        spec: CallSpec,
+        partitions: &[TopicPartition],
+        epochs: &HashMap<TopicPartition, i32>,
+    ) -> NodeOutcomes<TopicPartition, Option<EpochEnd>> {
+        let make = |_| request(partitions, epochs);
+        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+
+        let mut outcomes = Vec::new();
+        for topic in &response.topics {
+            for partition in &topic.partitions {
+                let is_known = partition.leader_epoch >= 0 && partition.end_offset >= 0;
+                let end = is_known.then_some(EpochEnd {
+                    epoch: partition.leader_epoch,
+                    offset: partition.end_offset,
+                });
+
+                let tp = TopicPartition::new(topic.topic.as_str(), partition.partition);
+                outcomes.push((tp, Outcome::from_leader_code(partition.error_code, || end)));
+            }
+        }
+        Ok(outcomes)
     }
 }

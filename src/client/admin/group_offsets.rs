@@ -1,4 +1,8 @@
 //! Lists, alters and deletes the committed offsets of groups (KIP-88, KIP-396, KIP-496, KIP-709).
+//!
+//! Each group belongs to one coordinator. `drive_groups` finds the coordinators, calls a closure once for each of them
+//! with its groups, and retries according to the `Outcome` that the closure returns for each group. `drive_group` does
+//! the same for a single group. `CallNames` only appear in timeout messages.
 
 use futures_util::FutureExt;
 use indexmap::{IndexMap, IndexSet};
@@ -13,7 +17,7 @@ use kt_formats::wire::messages::{
 };
 use kt_formats::wire::protocol::VersionRange;
 
-use super::driver::{CallNames, Outcome};
+use super::driver::{CallNames, NodeOutcomes, Outcome};
 use super::*;
 use kt_formats::TopicPartition;
 
@@ -37,6 +41,9 @@ impl OffsetAndMetadata {
 /// A group's committed offsets, sorted by partition. `None` marks a requested partition without a commit.
 pub type GroupOffsets = Vec<(TopicPartition, Option<OffsetAndMetadata>)>;
 
+/// A group, and the partitions whose offsets to list. `None` lists all partitions that have a committed offset.
+type GroupQuery = (String, Option<Vec<TopicPartition>>);
+
 impl Admin {
     /// Kafka: `listConsumerGroupOffsets`. Each group comes with the partitions to list, or with `None` for all
     /// partitions that have a committed offset. Groups with the same coordinator share a request, except at brokers
@@ -53,73 +60,52 @@ impl Admin {
             request: "offsetFetch(api=OFFSET_FETCH)",
         };
         self.drive_groups(names, &keys, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
-            async move {
-                let at_coordinator: IndexSet<&String> = keys.iter().collect();
-                let requested: Vec<_> = groups
-                    .iter()
-                    .filter(|(group, _)| at_coordinator.contains(group))
-                    .collect();
-                // Version 8 is the first with several groups, and versions after 9 identify topics only by id.
-                // `tolerates` is true if the broker is too old for version 8.
-                let batched = CallSpec {
-                    versions: VersionRange { min: 8, max: 9 },
-                    ..spec
-                };
-                let make = |_| batched_fetch(&requested, require_stable);
-                match admin.router.call(batched, make, |_| Verdict::Done).await {
-                    Ok(response) => Ok(batched_outcomes(&response)),
-                    Err(e) if admin.tolerates(&e) => admin.fetch_one_by_one(spec, &requested, require_stable).await,
-                    Err(e) => Err(e),
-                }
-            }
-            .boxed()
+            async move { admin.fetch_offsets_at(spec, groups, &keys, require_stable).await }.boxed()
         })
         .await
+    }
+
+    /// Fetches offsets from one coordinator, for those of the `queries` that are about its `group_ids`.
+    async fn fetch_offsets_at(
+        &self,
+        spec: CallSpec,
+        queries: &[GroupQuery],
+        group_ids: &[String],
+        require_stable: bool,
+    ) -> NodeOutcomes<String, GroupOffsets> {
+        let group_ids: IndexSet<&String> = group_ids.iter().collect();
+        let queries: Vec<&GroupQuery> = queries.iter().filter(|(group, _)| group_ids.contains(group)).collect();
+
+        // Version 8 is the first with several groups, and versions after 9 identify topics only by id.
+        let batched = CallSpec {
+            versions: VersionRange { min: 8, max: 9 },
+            ..spec
+        };
+        let make = |_| batched_fetch(&queries, require_stable);
+        match self.router.call(batched, make, |_| Verdict::Done).await {
+            Ok(response) => Ok(batched_outcomes(&response)),
+            // The broker is too old for version 8.
+            Err(e) if self.tolerates(&e) => self.fetch_one_by_one(spec, &queries, require_stable).await,
+            Err(e) => Err(e),
+        }
     }
 
     /// Sends one OffsetFetch request per group, for brokers that cannot batch groups.
     async fn fetch_one_by_one(
         &self,
         spec: CallSpec,
-        groups: &[&(String, Option<Vec<TopicPartition>>)],
+        groups: &[&GroupQuery],
         require_stable: bool,
-    ) -> Result<Vec<(String, Outcome<GroupOffsets>)>, ApiError> {
+    ) -> NodeOutcomes<String, GroupOffsets> {
         let spec = CallSpec {
             versions: VersionRange { min: 1, max: 7 },
             ..spec
         };
         let requests = groups.iter().map(|(group, partitions)| async move {
-            let make = |version: i16| {
-                let topic = |(name, partitions)| {
-                    OffsetFetchRequestTopic::default()
-                        .with_name(topic_name(name))
-                        .with_partition_indexes(partitions)
-                };
-                let topics = partitions.as_deref().map(by_topic);
-                OffsetFetchRequest::default()
-                    .with_group_id(GroupId(text(group)))
-                    .with_topics(topics.map(|topics| topics.into_iter().map(topic).collect()))
-                    .with_require_stable(require_stable && version >= 7)
-            };
+            let make = |version: i16| single_group_fetch(group, partitions.as_deref(), require_stable, version);
             let response = self.router.call(spec, make, |_| Verdict::Done).await?;
 
-            let mut offsets = GroupOffsets::new();
-            for topic in &response.topics {
-                for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
-                    let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
-                    let offset = committed(
-                        partition.committed_offset,
-                        partition.committed_leader_epoch,
-                        partition.metadata.as_deref(),
-                    );
-                    offsets.push((tp, offset));
-                }
-            }
-            offsets.sort_by(|a, b| a.0.cmp(&b.0));
-            Ok((
-                group.clone(),
-                Outcome::from_coordinator_code(response.error_code, None, || offsets),
-            ))
+            Ok((group.clone(), single_group_outcome(&response)))
         });
         join_all(requests).await.into_iter().collect()
     }
@@ -174,17 +160,7 @@ impl Admin {
         };
         let delete = |admin: Admin, spec: CallSpec| {
             async move {
-                let make = |_| {
-                    let partition = |index| OffsetDeleteRequestPartition::default().with_partition_index(index);
-                    let topic = |(name, indexes): (&str, Vec<i32>)| {
-                        OffsetDeleteRequestTopic::default()
-                            .with_name(topic_name(name))
-                            .with_partitions(indexes.into_iter().map(partition).collect())
-                    };
-                    OffsetDeleteRequest::default()
-                        .with_group_id(GroupId(text(group)))
-                        .with_topics(by_topic(partitions).into_iter().map(topic).collect())
-                };
+                let make = |_| delete_request(group, partitions);
                 let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
 
                 let mut items = Items::new();
@@ -206,7 +182,60 @@ impl Admin {
     }
 }
 
-fn batched_fetch(groups: &[&(String, Option<Vec<TopicPartition>>)], require_stable: bool) -> OffsetFetchRequest {
+fn delete_request(group: &str, partitions: &[TopicPartition]) -> OffsetDeleteRequest {
+    let partition = |index| OffsetDeleteRequestPartition::default().with_partition_index(index);
+    let topic = |(name, indexes): (&str, Vec<i32>)| {
+        OffsetDeleteRequestTopic::default()
+            .with_name(topic_name(name))
+            .with_partitions(indexes.into_iter().map(partition).collect())
+    };
+
+    OffsetDeleteRequest::default()
+        .with_group_id(GroupId(text(group)))
+        .with_topics(by_topic(partitions).into_iter().map(topic).collect())
+}
+
+/// Builds an OffsetFetch request of a version before 8.
+fn single_group_fetch(
+    group: &str,
+    partitions: Option<&[TopicPartition]>,
+    require_stable: bool,
+    version: i16,
+) -> OffsetFetchRequest {
+    let topic = |(name, indexes): (&str, Vec<i32>)| {
+        OffsetFetchRequestTopic::default()
+            .with_name(topic_name(name))
+            .with_partition_indexes(indexes)
+    };
+    let topics = partitions.map(|partitions| by_topic(partitions).into_iter().map(topic).collect());
+
+    OffsetFetchRequest::default()
+        .with_group_id(GroupId(text(group)))
+        .with_topics(topics)
+        .with_require_stable(require_stable && version >= 7)
+}
+
+/// Converts a response of a version before 8. Skips partitions that have an error, as Kafka does.
+fn single_group_outcome(response: &OffsetFetchResponse) -> Outcome<GroupOffsets> {
+    let mut offsets = GroupOffsets::new();
+    for topic in &response.topics {
+        for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
+            let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+            let offset = committed(
+                partition.committed_offset,
+                partition.committed_leader_epoch,
+                partition.metadata.as_deref(),
+            );
+            offsets.push((tp, offset));
+        }
+    }
+    offsets.sort_by(|a, b| a.0.cmp(&b.0));
+
+    Outcome::from_coordinator_code(response.error_code, None, || offsets)
+}
+
+/// Builds an OffsetFetch request for several groups.
+fn batched_fetch(groups: &[&GroupQuery], require_stable: bool) -> OffsetFetchRequest {
     let topics = |partitions: &Vec<TopicPartition>| {
         let topic = |(name, partitions): (&str, Vec<i32>)| {
             OffsetFetchRequestTopics::default()
@@ -215,7 +244,7 @@ fn batched_fetch(groups: &[&(String, Option<Vec<TopicPartition>>)], require_stab
         };
         by_topic(partitions).into_iter().map(topic).collect()
     };
-    let group = |(group, partitions): &&(String, Option<Vec<TopicPartition>>)| {
+    let group = |(group, partitions): &&GroupQuery| {
         OffsetFetchRequestGroup::default()
             .with_group_id(GroupId(text(group)))
             .with_topics(partitions.as_ref().map(topics))

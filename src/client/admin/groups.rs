@@ -1,4 +1,12 @@
 //! Lists, describes and deletes groups, and removes members (KIP-222, KIP-518, KIP-848, KIP-1043, KIP-1099).
+//!
+//! Kafka has two kinds of consumer groups. *Classic* groups are described with DescribeGroups, and their assignments
+//! are opaque bytes that the client decodes. Groups of KIP-848, called *modern* here, are described with
+//! ConsumerGroupDescribe. Both become a [`GroupDescription`].
+//!
+//! Each group belongs to one coordinator. `drive_groups` finds the coordinators, calls a closure once for each of them
+//! with its groups, and retries according to the `Outcome` that the closure returns for each group. `drive_group` does
+//! the same for a single group. `CallNames` only appear in timeout messages.
 
 use std::collections::BTreeSet;
 use std::str::FromStr;
@@ -16,8 +24,8 @@ use kt_formats::wire::messages::{
 use kt_formats::wire::protocol::Decodable;
 
 use super::coordinators::CoordinatorType;
-use super::driver::{CallNames, Outcome};
-use super::versions::OrTooOld;
+use super::driver::{CallNames, NodeOutcomes, Outcome};
+use super::versions::RewordTooOld;
 use super::*;
 use kt_formats::TopicPartition;
 
@@ -162,6 +170,14 @@ pub struct MemberDescription {
     pub rack_id: Option<String>,
 }
 
+/// A group, and the topics that its members subscribe to.
+type WithSubscription = (GroupDescription, BTreeSet<String>);
+
+/// The first ListGroups version that can filter by state.
+const FIRST_WITH_STATES_FILTER: i16 = 4;
+/// The first ListGroups version that can filter by type.
+const FIRST_WITH_TYPES_FILTER: i16 = 5;
+
 impl Admin {
     /// Kafka: `listGroups`. Collects from every broker the groups that it coordinates.
     ///
@@ -203,11 +219,6 @@ impl Admin {
         deadline: Instant,
         options: &ListGroupsOptions,
     ) -> Result<Vec<GroupListing>, ApiError> {
-        // The filter by state needs version 4, and the filter by type needs version 5. Older brokers have only classic
-        // groups, so they can do without a filter that selects classic groups, or classic and consumer groups.
-        let is_classic_or_consumer = |kind: &GroupType| matches!(kind, GroupType::Classic | GroupType::Consumer);
-        let types_are_implied = options.types.is_empty()
-            || (options.types.contains(&GroupType::Classic) && options.types.iter().all(is_classic_or_consumer));
         let filters_states = !options.states.is_empty();
         let type_names: Vec<&str> = options.types.iter().map(|kind| kind.name()).collect();
 
@@ -215,11 +226,13 @@ impl Admin {
             deadline,
             ..self.spec("listGroups", Target::Node(node))
         };
-        let spec = spec.since(4, filters_states).since(5, !types_are_implied);
+        let spec = spec
+            .require_version_if(FIRST_WITH_STATES_FILTER, filters_states)
+            .require_version_if(FIRST_WITH_TYPES_FILTER, needs_types_filter(&options.types));
         let make = |version: i16| {
             let states = options.states.iter().map(|state| text(state.name())).collect();
             let request = ListGroupsRequest::default().with_states_filter(states);
-            if version < 5 {
+            if version < FIRST_WITH_TYPES_FILTER {
                 return request;
             }
             request.with_types_filter(type_names.iter().map(|name| text(name)).collect())
@@ -236,20 +249,22 @@ impl Admin {
         // client has one text before 4.4 (`too_old_message`), and another since then (`missing_field`).
         let too_old_message = |version| {
             let prefix = format!("The broker only supports ListGroups v{version}, but we need");
-            if version < 4 && filters_states {
+            if version < FIRST_WITH_STATES_FILTER && filters_states {
                 return format!("{prefix} v4 or newer to request groups by states.");
             }
             let types = type_names.join(", ");
             format!("{prefix} v5 or newer to request groups by type. Requested group types: [{types}].")
         };
         let missing_field = |version| {
-            if version < 4 && filters_states {
-                ("StatesFilter".to_owned(), 4)
+            if version < FIRST_WITH_STATES_FILTER && filters_states {
+                ("StatesFilter".to_owned(), FIRST_WITH_STATES_FILTER)
             } else {
-                (type_names.join(","), 5)
+                (type_names.join(","), FIRST_WITH_TYPES_FILTER)
             }
         };
-        let response = response.or_too_old(too_old_message).or_lacking(missing_field)?;
+        let response = response
+            .reword_if_too_old(too_old_message)
+            .reword_for_kafka_4_4(missing_field)?;
         ApiError::check(response.error_code, None)?;
 
         // Older brokers leave the type and the state empty.
@@ -291,7 +306,7 @@ impl Admin {
         &self,
         spec: CallSpec,
         groups: &[String],
-    ) -> Result<Vec<(String, Outcome<WithSubscription>)>, ApiError> {
+    ) -> NodeOutcomes<String, WithSubscription> {
         let first_outcomes = match self.consumer_group_describe(spec, groups).await {
             Ok(outcomes) => outcomes,
             // The broker is too old for ConsumerGroupDescribe, so all groups are left for the classic request.
@@ -312,8 +327,8 @@ impl Admin {
             }
         }
 
-        let settled: indexmap::IndexSet<&String> = outcomes.iter().map(|(id, _)| id).collect();
-        let remaining: Vec<String> = groups.iter().filter(|id| !settled.contains(id)).cloned().collect();
+        let described: indexmap::IndexSet<&String> = outcomes.iter().map(|(id, _)| id).collect();
+        let remaining: Vec<String> = groups.iter().filter(|id| !described.contains(id)).cloned().collect();
         if remaining.is_empty() {
             return Ok(outcomes);
         }
@@ -322,7 +337,8 @@ impl Admin {
             name: "describeConsumerGroups(api=DESCRIBE_GROUPS)",
             ..spec
         };
-        for (id, mut outcome) in self.classic_describe(spec, &remaining, true).await? {
+        let consumers_only = true;
+        for (id, mut outcome) in self.classic_describe(spec, &remaining, consumers_only).await? {
             // If neither API knows the group, the first error has the more informative message.
             if let Outcome::Done(Err(e)) = &mut outcome
                 && e.code == ErrorCode::GROUP_ID_NOT_FOUND
@@ -350,7 +366,8 @@ impl Admin {
             request: "describeClassicGroups(api=DESCRIBE_GROUPS)",
         };
         let described = self.drive_groups(names, groups, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
-            async move { admin.classic_describe(spec, &keys, false).await }.boxed()
+            let consumers_only = false;
+            async move { admin.classic_describe(spec, &keys, consumers_only).await }.boxed()
         });
         described.await
     }
@@ -359,7 +376,7 @@ impl Admin {
         &self,
         spec: CallSpec,
         groups: &[String],
-    ) -> Result<Vec<(String, Outcome<WithSubscription>)>, ApiError> {
+    ) -> NodeOutcomes<String, WithSubscription> {
         let coordinator = self.coordinator_node(&spec).await?;
         let make = |_| {
             ConsumerGroupDescribeRequest::default()
@@ -385,7 +402,7 @@ impl Admin {
         spec: CallSpec,
         groups: &[String],
         consumers_only: bool,
-    ) -> Result<Vec<(String, Outcome<WithSubscription>)>, ApiError> {
+    ) -> NodeOutcomes<String, WithSubscription> {
         let coordinator = self.coordinator_node(&spec).await?;
         let make = |_| {
             DescribeGroupsRequest::default()
@@ -394,29 +411,12 @@ impl Admin {
         };
         let response = self.router.call(spec, make, |_| Verdict::Done).await?;
 
-        let item = |group: &classic::DescribedGroup| {
-            let id = group.group_id.to_string();
-            let is_other_protocol = !group.protocol_type.is_empty() && &*group.protocol_type != "consumer";
-            if group.error_code == 0 && is_other_protocol && consumers_only {
-                let text = format!("GroupId {id} is not a consumer group ({}).", &*group.protocol_type);
-                let e = ApiError::with_class("java.lang.IllegalArgumentException", text);
-                return (id, Outcome::Done(Err(e)));
-            }
-
-            let describe = || {
-                let consumers = if is_other_protocol { &[] } else { &group.members[..] };
-                let topics = consumers
-                    .iter()
-                    .filter_map(|member| decode_subscription(&member.member_metadata));
-                (
-                    classic_description(group, coordinator.clone()),
-                    topics.flatten().collect(),
-                )
-            };
-            let outcome = Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), describe);
-            (id, outcome)
-        };
-        Ok(response.groups.iter().map(item).collect())
+        let mut outcomes = Vec::new();
+        for group in &response.groups {
+            let outcome = classic_outcome(group, &coordinator, consumers_only);
+            outcomes.push((group.group_id.to_string(), outcome));
+        }
+        Ok(outcomes)
     }
 
     /// Returns the node that `spec` targets, to name it as the coordinator in a description.
@@ -486,35 +486,54 @@ impl Admin {
             lookup: "leaveGroup(api=FIND_COORDINATOR)",
             request: "leaveGroup(api=LEAVE_GROUP)",
         };
+        let leave = |admin: Admin, spec: CallSpec| {
+            async move { admin.send_leave_group(spec, group, members, reason).await }.boxed()
+        };
+        self.drive_group(names, group, leave).await
+    }
+
+    async fn send_leave_group(
+        &self,
+        spec: CallSpec,
+        group: &str,
+        members: &[MemberDescription],
+        reason: &str,
+    ) -> Result<Outcome<()>, ApiError> {
         // LeaveGroup can remove several members only since version 3.
         let count = members.len();
+        let spec = spec.require_version_if(3, count > 1);
         let too_old_message = |version: i16| {
             format!("Version {version} leave group request only supports single member instance than {count} members")
         };
 
-        let leave = |admin: Admin, spec: CallSpec| {
-            async move {
-                let make = |version| leave_request(group, members, reason, version);
-                let response = admin
-                    .router
-                    .call(spec.since(3, count > 1), make, |_| Verdict::Done)
-                    .await;
-                let response = response.or_too_old(too_old_message)?;
+        let make = |version| leave_request(group, members, reason, version);
+        let response = self.router.call(spec, make, |_| Verdict::Done).await;
+        let response = response.reword_if_too_old(too_old_message)?;
 
-                // The group's error takes precedence over the first error of a member.
-                let members_result = response
-                    .members
-                    .iter()
-                    .try_for_each(|member| ApiError::check(member.error_code, None));
-                Ok(match Outcome::from_coordinator_code(response.error_code, None, || ()) {
-                    Outcome::Done(Ok(())) => Outcome::Done(members_result),
-                    other => other,
-                })
-            }
-            .boxed()
-        };
-        self.drive_group(names, group, leave).await
+        // The group's error takes precedence over the first error of a member.
+        let members_result = response
+            .members
+            .iter()
+            .try_for_each(|member| ApiError::check(member.error_code, None));
+        Ok(match Outcome::from_coordinator_code(response.error_code, None, || ()) {
+            Outcome::Done(Ok(())) => Outcome::Done(members_result),
+            other => other,
+        })
     }
+}
+
+/// Whether a broker must support the filter by type to list these types. A broker without that filter has only classic
+/// groups. Its unfiltered list is therefore right for `[Classic]`, and for `[Classic, Consumer]`.
+fn needs_types_filter(types: &[GroupType]) -> bool {
+    if types.is_empty() {
+        return false;
+    }
+
+    let selects_classic = types.contains(&GroupType::Classic);
+    let selects_other_types = types
+        .iter()
+        .any(|kind| !matches!(kind, GroupType::Classic | GroupType::Consumer));
+    !selects_classic || selects_other_types
 }
 
 fn leave_request(group: &str, members: &[MemberDescription], reason: &str, version: i16) -> LeaveGroupRequest {
@@ -587,8 +606,38 @@ fn modern_description(group: &modern::DescribedGroup, coordinator: NodeInfo) -> 
     }
 }
 
+/// Interprets one group of a DescribeGroups response.
+fn classic_outcome(
+    group: &classic::DescribedGroup,
+    coordinator: &NodeInfo,
+    consumers_only: bool,
+) -> Outcome<WithSubscription> {
+    let is_consumer_group = is_consumer_group(group);
+    if consumers_only && !is_consumer_group && group.error_code == 0 {
+        let id = group.group_id.to_string();
+        let text = format!("GroupId {id} is not a consumer group ({}).", &*group.protocol_type);
+        return Outcome::Done(Err(ApiError::with_class("java.lang.IllegalArgumentException", text)));
+    }
+
+    Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), || {
+        // The members of other groups, such as Connect's workers, have metadata in another format.
+        let mut topics = BTreeSet::new();
+        if is_consumer_group {
+            for member in &group.members {
+                topics.extend(decode_subscription(&member.member_metadata).unwrap_or_default());
+            }
+        }
+        (classic_description(group, coordinator.clone()), topics)
+    })
+}
+
+/// A group without a protocol type only commits offsets, and also counts as a consumer group.
+fn is_consumer_group(group: &classic::DescribedGroup) -> bool {
+    group.protocol_type.is_empty() || &*group.protocol_type == "consumer"
+}
+
 pub(super) fn classic_description(group: &classic::DescribedGroup, coordinator: NodeInfo) -> GroupDescription {
-    let is_consumer_group = group.protocol_type.is_empty() || &*group.protocol_type == "consumer";
+    let is_consumer_group = is_consumer_group(group);
     let member = |member: &classic::DescribedGroupMember| MemberDescription {
         member_id: member.member_id.to_string(),
         group_instance_id: member.group_instance_id.as_ref().map(|id| id.to_string()),
@@ -617,9 +666,6 @@ pub(super) fn classic_description(group: &classic::DescribedGroup, coordinator: 
         target_assignment_epoch: None,
     }
 }
-
-/// A group, and the topics that its members subscribe to.
-type WithSubscription = (GroupDescription, BTreeSet<String>);
 
 fn without_subscriptions(groups: Items<String, WithSubscription>) -> Items<String, GroupDescription> {
     groups

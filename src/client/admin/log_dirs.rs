@@ -81,9 +81,11 @@ impl Admin {
             let make = |_| DescribeLogDirsRequest::default().with_topics(Some(Vec::new()));
             let response = self.request("describeLogDirs", Target::Node(broker), make, |_| Verdict::Done);
 
-            let mut dirs = response.await.ok()?.results;
-            dirs.retain(|dir| dir.error_code == 0);
-            (!dirs.is_empty() && dirs.iter().all(|dir| dir.is_cordoned)).then_some(broker)
+            let mut online_dirs = response.await.ok()?.results;
+            online_dirs.retain(|dir| dir.error_code == 0);
+
+            let is_cordoned = !online_dirs.is_empty() && online_dirs.iter().all(|dir| dir.is_cordoned);
+            is_cordoned.then_some(broker)
         });
 
         join_all(requests).await.into_iter().flatten().collect()
@@ -102,11 +104,13 @@ impl Admin {
                 .or_default()
                 .push(replica.partition.clone());
         }
+
         let requests = by_broker.iter().map(|(&broker, partitions)| async move {
             let dirs = self.log_dirs_of(broker, "describeReplicaLogDirs", Some(partitions));
             (broker, dirs.await.map(dirs_by_partition))
         });
         let results: HashMap<i32, _> = join_all(requests).await.into_iter().collect();
+
         let item = |replica: &TopicPartitionReplica| match results.get(&replica.broker_id) {
             Some(Ok(found)) => Ok(found.get(&replica.partition).cloned().unwrap_or_else(unknown_replica)),
             Some(Err(e)) => Err(e.clone()),
@@ -131,6 +135,7 @@ impl Admin {
                 .or_default()
                 .push((&replica.partition, dir));
         }
+
         let requests = by_broker.iter().map(|(&broker, moves)| async move {
             let make = |_| alter_request(moves);
             let response = self.request("alterReplicaLogDirs", Target::Node(broker), make, |_| Verdict::Done);
@@ -170,12 +175,12 @@ impl Admin {
         let response = self
             .request(name, Target::Node(broker), make, |_| Verdict::Done)
             .await?;
+        ApiError::check(response.error_code, None)?;
+
+        // Before version 3, an empty response is the only sign of missing authorization.
         if response.results.is_empty() && partitions.is_none() {
-            // Before version 3, an empty response is the only sign of missing authorization.
-            ApiError::check(response.error_code, None)?;
             return Err(ErrorCode::CLUSTER_AUTHORIZATION_FAILED.into());
         }
-        ApiError::check(response.error_code, None)?;
         Ok(descriptions(&response))
     }
 }
@@ -256,6 +261,7 @@ fn dirs_by_partition(dirs: Vec<LogDirDescription>) -> HashMap<TopicPartition, Re
 }
 
 fn alter_request(moves: &[(&TopicPartition, &str)]) -> AlterReplicaLogDirsRequest {
+    // The request groups the partitions by target directory, and then by topic.
     let mut dirs: IndexMap<&str, IndexMap<&str, Vec<i32>>> = IndexMap::new();
     for (tp, dir) in moves {
         dirs.entry(dir)

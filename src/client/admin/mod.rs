@@ -104,7 +104,7 @@ pub struct Admin {
     /// How old cached leaders may be for the first attempt of a request.
     leader_max_age: Duration,
     /// See [`Admin::remembering_coordinators`].
-    listed_coordinators: Option<Arc<coordinators::Listed>>,
+    listed_coordinators: Option<Arc<coordinators::CoordinatorCache>>,
     /// See [`Admin::with_attachment`].
     attachment: Option<Arc<dyn Any + Send + Sync>>,
 }
@@ -510,7 +510,7 @@ fn broker_ids(ids: &[i32]) -> Vec<BrokerId> {
 
 /// Judges a response of the controller: if any code is `NOT_CONTROLLER`, the whole request is sent to the new
 /// controller.
-fn judge_codes(codes: impl IntoIterator<Item = i16>) -> Verdict {
+fn retry_if_not_controller(codes: impl IntoIterator<Item = i16>) -> Verdict {
     let not_controller = codes
         .into_iter()
         .any(|code| ErrorCode::from(code) == ErrorCode::NOT_CONTROLLER);

@@ -1,5 +1,9 @@
 //! Looks up partition offsets by position or timestamp, and deletes records before an offset (KIP-79, KIP-107, KIP-734,
 //! KIP-1005, KIP-1023).
+//!
+//! The requests go to partition leaders. `drive` looks up the leaders, calls `send` once for each leader with its
+//! partitions, and retries according to the `Outcome` that `send` returns for each partition. `CallNames` only appear
+//! in timeout messages.
 
 use std::collections::HashMap;
 
@@ -11,7 +15,7 @@ use kt_formats::wire::messages::list_offsets_request::{ListOffsetsPartition, Lis
 use kt_formats::wire::messages::{DeleteRecordsRequest, ListOffsetsRequest};
 use kt_formats::wire::protocol::VersionRange;
 
-use super::driver::{CallNames, Outcome, leaders, leaders_of_known_topics};
+use super::driver::{CallNames, NodeOutcomes, Outcome, leaders, leaders_of_known_topics};
 use super::*;
 use kt_formats::TopicPartition;
 
@@ -101,21 +105,21 @@ impl Admin {
         self.drive(names, &keys, leaders_of_known_topics, send).await
     }
 
-    /// Lists offsets at one leader. As in Kafka, a spec that an old broker does not support fails only the partitions
-    /// that use it, and the request is repeated without them.
+    /// Lists offsets at one leader. As in Kafka, an `OffsetSpec` that an old broker does not support fails only the
+    /// partitions that use it, and the request is repeated without them.
     async fn list_offsets_at(
         &self,
         spec: CallSpec,
         requested: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
-    ) -> Result<Vec<(TopicPartition, Outcome<OffsetInfo>)>, ApiError> {
+    ) -> NodeOutcomes<TopicPartition, OffsetInfo> {
         let mut remaining = requested.to_vec();
         let mut outcomes = Vec::new();
 
         loop {
             let needed_version = remaining
                 .iter()
-                .map(|(_, offset)| offset.min_version())
+                .map(|(_, offset_spec)| offset_spec.min_version())
                 .max()
                 .unwrap_or(1);
             let spec = CallSpec {
@@ -136,7 +140,9 @@ impl Admin {
             };
 
             // The broker is too old for the specs that need the highest version. They fail, and the others are retried.
-            for (partition, _) in remaining.extract_if(.., |(_, offset)| offset.min_version() == needed_version) {
+            for (partition, _) in
+                remaining.extract_if(.., |(_, offset_spec)| offset_spec.min_version() == needed_version)
+            {
                 outcomes.push((partition, Outcome::Done(Err(unsupported.clone()))));
             }
             if remaining.is_empty() {
@@ -151,7 +157,7 @@ impl Admin {
         spec: CallSpec,
         requested: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
-    ) -> Result<Vec<(TopicPartition, Outcome<OffsetInfo>)>, ApiError> {
+    ) -> NodeOutcomes<TopicPartition, OffsetInfo> {
         let make = |version: i16| {
             let mut topics: IndexMap<&str, Vec<ListOffsetsPartition>> = IndexMap::new();
             for (tp, offset) in requested {
@@ -204,42 +210,54 @@ impl Admin {
         };
 
         let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
-            async move {
-                let make = |_| {
-                    let mut topics: IndexMap<&str, Vec<DeleteRecordsPartition>> = IndexMap::new();
-                    for tp in &keys {
-                        let partition = DeleteRecordsPartition::default()
-                            .with_partition_index(tp.partition)
-                            .with_offset(offsets[tp]);
-                        topics.entry(&tp.topic).or_default().push(partition);
-                    }
-                    let topic = |(name, partitions)| {
-                        DeleteRecordsTopic::default()
-                            .with_name(topic_name(name))
-                            .with_partitions(partitions)
-                    };
-                    DeleteRecordsRequest::default()
-                        .with_topics(topics.into_iter().map(topic).collect())
-                        .with_timeout_ms(admin.timeout_ms())
-                };
-                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
-
-                let mut outcomes = Vec::new();
-                for topic in &response.topics {
-                    for partition in &topic.partitions {
-                        let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
-                        outcomes.push((
-                            tp,
-                            Outcome::from_leader_code(partition.error_code, || partition.low_watermark),
-                        ));
-                    }
-                }
-                Ok(outcomes)
-            }
-            .boxed()
+            async move { admin.delete_records_at(spec, &keys, offsets).await }.boxed()
         };
         self.drive(names, &keys, leaders, send).await
     }
+
+    /// Sends one leader the DeleteRecords request for its `partitions`.
+    async fn delete_records_at(
+        &self,
+        spec: CallSpec,
+        partitions: &[TopicPartition],
+        offsets: &HashMap<TopicPartition, i64>,
+    ) -> NodeOutcomes<TopicPartition, i64> {
+        let make = |_| delete_records_request(partitions, offsets, self.timeout_ms());
+        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+
+        let mut outcomes = Vec::new();
+        for topic in &response.topics {
+            for partition in &topic.partitions {
+                let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                let outcome = Outcome::from_leader_code(partition.error_code, || partition.low_watermark);
+                outcomes.push((tp, outcome));
+            }
+        }
+        Ok(outcomes)
+    }
+}
+
+fn delete_records_request(
+    partitions: &[TopicPartition],
+    offsets: &HashMap<TopicPartition, i64>,
+    timeout_ms: i32,
+) -> DeleteRecordsRequest {
+    let mut topics: IndexMap<&str, Vec<DeleteRecordsPartition>> = IndexMap::new();
+    for tp in partitions {
+        let partition = DeleteRecordsPartition::default()
+            .with_partition_index(tp.partition)
+            .with_offset(offsets[tp]);
+        topics.entry(&tp.topic).or_default().push(partition);
+    }
+
+    let topic = |(name, partitions)| {
+        DeleteRecordsTopic::default()
+            .with_name(topic_name(name))
+            .with_partitions(partitions)
+    };
+    DeleteRecordsRequest::default()
+        .with_topics(topics.into_iter().map(topic).collect())
+        .with_timeout_ms(timeout_ms)
 }
 
 #[cfg(test)]

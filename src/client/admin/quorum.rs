@@ -141,7 +141,7 @@ impl Admin {
                 .with_voter_directory_id(directory_id)
                 .with_listeners(endpoints.iter().map(listener).collect())
         };
-        let judge = |response: &AddRaftVoterResponse| judge_codes([response.error_code]);
+        let judge = |response: &AddRaftVoterResponse| retry_if_not_controller([response.error_code]);
         let response = self
             .request("addRaftVoter", self.any_or_controller(), make, judge)
             .await?;
@@ -157,7 +157,7 @@ impl Admin {
                 .with_voter_id(voter_id)
                 .with_voter_directory_id(directory_id)
         };
-        let judge = |response: &RemoveRaftVoterResponse| judge_codes([response.error_code]);
+        let judge = |response: &RemoveRaftVoterResponse| retry_if_not_controller([response.error_code]);
         let response = self
             .request("removeRaftVoter", self.any_or_controller(), make, judge)
             .await?;
@@ -213,7 +213,7 @@ impl Admin {
                 .with_feature_updates(updates.iter().map(key).collect())
                 .with_validate_only(validate_only)
         };
-        let judge = |response: &UpdateFeaturesResponse| judge_codes([response.error_code]);
+        let judge = |response: &UpdateFeaturesResponse| retry_if_not_controller([response.error_code]);
         let admin = self.validating_if(validate_only);
         let response = admin.request("updateFeatures", Target::Controller, make, judge).await?;
         let request_result = ApiError::check(response.error_code, response.error_message.as_deref());
@@ -260,7 +260,7 @@ impl Admin {
 fn judge_unregistration(code: i16) -> Verdict {
     match ErrorCode::from(code) {
         code @ ErrorCode::REQUEST_TIMED_OUT => Verdict::Retry(code.into()),
-        _ => judge_codes([code]),
+        _ => retry_if_not_controller([code]),
     }
 }
 

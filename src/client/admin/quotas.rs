@@ -83,30 +83,22 @@ impl Admin {
                 .with_components(filters.iter().map(component).collect())
                 .with_strict(strict)
         };
-        let judge = |response: &DescribeClientQuotasResponse| judge_codes([response.error_code]);
+        let judge = |response: &DescribeClientQuotasResponse| retry_if_not_controller([response.error_code]);
         let response = self
             .request("describeClientQuotas", self.any_or_controller(), make, judge)
             .await?;
         ApiError::check(response.error_code, response.error_message.as_deref())?;
 
-        let entries = response.entries.unwrap_or_default();
-        Ok(entries
-            .iter()
-            .map(|entry| {
-                let part = |part: &kt_formats::wire::messages::describe_client_quotas_response::EntityData| {
-                    (
-                        part.entity_type.to_string(),
-                        part.entity_name.as_ref().map(|name| name.to_string()),
-                    )
-                };
-                let values = entry
-                    .values
-                    .iter()
-                    .map(|quota| (quota.key.to_string(), quota.value))
-                    .collect();
-                (QuotaEntity(entry.entity.iter().map(part).collect()), values)
-            })
-            .collect())
+        let mut described = Vec::new();
+        for entry in response.entries.unwrap_or_default() {
+            let parts = entry.entity.iter().map(|part| {
+                let name = part.entity_name.as_ref().map(ToString::to_string);
+                (part.entity_type.to_string(), name)
+            });
+            let quotas = entry.values.iter().map(|quota| (quota.key.to_string(), quota.value));
+            described.push((QuotaEntity(parts.collect()), quotas.collect()));
+        }
+        Ok(described)
     }
 
     /// Kafka: `alterClientQuotas`.
@@ -116,29 +108,14 @@ impl Admin {
         alterations: &[QuotaAlteration],
         validate_only: bool,
     ) -> Result<Items<QuotaEntity, ()>, AdminError> {
-        let entry = |alteration: &QuotaAlteration| {
-            let part = |(entity_type, name): &(String, Option<String>)| {
-                alter::EntityData::default()
-                    .with_entity_type(text(entity_type))
-                    .with_entity_name(name.as_deref().map(text))
-            };
-            let op = |(key, value): &(String, Option<f64>)| {
-                alter::OpData::default()
-                    .with_key(text(key))
-                    .with_value(value.unwrap_or(0.0))
-                    .with_remove(value.is_none())
-            };
-            alter::EntryData::default()
-                .with_entity(alteration.entity.0.iter().map(part).collect())
-                .with_ops(alteration.ops.iter().map(op).collect())
-        };
         let make = |_| {
             AlterClientQuotasRequest::default()
-                .with_entries(alterations.iter().map(entry).collect())
+                .with_entries(alterations.iter().map(alteration_entry).collect())
                 .with_validate_only(validate_only)
         };
-        let judge =
-            |response: &AlterClientQuotasResponse| judge_codes(response.entries.iter().map(|entry| entry.error_code));
+        let judge = |response: &AlterClientQuotasResponse| {
+            retry_if_not_controller(response.entries.iter().map(|entry| entry.error_code))
+        };
         let admin = self.validating_if(validate_only);
         let response = admin
             .request("alterClientQuotas", self.any_or_controller(), make, judge)
@@ -167,6 +144,24 @@ impl Admin {
         };
         Ok(alterations.iter().map(item).collect())
     }
+}
+
+fn alteration_entry(alteration: &QuotaAlteration) -> alter::EntryData {
+    let part = |(entity_type, name): &(String, Option<String>)| {
+        alter::EntityData::default()
+            .with_entity_type(text(entity_type))
+            .with_entity_name(name.as_deref().map(text))
+    };
+    let op = |(key, value): &(String, Option<f64>)| {
+        alter::OpData::default()
+            .with_key(text(key))
+            .with_value(value.unwrap_or(0.0))
+            .with_remove(value.is_none())
+    };
+
+    alter::EntryData::default()
+        .with_entity(alteration.entity.0.iter().map(part).collect())
+        .with_ops(alteration.ops.iter().map(op).collect())
 }
 
 #[cfg(test)]

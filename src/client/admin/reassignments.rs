@@ -10,7 +10,7 @@ use kt_formats::wire::messages::{
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
 };
 
-use super::versions::OrTooOld;
+use super::versions::RewordTooOld;
 use super::*;
 use kt_formats::TopicPartition;
 
@@ -50,7 +50,9 @@ impl Admin {
         &self,
         targets: &[(TopicPartition, Option<Vec<i32>>)],
     ) -> Result<Items<TopicPartition, ()>, AdminError> {
-        self.alter_partition_reassignments_with(targets, true).await
+        let allow_factor_change = true;
+        self.alter_partition_reassignments_with(targets, allow_factor_change)
+            .await
     }
 
     /// Like [`Admin::alter_partition_reassignments`]. Without `allow_factor_change`, the controller refuses to change
@@ -79,17 +81,17 @@ impl Admin {
                 .with_timeout_ms(self.timeout_ms())
                 .with_allow_replication_factor_change(allow_factor_change)
         };
-        let judge = |response: &AlterPartitionReassignmentsResponse| judge_codes([response.error_code]);
+        let judge = |response: &AlterPartitionReassignmentsResponse| retry_if_not_controller([response.error_code]);
 
-        // Version 0 always allows the factor to change. A request that forbids it fails at such a broker, and
-        // `or_too_old` gives that error the message of Kafka's client.
+        // Version 0 always allows the factor to change. A request that forbids it fails at such a broker, with this
+        // message of Kafka's client.
         let too_old_message = |_| {
             "The broker does not support the AllowReplicationFactorChange option for the AlterPartitionReassignments \
              API. Consider re-sending the request without the option or updating the server version"
                 .to_owned()
         };
         let response = self.request("alterPartitionReassignments", Target::Controller, make, judge);
-        let response = response.await.or_too_old(too_old_message)?;
+        let response = response.await.reword_if_too_old(too_old_message)?;
         ApiError::check(response.error_code, response.error_message.as_deref())?;
 
         let mut items = Items::new();
@@ -122,7 +124,7 @@ impl Admin {
                 .with_topics(partitions.map(|partitions| by_topic(partitions).into_iter().map(topic).collect()))
                 .with_timeout_ms(self.timeout_ms())
         };
-        let judge = |response: &ListPartitionReassignmentsResponse| judge_codes([response.error_code]);
+        let judge = |response: &ListPartitionReassignmentsResponse| retry_if_not_controller([response.error_code]);
         let response = self
             .request("listPartitionReassignments", Target::Controller, make, judge)
             .await?;
@@ -170,19 +172,21 @@ impl Admin {
                 .with_timeout_ms(self.timeout_ms())
                 .with_election_type(election as i8)
         };
-        let judge = |response: &ElectLeadersResponse| judge_codes([response.error_code]);
+        let judge = |response: &ElectLeadersResponse| retry_if_not_controller([response.error_code]);
 
-        // An older request has no election type, and always elects the preferred leader. So `since` sets a minimum
-        // version for an unclean election.
+        // An older request has no election type, and always elects the preferred leader.
         const FIRST_WITH_ELECTION_TYPE: i16 = 1;
         let spec = self.spec("electLeaders", Target::Controller);
-        let spec = spec.since(FIRST_WITH_ELECTION_TYPE, election != ElectionType::Preferred);
+        let spec = spec.require_version_if(FIRST_WITH_ELECTION_TYPE, election != ElectionType::Preferred);
 
-        // The next lines only word the error of a broker that is too old. `or_too_old` has the text of Kafka's client
-        // before 4.4, and `or_lacking` replaces it if kt reproduces the output of 4.4.
+        // Kafka's client words the error of an older broker in one way before 4.4, and in another since then.
         let too_old_message = |_| "API Version 0 only supports PREFERRED election type".to_owned();
-        let response = self.router.call(spec, make, judge).await.or_too_old(too_old_message);
-        let response = response.or_lacking(|_| ("UNCLEAN".to_owned(), FIRST_WITH_ELECTION_TYPE))?;
+        let response = self
+            .router
+            .call(spec, make, judge)
+            .await
+            .reword_if_too_old(too_old_message);
+        let response = response.reword_for_kafka_4_4(|_| ("UNCLEAN".to_owned(), FIRST_WITH_ELECTION_TYPE))?;
         ApiError::check(response.error_code, None)?;
 
         let mut items = Items::new();

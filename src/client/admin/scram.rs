@@ -66,7 +66,7 @@ impl Admin {
             let names = names.iter().map(|name| UserName::default().with_name(text(name)));
             DescribeUserScramCredentialsRequest::default().with_users(Some(names.collect()))
         };
-        let judge = |response: &DescribeUserScramCredentialsResponse| judge_codes([response.error_code]);
+        let judge = |response: &DescribeUserScramCredentialsResponse| retry_if_not_controller([response.error_code]);
         let response = self
             .request("describeUserScramCredentials", self.any_or_controller(), make, judge)
             .await?;
@@ -97,16 +97,22 @@ impl Admin {
 
         let mut deletions = Vec::new();
         let mut upsertions = Vec::new();
-        for alteration in alterations
-            .iter()
-            .filter(|alteration| rejection(alteration.user()).is_none())
-        {
+        for alteration in alterations {
+            if rejection(alteration.user()).is_some() {
+                continue;
+            }
             match alteration {
                 ScramAlteration::Delete { user, mechanism } => {
                     let deletion = ScramCredentialDeletion::default();
                     deletions.push(deletion.with_name(text(user)).with_mechanism(mechanism.code()));
                 }
-                ScramAlteration::Upsert { .. } => upsertions.push(upsertion(alteration)),
+                ScramAlteration::Upsert {
+                    user,
+                    mechanism,
+                    iterations,
+                    password,
+                    salt,
+                } => upsertions.push(upsertion(user, mechanism, *iterations, password, salt.clone())),
             }
         }
 
@@ -118,7 +124,7 @@ impl Admin {
                     .with_upsertions(upsertions.clone())
             };
             let judge = |response: &AlterUserScramCredentialsResponse| {
-                judge_codes(response.results.iter().map(|result| result.error_code))
+                retry_if_not_controller(response.results.iter().map(|result| result.error_code))
             };
             let response = self
                 .request("alterUserScramCredentials", Target::Controller, make, judge)
@@ -157,28 +163,27 @@ fn validation_error(alteration: &ScramAlteration) -> Option<(String, ApiError)> 
     Some((alteration.user().to_string(), error))
 }
 
-fn upsertion(alteration: &ScramAlteration) -> ScramCredentialUpsertion {
-    let ScramAlteration::Upsert {
-        user,
-        mechanism,
-        iterations,
-        password,
-        salt,
-    } = alteration
-    else {
-        return ScramCredentialUpsertion::default();
-    };
-    let salt = salt.clone().unwrap_or_else(|| random_text().into_bytes());
+/// Salts a password, with a random salt if there is none.
+fn upsertion(
+    user: &str,
+    mechanism: &ScramMechanism,
+    iterations: i32,
+    password: &str,
+    salt: Option<Vec<u8>>,
+) -> ScramCredentialUpsertion {
+    let salt = salt.unwrap_or_else(|| random_text().into_bytes());
+
     // The broker validates the iteration count, so the request carries it unchanged. Salting uses a clamped count,
     // because a count outside Kafka's limits would only waste time.
-    let rounds = u32::try_from(*iterations)
+    let rounds = u32::try_from(iterations)
         .unwrap_or(1)
         .clamp(1, kt_formats::wire::sasl::MAX_ITERATIONS);
     let salted = mechanism.salted_password(password, &salt, rounds);
+
     ScramCredentialUpsertion::default()
         .with_name(text(user))
         .with_mechanism(mechanism.code())
-        .with_iterations(*iterations)
+        .with_iterations(iterations)
         .with_salt(Bytes::from(salt))
         .with_salted_password(Bytes::from(salted))
 }

@@ -1,4 +1,8 @@
 //! Describes share groups, and lists, alters and deletes their offsets (KIP-932, KIP-1226).
+//!
+//! Each group belongs to one coordinator. `drive_groups` finds the coordinators, calls a closure once for each of them
+//! with its groups, and retries according to the `Outcome` that the closure returns for each group. `drive_group` does
+//! the same for a single group. `CallNames` only appear in timeout messages.
 
 use futures_util::FutureExt;
 use indexmap::IndexMap;
@@ -52,14 +56,14 @@ impl Admin {
                 };
                 let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
 
-                let item = |group: &DescribedGroup| {
+                let mut outcomes = Vec::new();
+                for group in &response.groups {
                     let describe = || description(group, coordinator.clone());
-                    (
-                        group.group_id.to_string(),
-                        Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), describe),
-                    )
-                };
-                Ok(response.groups.iter().map(item).collect())
+                    let message = group.error_message.as_deref();
+                    let outcome = Outcome::from_coordinator_code(group.error_code, message, describe);
+                    outcomes.push((group.group_id.to_string(), outcome));
+                }
+                Ok(outcomes)
             }
             .boxed()
         })
@@ -96,15 +100,13 @@ impl Admin {
                 };
                 let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
 
-                let item = |group: &DescribedOffsets| {
-                    (
-                        group.group_id.to_string(),
-                        Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), || {
-                            offsets(group)
-                        }),
-                    )
-                };
-                Ok(response.groups.iter().map(item).collect())
+                let mut outcomes = Vec::new();
+                for group in &response.groups {
+                    let message = group.error_message.as_deref();
+                    let outcome = Outcome::from_coordinator_code(group.error_code, message, || offsets(group));
+                    outcomes.push((group.group_id.to_string(), outcome));
+                }
+                Ok(outcomes)
             }
             .boxed()
         })
@@ -131,7 +133,7 @@ impl Admin {
                     .router
                     .call(spec, |_| alter_request(group, offsets), |_| Verdict::Done)
                     .await?;
-                Ok(altered(&response, offsets))
+                Ok(alter_outcome(&response, offsets))
             }
             .boxed()
         };
@@ -257,7 +259,7 @@ fn alter_request(group: &str, offsets: &[(TopicPartition, i64)]) -> AlterShareGr
 }
 
 /// Interprets an AlterShareGroupOffsets response. A final error of the group becomes the error of every partition.
-fn altered(
+fn alter_outcome(
     response: &AlterShareGroupOffsetsResponse,
     offsets: &[(TopicPartition, i64)],
 ) -> Outcome<Items<TopicPartition, ()>> {
@@ -275,15 +277,14 @@ fn altered(
             return Outcome::Done(Ok(items.collect()));
         }
     }
+
     let mut items = Items::new();
     for topic in &response.responses {
-        items.extend(topic.partitions.iter().map(|partition| {
+        for partition in &topic.partitions {
             let tp = TopicPartition::new(topic.topic_name.as_str(), partition.partition_index);
-            (
-                tp,
-                ApiError::check(partition.error_code, partition.error_message.as_deref()),
-            )
-        }));
+            let result = ApiError::check(partition.error_code, partition.error_message.as_deref());
+            items.push((tp, result));
+        }
     }
     Outcome::Done(Ok(items))
 }
@@ -326,7 +327,7 @@ mod tests {
     fn an_error_of_the_group_fails_every_partition() {
         let offsets = [(TopicPartition::new("t", 0), 1), (TopicPartition::new("t", 1), 2)];
         let answer = AlterShareGroupOffsetsResponse::default().with_error_code(ErrorCode::NON_EMPTY_GROUP.code());
-        let Outcome::Done(Ok(items)) = altered(&answer, &offsets) else {
+        let Outcome::Done(Ok(items)) = alter_outcome(&answer, &offsets) else {
             panic!("not retriable")
         };
         assert!(items.len() == 2 && items.iter().all(|(_, r)| r == &Err(ErrorCode::NON_EMPTY_GROUP.into())));

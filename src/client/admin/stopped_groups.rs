@@ -15,6 +15,7 @@ use crate::net::router::View;
 impl Admin {
     /// Replaces each missing or dead group in `described` with an empty group, if it has committed offsets.
     pub(super) async fn add_stopped_groups(&self, described: &mut Items<String, GroupDescription>) {
+        // `None` requests the offsets of all partitions.
         let missing = described.iter().filter(|(_, group)| is_missing(group));
         let requests: Vec<_> = missing.map(|(name, _)| (name.clone(), None)).collect();
         if requests.is_empty() {
@@ -22,9 +23,11 @@ impl Admin {
         }
 
         let mut stopped = Vec::new();
-        for (name, offsets) in self.once().list_group_offsets(&requests, false).await {
+        let require_stable = false;
+        for (name, offsets) in self.once().list_group_offsets(&requests, require_stable).await {
             // A group whose offsets cannot be listed stays missing.
-            if offsets.into_iter().flatten().any(|(_, offset)| offset.is_some()) {
+            let Ok(offsets) = offsets else { continue };
+            if offsets.iter().any(|(_, committed)| committed.is_some()) {
                 stopped.push(name);
             }
         }

@@ -1,4 +1,7 @@
 //! Describes streams groups, the applications of Kafka Streams (KIP-1071).
+//!
+//! `drive_groups` finds the coordinators of the groups, calls a closure once for each coordinator with its groups, and
+//! retries according to the `Outcome` that the closure returns for each group.
 
 use futures_util::FutureExt;
 use kt_formats::boxed;
@@ -91,7 +94,8 @@ impl Admin {
     /// Kafka: `describeStreamsGroups`.
     #[boxed]
     pub async fn describe_streams_groups(&self, groups: &[String]) -> Items<String, StreamsGroupDescription> {
-        let items = self.streams_group_details(groups, false).await.into_iter();
+        let with_topology = false;
+        let items = self.streams_group_details(groups, with_topology).await.into_iter();
         items
             .map(|(id, details)| (id, details.map(|details| details.group)))
             .collect()
@@ -133,25 +137,32 @@ impl Admin {
 /// Interprets one group of a StreamsGroupDescribe response.
 fn group_outcome(group: &DescribedGroup, coordinator: &NodeInfo) -> (String, Outcome<StreamsGroupDetails>) {
     let id = group.group_id.to_string();
-    let outcome = match &group.topology {
-        None if group.error_code == 0 => {
-            let class = "java.lang.IllegalStateException";
-            Outcome::Done(Err(ApiError::with_class(class, "Topology information is missing")))
-        }
-        topology => Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), || {
-            StreamsGroupDetails {
-                group: description(group, &topology.clone().unwrap_or_default(), coordinator.clone()),
-                assignor: group.assignor_name.as_ref().map(ToString::to_string),
-                topology: match (&group.topology_description, group.topology_description_status) {
-                    (Some(description), _) => DescribedTopology::Available(description.clone()),
-                    (None, 1) => DescribedTopology::NotStored,
-                    (None, 2) => DescribedTopology::Failed,
-                    (None, status) => DescribedTopology::Other(status),
-                },
-            }
-        }),
+    if group.error_code == 0 && group.topology.is_none() {
+        let error = ApiError::with_class("java.lang.IllegalStateException", "Topology information is missing");
+        return (id, Outcome::Done(Err(error)));
+    }
+
+    let details = || StreamsGroupDetails {
+        group: description(group, &group.topology.clone().unwrap_or_default(), coordinator.clone()),
+        assignor: group.assignor_name.as_ref().map(ToString::to_string),
+        topology: described_topology(group),
     };
+    let outcome = Outcome::from_coordinator_code(group.error_code, group.error_message.as_deref(), details);
     (id, outcome)
+}
+
+fn described_topology(group: &DescribedGroup) -> DescribedTopology {
+    const NOT_STORED: i8 = 1;
+    const FAILED: i8 = 2;
+
+    if let Some(description) = &group.topology_description {
+        return DescribedTopology::Available(description.clone());
+    }
+    match group.topology_description_status {
+        NOT_STORED => DescribedTopology::NotStored,
+        FAILED => DescribedTopology::Failed,
+        status => DescribedTopology::Other(status),
+    }
 }
 
 fn description(group: &DescribedGroup, topology: &Topology, coordinator: NodeInfo) -> StreamsGroupDescription {

@@ -1,4 +1,7 @@
 //! Creates and deletes topics, and adds partitions (KIP-4, KIP-195, KIP-599).
+//!
+//! All three requests go to the controller, which may reject some of the topics because of its mutation quota. So each
+//! public method passes a `send_` method to `send_with_throttle_retries`, which sends those topics again later.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,13 +10,11 @@ use futures_util::future::BoxFuture;
 use kt_formats::boxed;
 use kt_formats::wire::api::ApiKey;
 use kt_formats::wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
-use kt_formats::wire::messages::create_partitions_response::CreatePartitionsTopicResult;
 use kt_formats::wire::messages::create_topics_request::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig,
 };
 use kt_formats::wire::messages::create_topics_response::CreatableTopicResult;
 use kt_formats::wire::messages::delete_topics_request::DeleteTopicState;
-use kt_formats::wire::messages::delete_topics_response::DeletableTopicResult;
 use kt_formats::wire::messages::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse, DeleteTopicsRequest,
     DeleteTopicsResponse,
@@ -21,7 +22,7 @@ use kt_formats::wire::messages::{
 use uuid::Uuid;
 
 use super::topics::in_request_order;
-use super::versions::OrTooOld;
+use super::versions::RewordTooOld;
 use super::*;
 
 /// Kafka: `NewTopic`.
@@ -111,7 +112,7 @@ impl Admin {
         // Only version 4 and later can leave the partition count or the replication factor to the broker.
         let using_defaults = topics.iter().filter(|topic| topic.uses_defaults());
         let using_defaults: Vec<&str> = using_defaults.map(|topic| topic.name.as_str()).collect();
-        let spec = spec.since(4, !using_defaults.is_empty());
+        let spec = spec.require_version_if(4, !using_defaults.is_empty());
 
         let make = |_| {
             CreateTopicsRequest::default()
@@ -119,7 +120,9 @@ impl Admin {
                 .with_timeout_ms(self.timeout_ms())
                 .with_validate_only(validate_only)
         };
-        let judge = |response: &CreateTopicsResponse| judge_codes(response.topics.iter().map(|topic| topic.error_code));
+        let judge = |response: &CreateTopicsResponse| {
+            retry_if_not_controller(response.topics.iter().map(|topic| topic.error_code))
+        };
         let response = self.validating_if(validate_only).router.call(spec, make, judge).await;
 
         // Both closures word the error of an older broker. Kafka's client has one text before 4.4 (`too_old_message`),
@@ -135,7 +138,9 @@ impl Admin {
             let names = using_defaults.join(",");
             (format!("default partitions/replication for topics [{names}]"), 4)
         };
-        let response = response.or_too_old(too_old_message).or_lacking(missing_field)?;
+        let response = response
+            .reword_if_too_old(too_old_message)
+            .reword_for_kafka_4_4(missing_field)?;
 
         let results = response
             .topics
@@ -150,37 +155,36 @@ impl Admin {
     /// Kafka: `deleteTopics`, by name.
     #[boxed]
     pub async fn delete_topics(&self, names: &[String]) -> Items<String, ()> {
-        let send = |spec: CallSpec, pending: Vec<String>| {
-            async move {
-                let make = |version: i16| {
-                    let request = DeleteTopicsRequest::default().with_timeout_ms(self.timeout_ms());
-                    if version >= 6 {
-                        let state = |name: &String| DeleteTopicState::default().with_name(Some(topic_name(name)));
-                        request.with_topics(pending.iter().map(state).collect())
-                    } else {
-                        request.with_topic_names(pending.iter().map(|name| topic_name(name)).collect())
-                    }
-                };
-                let judge = |response: &DeleteTopicsResponse| {
-                    judge_codes(response.responses.iter().map(|topic| topic.error_code))
-                };
-                let response = self.router.call(spec, make, judge).await?;
+        let send = |spec, pending| self.send_delete_topics(spec, pending).boxed();
 
-                let outcome = |result: &DeletableTopicResult| {
-                    let name = result.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
-                    (
-                        name,
-                        ApiError::check(result.error_code, result.error_message.as_deref()),
-                    )
-                };
-                Ok(ControllerResponse {
-                    results: response.responses.iter().map(outcome).collect(),
-                    throttle_time_ms: response.throttle_time_ms,
-                })
-            }
-            .boxed()
-        };
         self.send_with_throttle_retries("deleteTopics", names, send).await
+    }
+
+    /// Sends one DeleteTopics request.
+    async fn send_delete_topics(&self, spec: CallSpec, names: Vec<String>) -> Result<ControllerResponse<()>, ApiError> {
+        let make = |version: i16| {
+            let request = DeleteTopicsRequest::default().with_timeout_ms(self.timeout_ms());
+            if version >= 6 {
+                let state = |name: &String| DeleteTopicState::default().with_name(Some(topic_name(name)));
+                request.with_topics(names.iter().map(state).collect())
+            } else {
+                request.with_topic_names(names.iter().map(|name| topic_name(name)).collect())
+            }
+        };
+        let judge = |response: &DeleteTopicsResponse| {
+            retry_if_not_controller(response.responses.iter().map(|topic| topic.error_code))
+        };
+        let response = self.router.call(spec, make, judge).await?;
+
+        let mut results = Items::new();
+        for topic in &response.responses {
+            let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
+            results.push((name, ApiError::check(topic.error_code, topic.error_message.as_deref())));
+        }
+        Ok(ControllerResponse {
+            results,
+            throttle_time_ms: response.throttle_time_ms,
+        })
     }
 
     /// Kafka: `createPartitions`.
@@ -193,47 +197,60 @@ impl Admin {
         let names: Vec<String> = topics.iter().map(|(name, _)| name.clone()).collect();
 
         // An older cluster might really add the partitions, so the client validates the request itself.
-        if validate_only && !self.validates_partitions().await {
-            let described = self.describe_topics(&names, false).await.into_iter().zip(topics);
-            let checked = described.map(|((name, topic), (_, new))| (name, topic.and_then(|topic| new.check(&topic))));
-            return checked.collect();
+        if validate_only && !self.honors_validate_only().await {
+            let authorized_operations = false;
+            let described = self.describe_topics(&names, authorized_operations).await;
+
+            let mut results = Items::new();
+            for ((name, description), (_, new_partitions)) in described.into_iter().zip(topics) {
+                results.push((name, description.and_then(|topic| new_partitions.check(&topic))));
+            }
+            return results;
         }
 
-        let send = |spec: CallSpec, pending: Vec<String>| {
-            async move {
-                let pending: BTreeSet<String> = pending.into_iter().collect();
-                let make = |_| {
-                    let pending = topics.iter().filter(|(name, _)| pending.contains(name));
-                    CreatePartitionsRequest::default()
-                        .with_topics(pending.map(partitions_to_create).collect())
-                        .with_timeout_ms(self.timeout_ms())
-                        .with_validate_only(validate_only)
-                };
-                let judge = |response: &CreatePartitionsResponse| {
-                    judge_codes(response.results.iter().map(|topic| topic.error_code))
-                };
-                let response = self.validating_if(validate_only).router.call(spec, make, judge).await?;
-
-                let outcome = |result: &CreatePartitionsTopicResult| {
-                    (
-                        result.name.to_string(),
-                        ApiError::check(result.error_code, result.error_message.as_deref()),
-                    )
-                };
-                Ok(ControllerResponse {
-                    results: response.results.iter().map(outcome).collect(),
-                    throttle_time_ms: response.throttle_time_ms,
-                })
-            }
-            .boxed()
+        let send = |spec, pending| {
+            self.send_create_partitions(spec, topics, pending, validate_only)
+                .boxed()
         };
         self.send_with_throttle_retries("createPartitions", &names, send).await
+    }
+
+    /// Sends one CreatePartitions request for the `topics` that `pending` names.
+    async fn send_create_partitions(
+        &self,
+        spec: CallSpec,
+        topics: &[(String, NewPartitions)],
+        pending: Vec<String>,
+        validate_only: bool,
+    ) -> Result<ControllerResponse<()>, ApiError> {
+        let pending: BTreeSet<String> = pending.into_iter().collect();
+        let make = |_| {
+            let pending = topics.iter().filter(|(name, _)| pending.contains(name));
+            CreatePartitionsRequest::default()
+                .with_topics(pending.map(partitions_to_create).collect())
+                .with_timeout_ms(self.timeout_ms())
+                .with_validate_only(validate_only)
+        };
+        let judge = |response: &CreatePartitionsResponse| {
+            retry_if_not_controller(response.results.iter().map(|topic| topic.error_code))
+        };
+        let response = self.validating_if(validate_only).router.call(spec, make, judge).await?;
+
+        let mut results = Items::new();
+        for topic in &response.results {
+            let result = ApiError::check(topic.error_code, topic.error_message.as_deref());
+            results.push((topic.name.to_string(), result));
+        }
+        Ok(ControllerResponse {
+            results,
+            throttle_time_ms: response.throttle_time_ms,
+        })
     }
 
     /// Whether the cluster is known to honor `validate_only` in CreatePartitions. Before 3.2.1, KRaft ignores the flag
     /// and adds the partitions (KAFKA-13861). The version of DescribeLogDirs shows whether a broker has at least Kafka
     /// 3.3.
-    async fn validates_partitions(&self) -> bool {
+    async fn honors_validate_only(&self) -> bool {
         const DESCRIBE_LOG_DIRS_OF_3_3: i16 = 4;
         let Ok(conn) = self.any_connection().await else {
             return false;
@@ -259,7 +276,9 @@ impl Admin {
                 .with_timeout_ms(self.timeout_ms())
                 .with_validate_only(true)
         };
-        let judge = |response: &CreateTopicsResponse| judge_codes(response.topics.iter().map(|topic| topic.error_code));
+        let judge = |response: &CreateTopicsResponse| {
+            retry_if_not_controller(response.topics.iter().map(|topic| topic.error_code))
+        };
         let admin = self.validating_if(true);
         let spec = self.spec("createTopics", Target::Controller);
         let response = admin.router.call(spec, make, judge).await.ok()?;
@@ -272,11 +291,11 @@ impl Admin {
     /// are sent again after the throttle time, until the deadline.
     async fn send_with_throttle_retries<'a, V: Send>(
         &self,
-        name: &'static str,
+        call_name: &'static str,
         names: &[String],
         send: impl Fn(CallSpec, Vec<String>) -> BoxFuture<'a, Result<ControllerResponse<V>, ApiError>> + Send + Sync,
     ) -> Items<String, V> {
-        let spec = self.spec(name, Target::Controller);
+        let spec = self.spec(call_name, Target::Controller);
         let mut done: Items<String, V> = Items::new();
         // An empty name cannot be sent. `in_request_order` adds its error at the end.
         let mut pending: Vec<String> = names.iter().filter(|name| !name.is_empty()).cloned().collect();
@@ -325,7 +344,14 @@ fn created_topic(result: &CreatableTopicResult) -> Result<CreatedTopic, ApiError
 }
 
 fn creatable(topic: &NewTopic) -> CreatableTopic {
-    let assigned = !topic.assignments.is_empty();
+    // -1 leaves a count to the broker's default. With explicit assignments, both counts must be -1.
+    let mut partitions = -1;
+    let mut replication_factor = -1;
+    if topic.assignments.is_empty() {
+        partitions = topic.partitions.unwrap_or(-1);
+        replication_factor = topic.replication_factor.unwrap_or(-1);
+    }
+
     let assignment = |(partition, replicas): (&i32, &Vec<i32>)| {
         CreatableReplicaAssignment::default()
             .with_partition_index(*partition)
@@ -338,12 +364,8 @@ fn creatable(topic: &NewTopic) -> CreatableTopic {
     };
     CreatableTopic::default()
         .with_name(topic_name(&topic.name))
-        .with_num_partitions(if assigned { -1 } else { topic.partitions.unwrap_or(-1) })
-        .with_replication_factor(if assigned {
-            -1
-        } else {
-            topic.replication_factor.unwrap_or(-1)
-        })
+        .with_num_partitions(partitions)
+        .with_replication_factor(replication_factor)
         .with_assignments(topic.assignments.iter().map(assignment).collect())
         .with_configs(topic.configs.iter().map(config).collect())
 }

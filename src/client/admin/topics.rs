@@ -1,4 +1,8 @@
 //! Lists and describes topics (KIP-4, KIP-516, KIP-966).
+//!
+//! Topics are described with DescribeTopicPartitions, which returns them in pages. Metadata serves for listing, for a
+//! lookup by id, and for brokers that are too old for that request. Responses have only broker ids, which a `View`, the
+//! cluster's list of brokers, turns into hosts and ports.
 
 use kt_formats::boxed;
 use kt_formats::wire::messages::describe_topic_partitions_request::{Cursor, TopicRequest};
@@ -8,7 +12,7 @@ use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
 use kt_formats::wire::messages::{DescribeTopicPartitionsRequest, MetadataRequest};
 use uuid::Uuid;
 
-use super::versions::OrTooOld;
+use super::versions::RewordTooOld;
 use super::*;
 use crate::net::metadata::{Leader, Prefetch, TopicScope};
 
@@ -199,7 +203,8 @@ impl Admin {
             return vec![(name.clone(), Ok(description_of_metadata(topic, &View::of(&response))))];
         }
 
-        self.describe_topics(names, false).await
+        let authorized_operations = false;
+        self.describe_topics(names, authorized_operations).await
     }
 
     /// Updates the metadata cache from a topic's description, or drops the topic if it could not be described.
@@ -237,37 +242,24 @@ impl Admin {
                 .with_include_topic_authorized_operations(authorized_operations)
         };
 
-        // `since` sets the minimum version. `or_too_old` and `or_lacking` only word the error of an older broker, as
-        // Kafka's client does before and since 4.4.
         const FIRST_WITH_LOOKUP_BY_ID: i16 = 12;
         let spec = self.spec("describeTopicsWithIds", Target::Any);
-        let spec = spec.since(FIRST_WITH_LOOKUP_BY_ID, true);
+        let spec = spec.require_version_if(FIRST_WITH_LOOKUP_BY_ID, true);
+
+        // Kafka's client words the error of an older broker in one way before 4.4, and in another since then.
         let too_old_message =
             |version| format!("MetadataRequest version {version} does not support non-zero topic IDs.");
         let response = self
             .router
             .call(spec, make, |_| Verdict::Done)
             .await
-            .or_too_old(too_old_message)
-            .or_lacking(|_| ("non-zero topic IDs".to_owned(), FIRST_WITH_LOOKUP_BY_ID));
+            .reword_if_too_old(too_old_message)
+            .reword_for_kafka_4_4(|_| ("non-zero topic IDs".to_owned(), FIRST_WITH_LOOKUP_BY_ID));
 
-        let item = |id: &Uuid| {
-            let shown = format_topic_id(id);
-            if id.is_nil() {
-                let text = format!("The given topic id '{shown}' cannot be represented in a request.");
-                return Err(ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, text));
-            }
-            let response = response.as_ref().map_err(Clone::clone)?;
-            let not_found = || ApiError::with_text(ErrorCode::UNKNOWN_TOPIC_ID, format!("TopicId {shown} not found."));
-            let topic = response
-                .topics
-                .iter()
-                .find(|topic| topic.topic_id == *id && topic.name.is_some())
-                .ok_or_else(not_found)?;
-            ApiError::check(topic.error_code, None)?;
-            Ok(description_of_metadata(topic, &View::of(response)))
-        };
-        topic_ids.iter().map(|id| (*id, item(id))).collect()
+        topic_ids
+            .iter()
+            .map(|id| (*id, description_by_id(id, &response)))
+            .collect()
     }
 
     /// Describes topics with DescribeTopicPartitions. Its responses have only broker ids, so the nodes are fetched
@@ -305,39 +297,27 @@ impl Admin {
     ) -> Result<Vec<DescribeTopicPartitionsResponseTopic>, AdminError> {
         let mut spec = self.spec("describeTopicPartitions", Target::Any);
         let mut topics = Vec::new();
-        let mut cursor: Option<(String, i32)> = None;
+        let mut page_start: Option<PageStart> = None;
+
         loop {
-            // The broker returns topics in sorted order, so the names before the cursor are already complete.
-            let from = cursor
-                .as_ref()
-                .map_or(0, |(topic, _)| names.partition_point(|name| name < topic));
-            let make = |_| {
-                let topic = |name: &String| TopicRequest::default().with_name(topic_name(name));
-                let cursor = cursor.as_ref().map(|(topic, partition)| {
-                    Cursor::default()
-                        .with_topic_name(topic_name(topic))
-                        .with_partition_index(*partition)
-                });
-                DescribeTopicPartitionsRequest::default()
-                    .with_topics(names[from..].iter().map(topic).collect())
-                    .with_response_partition_limit(partition_limit)
-                    .with_cursor(cursor)
-            };
+            let make = |_| page_request(names, page_start.as_ref(), partition_limit);
             let response = self.router.call(spec, make, |_| Verdict::Done).await?;
             topics.extend(response.topics);
 
-            let next = response
-                .next_cursor
-                .map(|cursor| (cursor.topic_name.to_string(), cursor.partition_index));
-            match next {
-                None => return Ok(topics),
-                Some(next) if Some(&next) == cursor.as_ref() => {
-                    return Err(ApiError::kafka(
-                        "DescribeTopicPartitions makes no progress: the broker returned the cursor it was sent.",
-                    ));
-                }
-                Some(next) => cursor = Some(next),
+            let Some(cursor) = response.next_cursor else {
+                return Ok(topics);
+            };
+            let next_start = Some(PageStart {
+                topic: cursor.topic_name.to_string(),
+                partition: cursor.partition_index,
+            });
+            if next_start == page_start {
+                return Err(ApiError::kafka(
+                    "DescribeTopicPartitions makes no progress: the broker returned the cursor it was sent.",
+                ));
             }
+
+            page_start = next_start;
             spec.deadline = Instant::now() + self.timeout;
         }
     }
@@ -379,6 +359,58 @@ impl Admin {
         };
         Ok(names.iter().map(|name| (name.clone(), item(name))).collect())
     }
+}
+
+/// Finds the topic with this id in a Metadata response. If the request has failed, its error is the topic's.
+fn description_by_id(id: &Uuid, response: &Result<MetadataResponse, ApiError>) -> Result<TopicDescription, ApiError> {
+    let id_text = format_topic_id(id);
+    if id.is_nil() {
+        let text = format!("The given topic id '{id_text}' cannot be represented in a request.");
+        return Err(ApiError::with_text(ErrorCode::INVALID_TOPIC_EXCEPTION, text));
+    }
+
+    let response = response.as_ref().map_err(Clone::clone)?;
+    let found = response
+        .topics
+        .iter()
+        .find(|topic| topic.topic_id == *id && topic.name.is_some());
+    let Some(topic) = found else {
+        let text = format!("TopicId {id_text} not found.");
+        return Err(ApiError::with_text(ErrorCode::UNKNOWN_TOPIC_ID, text));
+    };
+
+    ApiError::check(topic.error_code, None)?;
+    Ok(description_of_metadata(topic, &View::of(response)))
+}
+
+/// The first partition of the next page of DescribeTopicPartitions.
+#[derive(Debug, PartialEq, Eq)]
+struct PageStart {
+    topic: String,
+    partition: i32,
+}
+
+/// Builds the request for one page. `names` must be sorted, and `start` is `None` for the first page.
+fn page_request(names: &[String], start: Option<&PageStart>, partition_limit: i32) -> DescribeTopicPartitionsRequest {
+    // The broker returns topics in sorted order, so the names before the start of the page are already complete.
+    let complete_count = match start {
+        Some(start) => names.partition_point(|name| *name < start.topic),
+        None => 0,
+    };
+    let topics = names[complete_count..]
+        .iter()
+        .map(|name| TopicRequest::default().with_name(topic_name(name)));
+
+    let cursor = start.map(|start| {
+        Cursor::default()
+            .with_topic_name(topic_name(&start.topic))
+            .with_partition_index(start.partition)
+    });
+
+    DescribeTopicPartitionsRequest::default()
+        .with_topics(topics.collect())
+        .with_response_partition_limit(partition_limit)
+        .with_cursor(cursor)
 }
 
 /// Returns the results in request order. An outer error becomes the error of every topic.

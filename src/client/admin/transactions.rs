@@ -1,5 +1,11 @@
 //! Lists and describes transactions and the active producers of partitions, aborts hanging transactions, and fences
 //! producers (KIP-664, KIP-360).
+//!
+//! Most requests go to a transaction coordinator or a partition leader. `drive` looks up those nodes, calls `send` once
+//! for each node with its transactional ids or partitions, and retries according to the `Outcome` that `send` returns
+//! for each of them. `CallNames` only appear in timeout messages.
+//!
+//! The error texts and log lines (`logged_by`) are those of Kafka's client, because the scripts print them.
 
 use futures_util::FutureExt;
 use kt_formats::boxed;
@@ -13,9 +19,9 @@ use kt_formats::wire::messages::{
 };
 
 use super::coordinators::CoordinatorType;
-use super::driver::{CallNames, Outcome, fixed_node, leaders};
+use super::driver::{CallNames, NodeOutcomes, Outcome, fixed_node, leaders};
 use super::groups::partitions_of;
-use super::versions::OrTooOld;
+use super::versions::RewordTooOld;
 use super::*;
 use kt_formats::TopicPartition;
 
@@ -84,6 +90,11 @@ impl std::fmt::Display for AbortTransactionSpec {
     }
 }
 
+/// The first ListTransactions version that can filter by duration.
+const FIRST_WITH_DURATION_FILTER: i16 = 1;
+/// The first ListTransactions version that can filter by a pattern of transactional ids.
+const FIRST_WITH_PATTERN_FILTER: i16 = 2;
+
 impl Admin {
     /// Kafka: `listTransactions`. Collects from every broker the transactions that it coordinates.
     /// The keys of the result are broker ids.
@@ -112,24 +123,12 @@ impl Admin {
         node: i32,
         options: &ListTransactionsOptions,
     ) -> Result<Vec<TransactionListing>, ApiError> {
-        // The filter by duration needs version 1, and the filter by pattern needs version 2. `or_too_old` and
-        // `or_lacking` below only word the error of an older broker, as Kafka's client does before and since 4.4.
         let has_duration = options.running_longer_than_ms.is_some_and(|ms| ms >= 0);
-        let spec = self.spec("listTransactions(api=LIST_TRANSACTIONS)", Target::Node(node));
-        let spec = spec
-            .since(1, has_duration)
-            .since(2, options.transactional_id_pattern.is_some());
-        let too_old_message = |version| {
-            let (filter, since, advice) = if has_duration && version < 1 {
-                ("Duration", 1, "duration filter or set duration filter to -1")
-            } else {
-                ("Transactional ID pattern", 2, "the pattern filter")
-            };
-            format!(
-                "{filter} filter can be set only when using API version {since} or higher. If client is connected to an \
-                 older broker, do not specify {advice}."
-            )
-        };
+        let has_pattern = options.transactional_id_pattern.is_some();
+        let spec = self
+            .spec("listTransactions(api=LIST_TRANSACTIONS)", Target::Node(node))
+            .require_version_if(FIRST_WITH_DURATION_FILTER, has_duration)
+            .require_version_if(FIRST_WITH_PATTERN_FILTER, has_pattern);
 
         let make = |_| {
             ListTransactionsRequest::default()
@@ -142,14 +141,8 @@ impl Admin {
             code @ ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => Verdict::Retry(code.into()),
             _ => Verdict::Done,
         };
-        let response = self.router.call(spec, make, judge).await.or_too_old(too_old_message);
-        let response = response.or_lacking(|version| {
-            if has_duration && version < 1 {
-                ("DurationFilter".to_owned(), 1)
-            } else {
-                ("TransactionalIdPattern".to_owned(), 2)
-            }
-        })?;
+        let response = self.router.call(spec, make, judge).await;
+        let response = reword_unsupported_filter(response, has_duration)?;
 
         let code = ErrorCode::from(response.error_code);
         if code != ErrorCode::NONE {
@@ -210,29 +203,7 @@ impl Admin {
             request: "describeProducers(api=DESCRIBE_PRODUCERS)",
         };
         let send = move |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
-            async move {
-                let make = |_| {
-                    let topic = |(name, indexes): (&str, Vec<i32>)| {
-                        TopicRequest::default()
-                            .with_name(topic_name(name))
-                            .with_partition_indexes(indexes)
-                    };
-                    DescribeProducersRequest::default().with_topics(by_topic(&keys).into_iter().map(topic).collect())
-                };
-                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
-
-                let mut outcomes = Vec::new();
-                for topic in &response.topics {
-                    for partition in &topic.partitions {
-                        let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
-                        let states = || partition.active_producers.iter().map(producer_state).collect();
-                        let outcome = producers_outcome(&tp, partition.error_code.into(), broker, states);
-                        outcomes.push((tp, outcome));
-                    }
-                }
-                Ok(outcomes)
-            }
-            .boxed()
+            async move { admin.describe_producers_at(spec, &keys, broker).await }.boxed()
         };
         match broker {
             Some(node) => {
@@ -241,6 +212,35 @@ impl Admin {
             }
             None => self.drive(names, partitions, leaders, send).await,
         }
+    }
+
+    /// Sends one DescribeProducers request. `chosen_broker` is set if the caller has named the broker.
+    async fn describe_producers_at(
+        &self,
+        spec: CallSpec,
+        partitions: &[TopicPartition],
+        chosen_broker: Option<i32>,
+    ) -> NodeOutcomes<TopicPartition, Vec<ProducerState>> {
+        let make = |_| {
+            let topic = |(name, indexes): (&str, Vec<i32>)| {
+                TopicRequest::default()
+                    .with_name(topic_name(name))
+                    .with_partition_indexes(indexes)
+            };
+            DescribeProducersRequest::default().with_topics(by_topic(partitions).into_iter().map(topic).collect())
+        };
+        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+
+        let mut outcomes = Vec::new();
+        for topic in &response.topics {
+            for partition in &topic.partitions {
+                let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                let states = || partition.active_producers.iter().map(producer_state).collect();
+                let outcome = producers_outcome(&tp, partition.error_code.into(), chosen_broker, states);
+                outcomes.push((tp, outcome));
+            }
+        }
+        Ok(outcomes)
     }
 
     /// Kafka: `abortTransaction`. Ends a hanging transaction: writes an abort marker without involving the coordinator.
@@ -312,7 +312,7 @@ impl Admin {
             code @ ErrorCode::CONCURRENT_TRANSACTIONS => Outcome::Retry(code.into()),
             _ => Outcome::from_coordinator_code(response.error_code, None, id_and_epoch),
         };
-        let outcome = outcome.explain(|code| {
+        let outcome = outcome.with_error_text(|code| {
             let why = match code {
                 ErrorCode::CLUSTER_AUTHORIZATION_FAILED => "cluster authorization failure",
                 ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => "transactional ID authorization failure",
@@ -322,6 +322,45 @@ impl Admin {
         });
         Ok((id.to_owned(), outcome))
     }
+}
+
+/// If a broker is too old for a filter, names that filter in the error, as Kafka's client does before and since 4.4.
+fn reword_unsupported_filter(
+    response: Result<ListTransactionsResponse, ApiError>,
+    has_duration: bool,
+) -> Result<ListTransactionsResponse, ApiError> {
+    let lacks_duration_filter = |broker_version: i16| has_duration && broker_version < FIRST_WITH_DURATION_FILTER;
+
+    let too_old_message = |broker_version| {
+        let (filter, since, advice) = if lacks_duration_filter(broker_version) {
+            (
+                "Duration",
+                FIRST_WITH_DURATION_FILTER,
+                "duration filter or set duration filter to -1",
+            )
+        } else {
+            (
+                "Transactional ID pattern",
+                FIRST_WITH_PATTERN_FILTER,
+                "the pattern filter",
+            )
+        };
+        format!(
+            "{filter} filter can be set only when using API version {since} or higher. If client is connected to an \
+             older broker, do not specify {advice}."
+        )
+    };
+    let missing_field = |broker_version| {
+        if lacks_duration_filter(broker_version) {
+            ("DurationFilter".to_owned(), FIRST_WITH_DURATION_FILTER)
+        } else {
+            ("TransactionalIdPattern".to_owned(), FIRST_WITH_PATTERN_FILTER)
+        }
+    };
+
+    response
+        .reword_if_too_old(too_old_message)
+        .reword_for_kafka_4_4(missing_field)
 }
 
 /// Looks up transaction coordinators for [`Admin::drive`].
@@ -338,7 +377,7 @@ fn transaction_outcome(transaction: &WireTransaction, coordinator: i32) -> (Stri
     let id = transaction.transactional_id.to_string();
     let describe = || transaction_description(transaction, coordinator);
 
-    let outcome = Outcome::from_coordinator_code(transaction.error_code, None, describe).explain(|code| {
+    let outcome = Outcome::from_coordinator_code(transaction.error_code, None, describe).with_error_text(|code| {
         let why = match code {
             ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => "due to authorization failure",
             ErrorCode::TRANSACTIONAL_ID_NOT_FOUND => "because the ID could not be found",
@@ -432,44 +471,39 @@ fn abort_request(abort: &AbortTransactionSpec) -> WriteTxnMarkersRequest {
 /// Interprets the partition's error code in a WriteTxnMarkers response, with the log line and message of Kafka's
 /// client. `code` is `None` if the response lacks the partition.
 fn abort_outcome(abort: &AbortTransactionSpec, code: Option<ErrorCode>) -> Outcome<()> {
+    let Some(code) = code else {
+        let error = ApiError::kafka("WriteTxnMarkers response did not contain the partition");
+        return Outcome::Done(Err(error));
+    };
+
     let (log_line, why) = match code {
-        None => {
-            return Outcome::Done(Err(ApiError::kafka(
-                "WriteTxnMarkers response did not contain the partition",
-            )));
-        }
-        Some(ErrorCode::NONE) => return Outcome::Done(Ok(())),
-        Some(
-            code @ (ErrorCode::NOT_LEADER_OR_FOLLOWER
-            | ErrorCode::REPLICA_NOT_AVAILABLE
-            | ErrorCode::BROKER_NOT_AVAILABLE
-            | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION),
-        ) => return Outcome::Relocate(code.into()),
-        Some(ErrorCode::CLUSTER_AUTHORIZATION_FAILED) => (
+        ErrorCode::NONE => return Outcome::Done(Ok(())),
+        ErrorCode::NOT_LEADER_OR_FOLLOWER
+        | ErrorCode::REPLICA_NOT_AVAILABLE
+        | ErrorCode::BROKER_NOT_AVAILABLE
+        | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Outcome::Relocate(code.into()),
+        ErrorCode::CLUSTER_AUTHORIZATION_FAILED => (
             "cluster authorization".to_string(),
             "due to cluster authorization error".to_string(),
         ),
-        Some(ErrorCode::INVALID_PRODUCER_EPOCH) => (
+        ErrorCode::INVALID_PRODUCER_EPOCH => (
             "due to an invalid producer epoch".to_string(),
             "due an invalid producer epoch".to_string(),
         ),
-        Some(ErrorCode::TRANSACTION_COORDINATOR_FENCED) => (
+        ErrorCode::TRANSACTION_COORDINATOR_FENCED => (
             "because the coordinator epoch is fenced".to_string(),
             format!(
                 "since the provided coordinator epoch {} has been fenced by the active coordinator",
                 abort.coordinator_epoch
             ),
         ),
-        Some(code) => (
+        _ => (
             format!("due to an unexpected error {code}"),
             format!("due to unexpected error: {}", code.message()),
         ),
     };
 
-    let error = ApiError::with_text(
-        code.unwrap_or_default(),
-        format!("WriteTxnMarkers request with {abort} failed {why}"),
-    );
+    let error = ApiError::with_text(code, format!("WriteTxnMarkers request with {abort} failed {why}"));
     let class = "org.apache.kafka.clients.admin.internals.AbortTransactionHandler";
     let log_line = format!("WriteTxnMarkers request for abort spec {abort} failed {log_line}");
     Outcome::Done(Err(error.logged_by(class, log_line)))

@@ -1,7 +1,11 @@
-//! Sends the requests of a transactional producer to its coordinator.
+//! Sends the requests of a transactional producer, a [`Transactor`], to its coordinator: AddPartitionsToTxn,
+//! AddOffsetsToTxn, TxnOffsetCommit and EndTxn.
 //!
 //! The requests use the API versions from before KIP-890. All brokers accept those versions, and the producer epoch
-//! stays the same from one transaction to the next. So EndTxn is limited to version 4, and the others to version 3.
+//! stays the same from one transaction to the next.
+//!
+//! `drive` and `drive_group` look up the coordinator, call `send` for it, and retry according to the `Outcome` that
+//! `send` returns.
 
 use futures_util::FutureExt;
 use kt_formats::TopicPartition;
@@ -10,14 +14,20 @@ use kt_formats::wire::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 use kt_formats::wire::messages::{
-    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, EndTxnRequest, GroupId, ProducerId, TransactionalId,
-    TxnOffsetCommitRequest,
+    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, EndTxnRequest, GroupId, ProducerId,
+    TransactionalId, TxnOffsetCommitRequest,
 };
 use kt_formats::wire::protocol::VersionRange;
 
 use super::driver::{CallNames, Outcome};
 use super::transactions::transaction_coordinators;
 use super::*;
+
+// The newest versions from before KIP-890.
+const MAX_ADD_PARTITIONS_VERSION: i16 = 3;
+const MAX_ADD_OFFSETS_VERSION: i16 = 3;
+const MAX_OFFSET_COMMIT_VERSION: i16 = 3;
+const MAX_END_TXN_VERSION: i16 = 4;
 
 /// A producer that got its id and epoch from [`Admin::fence_producers`].
 #[derive(Clone, Copy, Debug)]
@@ -49,15 +59,14 @@ impl Admin {
             .with_v3_and_below_producer_id(ProducerId(producer.producer_id))
             .with_v3_and_below_producer_epoch(producer.epoch)
             .with_v3_and_below_topics(sorted.chunk_by(|a, b| a.topic == b.topic).map(topic).collect());
-        self.send_to_coordinator(producer, "addPartitionsToTransaction", request, 3, |response| {
-            let results = response.results_by_topic_v3_and_below.iter();
-            let codes = results.flat_map(|topic| &topic.results_by_partition);
-            let mut codes = codes.map(|partition| partition.partition_error_code);
 
-            // If one partition fails, the others report OPERATION_NOT_ATTEMPTED, which is not the cause.
-            let is_cause = |code: &i16| *code != 0 && *code != ErrorCode::OPERATION_NOT_ATTEMPTED.code();
-            codes.find(is_cause).unwrap_or(0)
-        })
+        self.send_to_coordinator(
+            producer,
+            "addPartitionsToTransaction",
+            request,
+            MAX_ADD_PARTITIONS_VERSION,
+            add_partitions_error_code,
+        )
         .await
     }
 
@@ -88,29 +97,16 @@ impl Admin {
             .with_producer_id(ProducerId(producer.producer_id))
             .with_producer_epoch(producer.epoch)
             .with_group_id(GroupId(text(group)));
-        self.send_to_coordinator(producer, "addOffsetsToTransaction", request, 3, |response| {
-            response.error_code
-        })
+        self.send_to_coordinator(
+            producer,
+            "addOffsetsToTransaction",
+            request,
+            MAX_ADD_OFFSETS_VERSION,
+            |response| response.error_code,
+        )
         .await?;
 
-        let partition = |(tp, offset): &(TopicPartition, i64)| {
-            TxnOffsetCommitRequestPartition::default()
-                .with_partition_index(tp.partition)
-                .with_committed_offset(*offset)
-                .with_committed_metadata(Some(text(metadata)))
-        };
-        let topic = |topic_offsets: &[(TopicPartition, i64)]| {
-            TxnOffsetCommitRequestTopic::default()
-                .with_name(topic_name(&topic_offsets[0].0.topic))
-                .with_partitions(topic_offsets.iter().map(partition).collect())
-        };
-
-        let request = &TxnOffsetCommitRequest::default()
-            .with_transactional_id(TransactionalId(text(producer.transactional_id)))
-            .with_producer_id(ProducerId(producer.producer_id))
-            .with_producer_epoch(producer.epoch)
-            .with_group_id(GroupId(text(group)))
-            .with_topics(offsets.chunk_by(|a, b| a.0.topic == b.0.topic).map(topic).collect());
+        let request = &offset_commit_request(producer, group, offsets, metadata);
         let names = CallNames {
             lookup: "txnOffsetCommit(api=FIND_COORDINATOR)",
             request: "txnOffsetCommit",
@@ -118,16 +114,17 @@ impl Admin {
         let send = |admin: Admin, spec: CallSpec| {
             async move {
                 let spec = CallSpec {
-                    versions: VersionRange { min: 0, max: 3 },
+                    versions: VersionRange {
+                        min: 0,
+                        max: MAX_OFFSET_COMMIT_VERSION,
+                    },
                     ..spec
                 };
                 let response = admin.router.call(spec, |_| request.clone(), |_| Verdict::Done).await?;
+
                 let results = response.topics.iter().flat_map(|topic| &topic.partitions);
-                let code = results
-                    .map(|partition| partition.error_code)
-                    .find(|code| *code != 0)
-                    .unwrap_or(0);
-                Ok(outcome(code))
+                let first_error = results.map(|partition| partition.error_code).find(|code| *code != 0);
+                Ok(outcome(first_error.unwrap_or(0)))
             }
             .boxed()
         };
@@ -145,9 +142,13 @@ impl Admin {
             .with_producer_id(ProducerId(producer.producer_id))
             .with_producer_epoch(producer.epoch)
             .with_committed(true);
-        self.send_to_coordinator(producer, "commitTransaction", request, 4, |response| {
-            response.error_code
-        })
+        self.send_to_coordinator(
+            producer,
+            "commitTransaction",
+            request,
+            MAX_END_TXN_VERSION,
+            |response| response.error_code,
+        )
         .await
     }
 
@@ -182,6 +183,50 @@ impl Admin {
         let key = [producer.transactional_id.to_owned()];
         only_result(self.drive(names, &key, transaction_coordinators, send).await)
     }
+}
+
+/// The error code that has made an AddPartitionsToTxn request fail, or 0 if it has succeeded.
+fn add_partitions_error_code(response: &AddPartitionsToTxnResponse) -> i16 {
+    for topic in &response.results_by_topic_v3_and_below {
+        for partition in &topic.results_by_partition {
+            // If one partition fails, the others report OPERATION_NOT_ATTEMPTED, which is not the cause.
+            let code = partition.partition_error_code;
+            if code != 0 && code != ErrorCode::OPERATION_NOT_ATTEMPTED.code() {
+                return code;
+            }
+        }
+    }
+    0
+}
+
+fn offset_commit_request(
+    producer: Transactor<'_>,
+    group: &str,
+    offsets: &[(TopicPartition, i64)],
+    metadata: &str,
+) -> TxnOffsetCommitRequest {
+    let partition = |(tp, offset): &(TopicPartition, i64)| {
+        TxnOffsetCommitRequestPartition::default()
+            .with_partition_index(tp.partition)
+            .with_committed_offset(*offset)
+            .with_committed_metadata(Some(text(metadata)))
+    };
+
+    let mut topics = Vec::new();
+    for topic_offsets in offsets.chunk_by(|(a, _), (b, _)| a.topic == b.topic) {
+        let (first_partition, _) = &topic_offsets[0];
+        let topic = TxnOffsetCommitRequestTopic::default()
+            .with_name(topic_name(&first_partition.topic))
+            .with_partitions(topic_offsets.iter().map(partition).collect());
+        topics.push(topic);
+    }
+
+    TxnOffsetCommitRequest::default()
+        .with_transactional_id(TransactionalId(text(producer.transactional_id)))
+        .with_producer_id(ProducerId(producer.producer_id))
+        .with_producer_epoch(producer.epoch)
+        .with_group_id(GroupId(text(group)))
+        .with_topics(topics)
 }
 
 /// Interprets a coordinator's error code. `CONCURRENT_TRANSACTIONS` is retried, because it means that the previous

@@ -1,11 +1,12 @@
 //! Handles brokers that are too old for a request, and infers a cluster's age from its API versions.
 //!
 //! An old API version may lack a field that a request needs. Without the field, the broker would do something other
-//! than what was requested, so the call must fail (Kafka: the checks in each `Builder.build`). [`CallSpec::since`] sets
-//! the minimum version, and [`OrTooOld`] gives the error the message that Kafka's client has.
+//! than what was requested, so the call must fail (Kafka: the checks in each `Builder.build`).
+//! [`CallSpec::require_version_if`] sets the minimum version, and [`RewordTooOld`] gives the error the message that
+//! Kafka's client has.
 //!
-//! For example, version 0 of ElectLeaders lacks the election type. So that call uses `since(1, is_unclean)`, and an
-//! unclean election fails at an older broker instead of becoming a preferred one.
+//! For example, version 0 of ElectLeaders lacks the election type. So that call requires version 1 for an unclean
+//! election, which then fails at an older broker instead of becoming a preferred election.
 
 use kt_formats::wire::api::ApiKey;
 
@@ -13,7 +14,7 @@ use super::*;
 
 impl CallSpec {
     /// Raises the call's minimum API version to `version` if `is_needed`, that is, if the request uses a newer field.
-    pub(super) fn since(mut self, version: i16, is_needed: bool) -> Self {
+    pub(super) fn require_version_if(mut self, version: i16, is_needed: bool) -> Self {
         if is_needed {
             self.versions.min = self.versions.min.max(version);
         }
@@ -22,27 +23,33 @@ impl CallSpec {
 }
 
 /// Rewords the error of a call that failed because the node's API version is too old. Other results are unchanged.
-pub(super) trait OrTooOld {
+pub(super) trait RewordTooOld {
     /// Replaces the message with the result of `text`, which gets the node's newest version.
-    fn or_too_old(self, text: impl FnOnce(i16) -> String) -> Self;
+    fn reword_if_too_old(self, text: impl FnOnce(i16) -> String) -> Self;
 
     /// Uses the message of Kafka 4.4, if kt reproduces the output of that release. `field` gets the node's newest
     /// version, and returns the name of the missing field and the first version that has it.
-    fn or_lacking(self, field: impl FnOnce(i16) -> (String, i16)) -> Self;
+    fn reword_for_kafka_4_4(self, field: impl FnOnce(i16) -> (String, i16)) -> Self;
 }
 
-impl<T> OrTooOld for Result<T, ApiError> {
-    fn or_too_old(self, text: impl FnOnce(i16) -> String) -> Self {
+impl<T> RewordTooOld for Result<T, ApiError> {
+    fn reword_if_too_old(self, text: impl FnOnce(i16) -> String) -> Self {
         self.map_err(|e| too_old::reword(e, text))
     }
 
-    fn or_lacking(self, field: impl FnOnce(i16) -> (String, i16)) -> Self {
+    fn reword_for_kafka_4_4(self, field: impl FnOnce(i16) -> (String, i16)) -> Self {
         self.map_err(|e| too_old::name_field(e, field))
     }
 }
 
-/// The Kafka release that introduced a feature, and a description of the feature: `("3.7", "client metrics")`.
-pub(super) type NewerFeature = (&'static str, &'static str);
+/// A feature that older brokers reject.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct NewerFeature {
+    /// The Kafka release that introduced it, such as `3.7`.
+    pub release: &'static str,
+    /// Its name in a message to the user, such as `client metrics`.
+    pub description: &'static str,
+}
 
 impl Admin {
     /// Returns a connection to any node, to look at its API versions.
@@ -65,13 +72,12 @@ impl Admin {
     #[boxed]
     pub async fn lacks_topic_ids(&self) -> bool {
         const FIRST_WITH_IDS: i16 = 10;
-        let conn = self.any_connection().await;
+        let Ok(conn) = self.any_connection().await else {
+            return false;
+        };
 
-        conn.is_ok_and(|conn| {
-            conn.versions()
-                .get(&(ApiKey::Metadata as i16))
-                .is_some_and(|versions| versions.max < FIRST_WITH_IDS)
-        })
+        let metadata_versions = conn.versions().get(&(ApiKey::Metadata as i16));
+        metadata_versions.is_some_and(|versions| versions.max < FIRST_WITH_IDS)
     }
 
     /// Whether the cluster is known to keep its metadata in KRaft, and not in ZooKeeper.
@@ -87,13 +93,13 @@ impl Admin {
     /// Records that a failed request has used these features, so that the user can be told which release they need if
     /// the cluster is older. The error itself does not show that, because an old broker rejects an unknown value as
     /// invalid.
-    pub(super) async fn note_rejected(&self, newer_features: Vec<NewerFeature>) {
+    pub(super) async fn note_required_releases(&self, newer_features: Vec<NewerFeature>) {
         if newer_features.is_empty() {
             return;
         }
         if let Ok(conn) = self.any_connection().await {
-            for (release, what) in newer_features {
-                too_old::rejected(self.observer(), &conn, release, what);
+            for feature in newer_features {
+                too_old::rejected(self.observer(), &conn, feature.release, feature.description);
             }
         }
     }

@@ -4,14 +4,15 @@
 //! broker returns at least the whole batch that contains the offset (KIP-74). More rounds are needed if the offset
 //! points at transaction markers, aborted records, or a gap that compaction has left.
 //!
-//! This file sends the Fetch requests. `search` decides what to fetch, and interprets the responses.
+//! This file sends the Fetch requests. Each partition has a [`Search`], which decides what to fetch and collects the
+//! results. `drive` looks up the leaders, calls `send` once for each leader with its partitions, and repeats that for
+//! the partitions whose leader has moved. A search keeps its results across those retries.
 
 mod search;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeSet, HashMap};
-use std::ops::ControlFlow;
 
 use futures_util::future::FutureExt;
 use futures_util::stream::{self, StreamExt};
@@ -26,7 +27,7 @@ use kt_formats::wire::protocol::VersionRange;
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
-use self::search::{Fetch, Search};
+use self::search::{Fetch, Progress, Search};
 use super::driver::{CallNames, Outcome, leaders};
 use super::*;
 
@@ -94,45 +95,14 @@ impl Admin {
         isolation: IsolationLevel,
         fetched_bytes: &mut usize,
     ) -> Items<TopicPartition, Ahead> {
-        let mut offsets = IndexMap::<TopicPartition, BTreeSet<i64>>::new();
-        for (partition, offset) in requested {
-            offsets.entry(partition.clone()).or_default().insert(*offset);
-        }
-
-        let search = |(partition, offsets): (TopicPartition, _)| {
-            let search = Search::new(partition.clone(), offsets, isolation);
-            (partition, Mutex::new(search))
-        };
-        let searches: &IndexMap<TopicPartition, Mutex<Search>> = &offsets.into_iter().map(search).collect();
+        let searches = &new_searches(requested, isolation);
 
         let names = CallNames {
             lookup: "recordTimes(api=METADATA)",
             request: "recordTimes(api=FETCH)",
         };
         let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
-            async move {
-                // Newer versions identify topics only by id.
-                let versions = VersionRange { min: 4, max: 12 };
-                let leader = &Leader {
-                    admin,
-                    spec: CallSpec { versions, ..spec },
-                    in_flight: Semaphore::new(MAX_IN_FLIGHT),
-                };
-
-                let run = |partition: TopicPartition| async move {
-                    let outcome = match leader.search(&partition, &searches[&partition]).await {
-                        Err(e) if e.is_retriable() => Outcome::Relocate(e),
-                        result => Outcome::Done(result),
-                    };
-                    (partition, outcome)
-                };
-                Ok(stream::iter(keys)
-                    .map(run)
-                    .buffer_unordered(MAX_IN_FLIGHT)
-                    .collect()
-                    .await)
-            }
-            .boxed()
+            async move { Ok(search_at_leader(admin, spec, keys, searches).await) }.boxed()
         };
 
         let partitions: Vec<TopicPartition> = searches.keys().cloned().collect();
@@ -147,17 +117,72 @@ impl Admin {
             .map(|search| search.lock().fetched_bytes)
             .sum::<usize>();
 
-        // `Break` is the result of an offset, which it keeps even if its partition's search has failed later.
-        // `Continue` means that the search stopped before it had a result: with an error, or after `MAX_ROUNDS`.
-        let result = |(partition, offset): &(TopicPartition, i64)| {
-            let ahead = match searches[partition].lock().progress(*offset) {
-                ControlFlow::Break(result) => result.clone(),
-                ControlFlow::Continue(from) => search_results[partition].clone().map(|()| Ahead::Unseen { from }),
+        let mut items = Items::with_capacity(requested.len());
+        for (partition, offset) in requested {
+            let search = searches[partition].lock();
+            let ahead = match search.progress(*offset) {
+                // An offset keeps its result even if its partition's search has failed later.
+                Progress::Finished(result) => result.clone(),
+                Progress::Unfinished { next_offset } => match &search_results[partition] {
+                    // The search has given up after `MAX_ROUNDS`.
+                    Ok(()) => Ok(Ahead::Unseen { from: next_offset }),
+                    Err(e) => Err(e.clone()),
+                },
             };
-            (partition.clone(), ahead)
-        };
-        requested.iter().map(result).collect()
+            items.push((partition.clone(), ahead));
+        }
+        items
     }
+}
+
+/// The search of each partition. Its fetches run concurrently, so it is behind a lock.
+type Searches = IndexMap<TopicPartition, Mutex<Search>>;
+
+fn new_searches(requested: &[(TopicPartition, i64)], isolation: IsolationLevel) -> Searches {
+    let mut offsets_by_partition = IndexMap::<TopicPartition, BTreeSet<i64>>::new();
+    for (partition, offset) in requested {
+        offsets_by_partition
+            .entry(partition.clone())
+            .or_default()
+            .insert(*offset);
+    }
+
+    let mut searches = Searches::new();
+    for (partition, offsets) in offsets_by_partition {
+        let search = Search::new(partition.clone(), offsets, isolation);
+        searches.insert(partition, Mutex::new(search));
+    }
+    searches
+}
+
+/// Runs the searches of one leader's partitions concurrently. A retriable error makes `drive` look up the partition's
+/// leader again.
+async fn search_at_leader(
+    admin: Admin,
+    spec: CallSpec,
+    partitions: Vec<TopicPartition>,
+    searches: &Searches,
+) -> Vec<(TopicPartition, Outcome<()>)> {
+    // Newer versions identify topics only by id.
+    let versions = VersionRange { min: 4, max: 12 };
+    let leader = &Leader {
+        admin,
+        spec: CallSpec { versions, ..spec },
+        in_flight: Semaphore::new(MAX_IN_FLIGHT),
+    };
+
+    let run = |partition: TopicPartition| async move {
+        let outcome = match leader.search(&partition, &searches[&partition]).await {
+            Err(e) if e.is_retriable() => Outcome::Relocate(e),
+            result => Outcome::Done(result),
+        };
+        (partition, outcome)
+    };
+    stream::iter(partitions)
+        .map(run)
+        .buffer_unordered(MAX_IN_FLIGHT)
+        .collect()
+        .await
 }
 
 /// The broker that searches fetch from.
@@ -211,7 +236,7 @@ fn request(tp: &TopicPartition, fetch: Fetch) -> FetchRequest {
         .with_partitions(vec![partition]);
 
     FetchRequest::default()
-        .with_isolation_level(fetch.skips_aborted.into())
+        .with_isolation_level(fetch.is_read_committed.into())
         .with_max_wait_ms(0)
         .with_min_bytes(0)
         .with_max_bytes(bytes)

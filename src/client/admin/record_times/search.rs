@@ -8,7 +8,12 @@
 //! 2. The second round fetches about one offset per batch.
 //! 3. Later rounds fetch every offset that still has no result.
 //!
-//! If a response has only transaction markers or aborted records, the next round continues after them.
+//! If a response has only transaction markers or aborted records, the next round continues after them. For example,
+//! offset 10 is requested, and the first response has only a commit marker there. The range 10..11 is then *scanned*,
+//! and the next round fetches offset 11. The record at 11 becomes the result for offset 10.
+//!
+//! The admin client's `look_ahead` calls [`Search::plan`] for each round, sends the fetches, and passes each response
+//! to [`Search::add`]. The result for an offset is an [`Ahead`]: the record, or the reason why there is none.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -41,8 +46,16 @@ const MAX_SAMPLES: usize = 5;
 pub(super) struct Fetch {
     pub offset: i64,
     pub bytes: usize,
-    /// Whether to fetch with `read_committed`.
-    pub skips_aborted: bool,
+    pub is_read_committed: bool,
+}
+
+/// How far the search for one requested offset has come.
+pub(super) enum Progress<'a> {
+    Finished(&'a Result<Ahead, ApiError>),
+    /// There is no record from the requested offset up to `next_offset`, which has not been fetched yet.
+    Unfinished {
+        next_offset: i64,
+    },
 }
 
 /// The state of the search in one partition.
@@ -61,7 +74,7 @@ pub(super) struct Search {
     /// An estimate of how many offsets a batch spans: the most that a small fetch has returned.
     offsets_per_batch: i64,
     /// Whether any response has listed an aborted transaction.
-    has_aborted: bool,
+    has_seen_aborted: bool,
     pub fetched_bytes: usize,
 }
 
@@ -78,46 +91,49 @@ impl Search {
                 IsolationLevel::ReadUncommitted => i64::MIN,
             },
             offsets_per_batch: 0,
-            has_aborted: false,
+            has_seen_aborted: false,
             fetched_bytes: 0,
         }
     }
 
-    /// Returns `Break` with the result for a requested offset, or `Continue` with the offset to fetch next for it.
-    pub fn progress(&self, offset: i64) -> ControlFlow<&Result<Ahead, ApiError>, i64> {
+    pub fn progress(&self, offset: i64) -> Progress<'_> {
         let first_unscanned = self.scanned.get(&offset).map_or(offset, |scanned| scanned.end);
 
         match self.results.range(offset..=first_unscanned).next() {
-            Some((_, result)) => ControlFlow::Break(result),
-            None => ControlFlow::Continue(first_unscanned),
+            Some((_, result)) => Progress::Finished(result),
+            None => Progress::Unfinished {
+                next_offset: first_unscanned,
+            },
         }
     }
 
     /// The fetches of a round, counted from 0. Empty once every offset has its result.
     pub fn plan(&self, round: usize) -> Vec<Fetch> {
-        let mut positions = Vec::new();
+        let mut next_offsets = Vec::new();
         let mut needs_large_fetch = BTreeSet::new();
 
         for &offset in &self.requested {
-            let ControlFlow::Continue(position) = self.progress(offset) else {
+            let Progress::Unfinished { next_offset } = self.progress(offset) else {
                 continue;
             };
-            positions.push(position);
+            next_offsets.push(next_offset);
 
             // Skipping one offset is normal, because a consumer's position in a transactional topic is often at a
-            // commit marker. Skipping more, or skipping in a log with aborted transactions, suggests a long run.
-            let skipped = position.saturating_sub(offset.max(self.log_start));
-            if skipped > 1 || (skipped == 1 && self.has_aborted) {
-                needs_large_fetch.insert(position);
+            // commit marker. Skipping more, or skipping in a log with aborted transactions, suggests a long run of
+            // markers and aborted records.
+            let skipped = next_offset.saturating_sub(offset.max(self.log_start));
+            let may_be_long_run = skipped > 1 || (skipped == 1 && self.has_seen_aborted);
+            if may_be_long_run {
+                needs_large_fetch.insert(next_offset);
             }
         }
-        positions.dedup();
+        next_offsets.dedup();
 
         let chosen = match round {
-            0 => sample(&positions),
+            0 => sample(&next_offsets),
             // Batches vary in size, so the spacing is only seven eighths of the estimate.
-            1 => spaced(&positions, self.offsets_per_batch / 8 * 7),
-            _ => positions,
+            1 => one_per_batch(&next_offsets, self.offsets_per_batch / 8 * 7),
+            _ => next_offsets,
         };
 
         let budget_per_fetch = LARGE_BYTES_PER_ROUND / needs_large_fetch.len().max(1);
@@ -128,7 +144,7 @@ impl Search {
             } else {
                 SMALL_FETCH_BYTES
             },
-            skips_aborted: offset < self.uncommitted_from,
+            is_read_committed: offset < self.uncommitted_from,
         };
         chosen.into_iter().map(fetch).collect()
     }
@@ -156,16 +172,7 @@ impl Search {
         }
         ApiError::check(data.error_code, None)?;
 
-        self.has_aborted |= data
-            .aborted_transactions
-            .as_ref()
-            .is_some_and(|aborted| !aborted.is_empty());
-
-        // An open transaction begins at the last stable offset, if that is known and below the high watermark.
-        let has_open_transaction = (0..data.high_watermark).contains(&data.last_stable_offset);
-        if has_open_transaction {
-            self.uncommitted_from = self.uncommitted_from.min(data.last_stable_offset);
-        }
+        self.note_transactions(&data);
 
         let high_watermark = data.high_watermark;
         let fetched = self.whole_batches(fetch, data);
@@ -175,24 +182,51 @@ impl Search {
         }
 
         let mut end = fetched.next_offset.max(fetch.offset);
-        if let Err(damage) = self.add_records(&fetched) {
-            end = damage.offset.max(fetch.offset);
-            let error = fetch::corrupt(&self.partition, end, damage.error);
-            self.results.insert(end, Err(error));
-        } else if end >= high_watermark {
-            self.results.entry(end).or_insert(Ok(Ahead::Nothing { until: end }));
-        } else if end == fetch.offset && fetch.skips_aborted {
-            // A `read_committed` fetch has returned nothing before the high watermark, so a transaction is open here.
-            self.uncommitted_from = self.uncommitted_from.min(end);
-        } else if end == fetch.offset {
-            // Even a `read_uncommitted` fetch has made no progress, so the search gives up.
-            self.results.entry(end).or_insert(Ok(Ahead::Unseen { from: end }));
+        match self.add_records(&fetched) {
+            Ok(()) => self.note_end_of_response(fetch, end, high_watermark),
+            Err(damage) => {
+                end = damage.offset.max(fetch.offset);
+                let error = fetch::corrupt(&self.partition, end, damage.error);
+                self.results.insert(end, Err(error));
+            }
         }
 
         if fetched.from < end {
             self.scanned.insert(fetched.from..end);
         }
         Ok(())
+    }
+
+    /// Learns from a response whether the log has aborted transactions, and where an open one begins.
+    fn note_transactions(&mut self, data: &PartitionData) {
+        let lists_aborted = data
+            .aborted_transactions
+            .as_ref()
+            .is_some_and(|aborted| !aborted.is_empty());
+        self.has_seen_aborted |= lists_aborted;
+
+        // An open transaction begins at the last stable offset, if that is known and below the high watermark.
+        let has_open_transaction = (0..data.high_watermark).contains(&data.last_stable_offset);
+        if has_open_transaction {
+            self.uncommitted_from = self.uncommitted_from.min(data.last_stable_offset);
+        }
+    }
+
+    /// Decides what happens to the searches that reach `end`, the offset after a response, without finding a record.
+    /// Usually nothing is recorded, and the next round continues there.
+    fn note_end_of_response(&mut self, fetch: Fetch, end: i64, high_watermark: i64) {
+        let is_end_of_log = end >= high_watermark;
+        let made_no_progress = end == fetch.offset;
+
+        if is_end_of_log {
+            self.results.entry(end).or_insert(Ok(Ahead::Nothing { until: end }));
+        } else if made_no_progress && fetch.is_read_committed {
+            // A `read_committed` fetch has returned nothing before the high watermark, so a transaction is open here.
+            self.uncommitted_from = self.uncommitted_from.min(end);
+        } else if made_no_progress {
+            // Even a `read_uncommitted` fetch has returned nothing, so the search gives up.
+            self.results.entry(end).or_insert(Ok(Ahead::Unseen { from: end }));
+        }
     }
 
     /// Prepares a response for reading from the start of its first batch. That batch may begin before the fetch offset,
@@ -202,7 +236,7 @@ impl Search {
             producer_id: transaction.producer_id.0,
             first_offset: transaction.first_offset,
         });
-        let aborted = fetch.skips_aborted.then(|| aborted.collect());
+        let aborted = fetch.is_read_committed.then(|| aborted.collect());
 
         let records = data.records.unwrap_or_default();
         let batch_start = records
@@ -210,22 +244,22 @@ impl Search {
             .map_or(fetch.offset, |header| BatchHeader::parse(header).base_offset);
         let from = batch_start.max(self.log_start).min(fetch.offset);
 
-        Fetched::of(self.partition.clone(), from, records, aborted)
+        Fetched::from_response(self.partition.clone(), from, records, aborted)
     }
 
     /// Stores the first record at or after each requested offset that the response covers.
     fn add_records(&mut self, fetched: &Fetched) -> Result<(), fetch::Damage> {
         // The very first record is stored as well, because the search for an earlier offset may continue up to it.
         let requested = self.requested.range(fetched.from..fetched.next_offset);
-        let mut starts = std::iter::once(&fetched.from).chain(requested).peekable();
+        let mut unresolved = std::iter::once(&fetched.from).chain(requested).peekable();
 
         let read = fetched.read(&mut |record| {
             // This record is the result for every remaining offset up to its own, so those offsets are consumed.
-            while starts.next_if(|start| **start <= record.offset).is_some() {
+            while unresolved.next_if(|offset| **offset <= record.offset).is_some() {
                 self.results.insert(record.offset, Ok(Ahead::of(record)));
             }
 
-            match starts.peek() {
+            match unresolved.peek() {
                 Some(_) => ControlFlow::Continue(()),
                 None => ControlFlow::Break(()),
             }
@@ -247,12 +281,15 @@ fn sample(offsets: &[i64]) -> Vec<i64> {
 
 /// Thins out sorted offsets to about one per batch. An offset is skipped if its two neighbors are at most `width`
 /// apart, because the batch of one of them probably contains it.
-fn spaced(offsets: &[i64], width: i64) -> Vec<i64> {
+fn one_per_batch(offsets: &[i64], width: i64) -> Vec<i64> {
     let mut chosen = Vec::<i64>::new();
 
     for (index, offset) in offsets.iter().enumerate() {
-        let neighbors = chosen.last().zip(offsets.get(index + 1));
-        if neighbors.is_none_or(|(before, after)| after.saturating_sub(*before) > width) {
+        let is_covered_by_neighbor = match (chosen.last(), offsets.get(index + 1)) {
+            (Some(before), Some(after)) => after.saturating_sub(*before) <= width,
+            _ => false,
+        };
+        if !is_covered_by_neighbor {
             chosen.push(*offset);
         }
     }

@@ -1,3 +1,6 @@
+//! Runs the search against a simulated partition, a [`Log`], which answers each planned fetch as a broker would. The
+//! tests check the record that each offset gets, and how many rounds and bytes the search needs.
+
 use std::ops::Range;
 
 use kt_formats::record::control::EndTxnMarker;
@@ -20,16 +23,19 @@ enum Transaction {
 /// A partition that one transactional producer writes.
 #[derive(Default)]
 struct Log {
-    /// By their last offsets.
+    /// The last offset of each batch, and its bytes.
     batches: Vec<(i64, Vec<u8>)>,
+    /// The offsets of the records that a search may find: those that are neither aborted nor markers.
     readable: BTreeSet<i64>,
+    /// The offsets of each aborted transaction, including its marker.
     aborted: Vec<Range<i64>>,
     start: i64,
-    stable_end: i64,
+    last_stable_offset: i64,
     end: i64,
 }
 
 impl Log {
+    /// Appends one transaction of `batches` batches with `records` records each. A record's timestamp is its offset.
     fn write(&mut self, transaction: Transaction, batches: usize, records: i64) {
         let first = self.end;
         for _ in 0..batches {
@@ -55,11 +61,12 @@ impl Log {
                 coordinator_epoch: 0,
             };
             self.append(marker.to_batch(PRODUCER_ID, 0, 0).to_vec(), 1);
-            self.stable_end = self.end;
+            self.last_stable_offset = self.end;
         }
     }
 
     fn append(&mut self, mut batch: Vec<u8>, records: i64) {
+        // A batch begins with its base offset.
         batch[..8].copy_from_slice(&self.end.to_be_bytes());
         self.end += records;
         self.batches.push((self.end - 1, batch));
@@ -69,28 +76,32 @@ impl Log {
     fn respond(&self, fetch: Fetch) -> PartitionData {
         let data = PartitionData::default()
             .with_log_start_offset(self.start)
-            .with_last_stable_offset(self.stable_end)
+            .with_last_stable_offset(self.last_stable_offset)
             .with_high_watermark(self.end);
         if !(self.start..=self.end).contains(&fetch.offset) {
             return data.with_error_code(ErrorCode::OFFSET_OUT_OF_RANGE.code());
         }
 
-        let limit = if fetch.skips_aborted { self.stable_end } else { self.end };
+        let limit = if fetch.is_read_committed {
+            self.last_stable_offset
+        } else {
+            self.end
+        };
         let mut records = Vec::new();
-        let mut reached = fetch.offset;
+        let mut last_returned = fetch.offset;
         for (last, batch) in &self.batches {
             if (fetch.offset..limit).contains(last) && records.len() < fetch.bytes {
                 let size = if records.is_empty() { batch.len() } else { fetch.bytes };
                 records.extend_from_slice(batch);
                 records.truncate(size);
-                reached = *last;
+                last_returned = *last;
             }
         }
 
         let overlapping = self
             .aborted
             .iter()
-            .filter(|offsets| offsets.start <= reached && fetch.offset < offsets.end);
+            .filter(|offsets| offsets.start <= last_returned && fetch.offset < offsets.end);
         let aborted = overlapping.map(|offsets| {
             AbortedTransaction::default()
                 .with_producer_id(PRODUCER_ID.into())
@@ -101,10 +112,14 @@ impl Log {
             .with_aborted_transactions(Some(aborted.collect()))
     }
 
-    fn search(&self, wanted: impl IntoIterator<Item = i64>) -> Searched {
+    fn search(&self, requested: impl IntoIterator<Item = i64>) -> Searched {
         let partition = TopicPartition::new("t", 0);
         let mut searched = Searched {
-            search: Search::new(partition, wanted.into_iter().collect(), IsolationLevel::ReadCommitted),
+            search: Search::new(
+                partition,
+                requested.into_iter().collect(),
+                IsolationLevel::ReadCommitted,
+            ),
             rounds: 0,
             bytes: 0,
         };
@@ -145,7 +160,10 @@ struct Searched {
 
 impl Searched {
     fn result(&self, offset: i64) -> Result<Ahead, ApiError> {
-        self.search.progress(offset).break_value().unwrap().clone()
+        match self.search.progress(offset) {
+            Progress::Finished(result) => result.clone(),
+            Progress::Unfinished { next_offset } => panic!("the search for {offset} has stopped at {next_offset}"),
+        }
     }
 }
 
@@ -163,13 +181,13 @@ fn each_offset_gets_its_next_record_within_four_rounds() {
         if rng.random_bool(0.5) {
             log.write(Transaction::Open, 2, 20);
         }
-        log.start = rng.random_range(0..=log.stable_end / 4);
+        log.start = rng.random_range(0..=log.last_stable_offset / 4);
 
         let count = [1, 5, 200][rng.random_range(0..3)];
-        let wanted: Vec<i64> = (0..count).map(|_| rng.random_range(0..=log.end)).collect();
-        let searched = log.search(wanted.clone());
+        let requested: Vec<i64> = (0..count).map(|_| rng.random_range(0..=log.end)).collect();
+        let searched = log.search(requested.clone());
 
-        for offset in wanted {
+        for offset in requested {
             assert_eq!(searched.result(offset).unwrap(), log.expected(offset), "seed {seed}");
         }
         assert!(searched.rounds <= 4, "seed {seed}: {}", searched.rounds);
@@ -207,7 +225,10 @@ fn a_single_marker_causes_no_large_fetch() {
 fn an_error_affects_only_the_offsets_that_lead_to_it() {
     let mut log = Log::default();
     log.write(Transaction::Committed, 3, 2);
-    *log.batches[1].1.last_mut().unwrap() ^= 1;
+
+    // Corrupt the batch with offsets 2 and 3. The log ends at offset 7, so later offsets are out of range.
+    let (_, second_batch) = &mut log.batches[1];
+    *second_batch.last_mut().unwrap() ^= 1;
 
     let searched = log.search((0..=8).chain([i64::MAX]));
 
