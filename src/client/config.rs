@@ -1,5 +1,8 @@
 //! The typed client configuration, read from Java's properties (Kafka: `AdminClientConfig`, `CommonClientConfigs`,
 //! `ClientUtils.parseAndValidateAddresses`).
+//!
+//! A caller supplies a [`ConnectConfig`]: the bootstrap servers and the raw properties. [`ClientConfig::for_admin`]
+//! validates it as Kafka's Admin client does, and fills in the defaults.
 
 use std::time::Duration;
 
@@ -124,7 +127,7 @@ impl ClientConfig {
             Bootstrap::FromProps => {}
         }
 
-        let props = config_def::effective(&props).map_err(|e| config_providers::in_kafkas_words(&props, e))?;
+        let props = config_def::effective(&props).map_err(|e| config_providers::wrap_unknown_class_error(&props, e))?;
         config_def::validate(&props, Client::ADMIN)?;
         Self::from_valid(props)
             .map_err(|cause| ApiError::kafka("Failed to create new KafkaAdminClient").caused_by(cause))
@@ -295,7 +298,9 @@ pub(crate) fn parse_address(url: &str) -> Result<Address, ApiError> {
     let (host, port) = rest.rsplit_once(':').ok_or_else(bad_url)?;
     let host = host.strip_prefix('[').unwrap_or(host);
     let host = host.strip_suffix(']').unwrap_or(host);
-    if !host.chars().all(|c| name_char(c) || c == ':') || port.is_empty() || !port.chars().all(|c| c.is_ascii_digit()) {
+    let is_valid_host = host.chars().all(|c| name_char(c) || c == ':');
+    let is_numeric_port = !port.is_empty() && port.chars().all(|c| c.is_ascii_digit());
+    if !is_valid_host || !is_numeric_port {
         return Err(bad_url());
     }
 

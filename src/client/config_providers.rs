@@ -1,6 +1,10 @@
 //! Resolves `${provider:path:key}` in property values, using the providers named by `config.providers` (KIP-297,
 //! KIP-421, KIP-887): environment variables, properties files, and directories with one file per key.
 //!
+//! For example, `${env:PASSWORD}` becomes the value of that environment variable, if `config.providers=env` and
+//! `config.providers.env.class` names `EnvVarConfigProvider`. Every client calls [`resolve`] before it reads its
+//! properties.
+//!
 //! As in Kafka, a variable that cannot be resolved is left unchanged.
 
 use std::path::{Component, Path, PathBuf};
@@ -49,53 +53,70 @@ impl Provider {
         }
     }
 
+    /// Returns the value of a variable, or `None` if it does not exist or may not be read.
     fn get(&self, path: &str, key: &str) -> Result<Option<String>, ApiError> {
         match self {
             Self::Environment(_) if !path.is_empty() => Err(ApiError::config(format!(
                 "Path is not supported for EnvVarConfigProvider, invalid value '{path}'"
             ))),
-            Self::Environment(allowed) => {
-                let gave_up = |_| ApiError::config(format!("allowlist.pattern is too costly for the variable {key}"));
-                let is_allowed = allowed
-                    .as_ref()
-                    .map_or(Ok(true), |pattern| pattern.is_match(key).map_err(gave_up))?;
-                if !is_allowed {
-                    return Ok(None);
-                }
-                Ok(std::env::var(key).ok())
-            }
-            Self::File(allowed) => {
-                let Some(file) = allowed_path(path, allowed) else {
-                    return Ok(None);
-                };
-                let unreadable =
-                    |e: ApiError| ApiError::config(format!("Could not read properties from file {path}")).caused_by(e);
-                // Unlike all other properties, Java reads these as UTF-8.
-                let props = Properties::load_as(file, Encoding::Detected).map_err(unreadable)?;
-                Ok(props.get(key).map(str::to_string))
-            }
-            Self::Directory(allowed) => {
-                let file = allowed_path(path, allowed).map(|dir| dir.join(key));
-                let Some(file) = file.filter(|file| is_file_name(key) && file.is_file()) else {
-                    return Ok(None);
-                };
-                let unreadable = |e| ApiError::config(format!("Could not read file {}: {e}", file.display()));
-                // The whole content of the file is the value, including its line ends.
-                let bytes = text::read_bytes(&file, text::MAX_SETTINGS_BYTES);
-                let value = bytes.and_then(|bytes| Ok(text::decode_keeping_line_ends(&bytes)?));
-                value.map(Some).map_err(unreadable)
-            }
+            Self::Environment(allowlist) => read_environment(key, allowlist.as_ref()),
+            Self::File(allowed) => read_property(path, key, allowed),
+            Self::Directory(allowed) => read_file_in_directory(path, key, allowed),
         }
     }
 }
 
+fn read_environment(name: &str, allowlist: Option<&fancy_regex::Regex>) -> Result<Option<String>, ApiError> {
+    if let Some(pattern) = allowlist {
+        let too_costly = |_| ApiError::config(format!("allowlist.pattern is too costly for the variable {name}"));
+        let is_allowed = pattern.is_match(name).map_err(too_costly)?;
+        if !is_allowed {
+            return Ok(None);
+        }
+    }
+    Ok(std::env::var(name).ok())
+}
+
+/// Reads one key of the properties file at `path`.
+fn read_property(path: &str, key: &str, allowed: &[PathBuf]) -> Result<Option<String>, ApiError> {
+    let Some(file) = allowed_path(path, allowed) else {
+        return Ok(None);
+    };
+
+    let unreadable = |e: ApiError| ApiError::config(format!("Could not read properties from file {path}")).caused_by(e);
+    // Unlike all other properties, Java reads these as UTF-8.
+    let props = Properties::load_as(file, Encoding::Detected).map_err(unreadable)?;
+    Ok(props.get(key).map(str::to_string))
+}
+
+/// Reads the file named `key` in the directory at `path`. Its whole content is the value, including its line ends.
+fn read_file_in_directory(path: &str, key: &str, allowed: &[PathBuf]) -> Result<Option<String>, ApiError> {
+    let Some(directory) = allowed_path(path, allowed) else {
+        return Ok(None);
+    };
+    let file = directory.join(key);
+    if !is_file_name(key) || !file.is_file() {
+        return Ok(None);
+    }
+
+    let unreadable = |e| ApiError::config(format!("Could not read file {}: {e}", file.display()));
+    let bytes = text::read_bytes(&file, text::MAX_SETTINGS_BYTES);
+    let value = bytes.and_then(|bytes| Ok(text::decode_keeping_line_ends(&bytes)?));
+    value.map(Some).map_err(unreadable)
+}
+
 /// Returns the path to read, if it may be read. An empty `allowed` permits any path.
 fn allowed_path(path: &str, allowed: &[PathBuf]) -> Option<PathBuf> {
-    match (path, allowed) {
-        ("", _) => None,
-        (_, []) => Some(path.into()),
-        _ => Some(normalize(Path::new(path))).filter(|path| allowed.iter().any(|a| path.starts_with(a))),
+    if path.is_empty() {
+        return None;
     }
+    if allowed.is_empty() {
+        return Some(path.into());
+    }
+
+    let path = normalize(Path::new(path));
+    let is_allowed = allowed.iter().any(|prefix| path.starts_with(prefix));
+    is_allowed.then_some(path)
 }
 
 /// Removes each `..` together with the name before it, so that a path cannot escape from the allowed paths.
@@ -103,7 +124,9 @@ fn normalize(path: &Path) -> PathBuf {
     let mut out = PathBuf::new();
     for part in path.components() {
         match (part, out.components().next_back()) {
-            (Component::ParentDir, Some(Component::Normal(_))) => drop(out.pop()),
+            (Component::ParentDir, Some(Component::Normal(_))) => {
+                out.pop();
+            }
             _ => out.push(part),
         }
     }
@@ -128,6 +151,7 @@ pub fn resolve(props: &Properties) -> Result<Properties, ApiError> {
 
     let mut resolved = props.clone();
     for (key, value) in props.iter() {
+        // A value that a provider has supplied is not resolved again, even if it looks like a variable.
         if key.starts_with("config.providers") || props.is_provided(key) {
             continue;
         }
@@ -150,7 +174,7 @@ fn classes(props: &Properties) -> impl Iterator<Item = (String, &str)> {
 
 /// If [`resolve`] has failed because of an unknown provider class, wraps its error in the one that Kafka gives, which
 /// some scripts print to stdout.
-pub(crate) fn in_kafkas_words(props: &Properties, e: ApiError) -> ApiError {
+pub(crate) fn wrap_unknown_class_error(props: &Properties, e: ApiError) -> ApiError {
     match classes(props).find(|(_, class)| ![ENVIRONMENT, FILE, DIRECTORY].contains(class)) {
         Some((name, class)) => {
             let why = "Could not load config provider class or one of its dependencies";
