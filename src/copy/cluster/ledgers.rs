@@ -54,23 +54,14 @@ pub(super) fn claim(dir: &Path, description: &str, topics: BTreeSet<TopicNames>)
     let _layout_lock = lock_ledger_layout(dir, description)?;
     let mut existing_ledgers = find_ledgers_with_topics(dir, description, &topics)?;
 
-    // A ledger without other topics is reused, because related copies may be reading its file. It moves to the front
-    // of the list, so that its pairs keep their numbers.
-    let reused_index = existing_ledgers
-        .iter()
-        .position(|existing| existing.topics.is_subset(&topics));
-    let path = match reused_index {
-        Some(index) => {
-            existing_ledgers.swap(0, index);
-            existing_ledgers[0].ledger.path.clone()
-        }
-        None => unused_path(dir, description),
-    };
+    let reused_path = move_reusable_to_front(&mut existing_ledgers, &topics);
+    // The existing ledgers from this index on are the old ones, which give up the run's topics.
+    let first_old = if reused_path.is_some() { 1 } else { 0 };
+    let path = reused_path.unwrap_or_else(|| unused_path(dir, description));
 
     // Older releases of kt do not take the lock of `lock_ledger_layout`, so every ledger that changes is locked too.
     let lock = crate::lock(&path.with_extension("lock"))?;
-    let reused_count = if reused_index.is_some() { 1 } else { 0 };
-    let old_locks = existing_ledgers[reused_count..]
+    let old_locks = existing_ledgers[first_old..]
         .iter()
         .map(|existing| crate::lock(&existing.ledger.path.with_extension("lock")))
         .collect::<Result<Vec<_>>>()?;
@@ -81,13 +72,24 @@ pub(super) fn claim(dir: &Path, description: &str, topics: BTreeSet<TopicNames>)
     if !is_up_to_date {
         write_merged_ledger(&mut existing_ledgers, &topics, &path, &header)?;
     }
-    for (existing, old_lock) in existing_ledgers[reused_count..].iter_mut().zip(old_locks) {
+    for (existing, old_lock) in existing_ledgers[first_old..].iter_mut().zip(old_locks) {
         existing.remove_topics(&topics, old_lock)?;
     }
 
     let mut ledger = Ledger::new(path, header, Some(Guard::Lock { _file: lock }));
     ledger.load()?;
     Ok(ledger)
+}
+
+/// Finds a ledger that has no other topics than `topics`, and returns its path. Such a ledger is reused, because
+/// related copies may be reading its file. It moves to the front of the list, so that its pairs keep their numbers.
+fn move_reusable_to_front(existing_ledgers: &mut [ExistingLedger], topics: &BTreeSet<TopicNames>) -> Option<PathBuf> {
+    let index = existing_ledgers
+        .iter()
+        .position(|existing| existing.topics.is_subset(topics))?;
+
+    existing_ledgers.swap(0, index);
+    Some(existing_ledgers[0].ledger.path.clone())
 }
 
 /// Does what [`claim`] does for a dry run. The ledger is gathered in a temporary directory, so `dir` does not change.
@@ -130,7 +132,8 @@ fn unused_path(dir: &Path, description: &str) -> PathBuf {
     path
 }
 
-/// Loads the ledgers of this copy that have any of the `wanted` topics. Fails if one of those topics is being copied.
+/// Loads the ledgers of this copy that have any of the `wanted` topics. Fails if one of those topics is being copied,
+/// in either direction.
 fn find_ledgers_with_topics(
     dir: &Path,
     description: &str,

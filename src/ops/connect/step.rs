@@ -160,6 +160,7 @@ impl Step {
         let present = workers.raw_offsets(name)?;
         let by_key: HashMap<String, &Offset> = present.iter().map(|entry| (entry.key(), entry)).collect();
 
+        // A reset has no desired offsets. It turns each of the present ones into `Absent`.
         let mut edits = Vec::new();
         for entry in desired.as_ref().unwrap_or(&present) {
             let before = by_key.get(&entry.key()).copied().map_or(State::Absent, offset_state);
@@ -188,26 +189,37 @@ impl Step {
             Action::Define {
                 before,
                 after: Some(new),
-            } if before.as_ref().is_none_or(|old| old.config != new.config) => {
-                match workers.validate(&self.name, &new.config) {
-                    Ok(mistakes) => Ok(mistakes.iter().map(ToString::to_string).collect()),
-                    Err(e) if e.is_general() => Err(e),
-                    Err(e) => Ok(vec![e.text]),
-                }
-            }
-            Action::Offsets(_) if workers.existing(&self.name)?.target != Target::Stopped => {
-                // A failed connector does not report that it is stopped. If it is, it has no tasks.
-                let status = workers.status(&self.name)?;
-                let may_be_stopped = status.tasks.is_empty() && status.failed().next().is_some();
-                if may_be_stopped {
-                    return Ok(Vec::new());
-                }
-
-                let why = "its offsets can change only while it is stopped; use 'kt connect stop' first";
-                Ok(vec![why.to_owned()])
-            }
+            } if before.as_ref().is_none_or(|old| old.config != new.config) => self.config_objections(workers, new),
+            Action::Offsets(_) => self.offset_objections(workers),
             _ => Ok(Vec::new()),
         }
+    }
+
+    /// Has the workers validate a new or changed config.
+    fn config_objections(&self, workers: &Workers, new: &Definition) -> Result<Vec<String>, Error> {
+        match workers.validate(&self.name, &new.config) {
+            Ok(mistakes) => Ok(mistakes.iter().map(ToString::to_string).collect()),
+            // Workers that do not respond say nothing about the config. Any other error is their refusal of it.
+            Err(e) if e.is_general() => Err(e),
+            Err(e) => Ok(vec![e.text]),
+        }
+    }
+
+    /// Objects unless the connector is stopped, or may be.
+    fn offset_objections(&self, workers: &Workers) -> Result<Vec<String>, Error> {
+        if workers.existing(&self.name)?.target == Target::Stopped {
+            return Ok(Vec::new());
+        }
+
+        // A failed connector does not report that it is stopped. If it is, it has no tasks.
+        let status = workers.status(&self.name)?;
+        let may_be_stopped = status.tasks.is_empty() && status.failed().next().is_some();
+        if may_be_stopped {
+            return Ok(Vec::new());
+        }
+
+        let why = "its offsets can change only while it is stopped; use 'kt connect stop' first";
+        Ok(vec![why.to_owned()])
     }
 
     /// Describes what has changed since the step was planned. A config is sent as a whole, so a change of any key
@@ -362,6 +374,7 @@ impl Step {
                 Ok(())
             }
             Action::SetTarget(target) => self.send_target(workers, *target),
+            // Without edits, there is no instance to restart, or every offset already has its desired value.
             Action::Restart(_) | Action::Offsets(Some(_)) if self.edits.is_empty() => Ok(()),
             Action::Restart(Restart::Task(task)) => self.call(workers, "POST", &format!("/tasks/{task}/restart"), None),
             Action::Restart(which) => self.restart_with_tasks(workers, *which == Restart::Failed),

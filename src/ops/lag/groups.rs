@@ -36,6 +36,7 @@ pub fn consuming_groups(listed: GroupListings, report: &mut Report) -> (GroupTyp
         report.add_gap(gap, e);
     }
     let groups = listed.groups.into_iter();
+    // A group has an empty protocol if its consumers only commit offsets, and never join it.
     let consuming = groups.filter(|group| ["", "consumer", "streams", SHARE].contains(&group.protocol.as_str()));
 
     let types = consuming.map(|group| (group.group_id, group.group_type));
@@ -128,6 +129,7 @@ fn streams_group_of(described: StreamsGroupDescription) -> Option<Group> {
         return None;
     }
 
+    // The topology outlasts the members, but a group without members subscribes to nothing.
     let mut subscribed = BTreeSet::new();
     if !described.members.is_empty() {
         for subtopology in &described.subtopologies {
@@ -202,7 +204,7 @@ async fn describe(admin: &Admin, groups: &GroupTypes) -> HashMap<String, Describ
     described
 }
 
-/// Sends no request for an empty list.
+/// Describes groups with the API of one group type. Sends no request for an empty list.
 async fn describe_as(admin: &Admin, group_type: GroupType, names: Vec<String>) -> HashMap<String, Described> {
     match group_type {
         GroupType::Classic => by_name(admin, admin.describe_classic_subscriptions(&names).await, group_of),
@@ -342,7 +344,8 @@ pub(super) fn add_rows_of_remaining_partitions(report: &mut Report, policy: &Pol
     let mut groups = std::mem::take(&mut report.groups);
 
     for group in &mut groups {
-        // If a group has members, its offsets in other topics are leftovers.
+        // A group's topics are those that its members subscribe to, because its offsets in other topics are leftovers.
+        // Without a subscription, they are the topics of its rows.
         let mut topics: BTreeSet<&str> = group.findings.subscribed.iter().map(String::as_str).collect();
         if topics.is_empty() {
             topics.extend(group.partitions.iter().map(|row| &*row.partition.topic));
@@ -353,12 +356,7 @@ pub(super) fn add_rows_of_remaining_partitions(report: &mut Report, policy: &Pol
             .into_iter()
             .filter_map(|name| report.topic(name))
             .flat_map(|topic| topic.topic_partitions())
-            .filter(|partition| {
-                group
-                    .partitions
-                    .binary_search_by(|row| row.partition.cmp(partition))
-                    .is_err()
-            })
+            .filter(|partition| !has_row(group, partition))
             .map(|partition| PartitionLag::unknown(partition, NOT_COMMITTED))
             .collect();
 
@@ -367,6 +365,14 @@ pub(super) fn add_rows_of_remaining_partitions(report: &mut Report, policy: &Pol
     }
 
     report.groups = groups;
+}
+
+/// Whether a group has a row for a partition. Its rows are sorted by partition.
+fn has_row(group: &Group, partition: &TopicPartition) -> bool {
+    group
+        .partitions
+        .binary_search_by(|row| row.partition.cmp(partition))
+        .is_ok()
 }
 
 /// The coordinators' responses for a set of groups.
@@ -448,38 +454,22 @@ pub(super) async fn add(admin: &Admin, fetched: Fetched, policy: &Policy, report
     let mut failure = None::<ApiError>;
 
     for name in names {
-        let responses = match (offsets.remove(&name), described.remove(&name)) {
-            (Some(positions), Some(description)) => (positions, description),
-            // A group that lacks either response is treated like one that does not exist.
-            _ => (Ok(Positions::new()), Ok(None)),
+        // A group that lacks either response is treated like one that does not exist.
+        let (Some(positions), Some(description)) = (offsets.remove(&name), described.remove(&name)) else {
+            continue;
         };
 
-        let (mut group, positions) = match responses {
-            // The group stays in the report, with the reason why nothing is known about it.
-            (Err(e), _) | (_, Err(e)) => {
-                let mut group = Group {
-                    name: name.clone(),
-                    ..Group::default()
-                };
-                group.findings.of_group = Some(Cause::NotDescribed(why(&e)));
-                report.groups.push(group);
+        let (mut group, positions) = match combine_responses(&name, positions, description) {
+            Ok(Some(found)) => found,
+            Ok(None) => continue,
+            Err(e) => {
+                report.groups.push(undescribed_group(&name, &e));
                 undescribed.push(name);
                 // An authorization error must not mask another kind of failure.
                 if failure.as_ref().is_none_or(ApiError::is_authorization) {
                     failure = Some(e);
                 }
                 continue;
-            }
-            (Ok(positions), Ok(Some(group))) => (group, positions),
-            // A group that no API describes exists only if it has offsets.
-            (Ok(positions), Ok(None)) if positions.is_empty() => continue,
-            (Ok(positions), Ok(None)) => {
-                let group = Group {
-                    name,
-                    state: Some("Unknown"),
-                    ..Group::default()
-                };
-                (group, positions)
             }
         };
 
@@ -497,6 +487,39 @@ pub(super) async fn add(admin: &Admin, fetched: Fetched, policy: &Policy, report
     }
 }
 
+/// Combines the two responses about a group. Returns `Ok(None)` if the group does not exist.
+fn combine_responses(
+    name: &str,
+    positions: Result<Positions, ApiError>,
+    description: Described,
+) -> Result<Option<(Group, Positions)>, ApiError> {
+    let positions = positions?;
+    if let Some(group) = description? {
+        return Ok(Some((group, positions)));
+    }
+
+    // A group that no API describes exists only if it has offsets.
+    if positions.is_empty() {
+        return Ok(None);
+    }
+    let group = Group {
+        name: name.to_owned(),
+        state: Some("Unknown"),
+        ..Group::default()
+    };
+    Ok(Some((group, positions)))
+}
+
+/// Returns a placeholder that keeps a group in the report, with the reason why nothing is known about it.
+fn undescribed_group(name: &str, error: &ApiError) -> Group {
+    let mut group = Group {
+        name: name.to_owned(),
+        ..Group::default()
+    };
+    group.findings.of_group = Some(Cause::NotDescribed(why(error)));
+    group
+}
+
 /// Gives a group a row for each of its positions and assigned partitions. `hidden` has the topics that ACLs hide.
 fn add_rows(group: &mut Group, mut positions: Positions, hidden: &BTreeSet<String>, report: &Report) {
     let mut owners = HashMap::new();
@@ -510,7 +533,8 @@ fn add_rows(group: &mut Group, mut positions: Positions, hidden: &BTreeSet<Strin
     for (tp, Position { offset, lag }) in positions {
         let member = owners.get(&tp).copied();
         let partition = match report.topic(&tp.topic) {
-            // The tasks of Kafka Streams span topics with different numbers of partitions.
+            // A task of Kafka Streams can span topics with different numbers of partitions, so its assignment may name
+            // a partition that does not exist.
             Some(_) if offset == NOT_COMMITTED && report.partition(&tp).is_none() => continue,
             Some(topic) => TopicPartition::new(topic.name.clone(), tp.partition),
             None if hidden.contains(&*tp.topic) => {
