@@ -62,7 +62,8 @@ pub fn version() -> String {
     rdkafka::util::get_rdkafka_version().1
 }
 
-/// Like [`super::producer`], but to be completed with [`restore`].
+/// Maps a producer's properties like [`super::producer`]. The result still has Java's defaults, so the caller must pass
+/// it to [`restore`].
 ///
 /// # Errors
 /// Kafka's `ConfigException`.
@@ -91,6 +92,7 @@ pub(super) fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
         config.rdkafka.set(key, value);
     }
 
+    // If librdkafka refuses the values too, the user gets Java's error.
     config.rdkafka.create_native_config().map_err(|_| java_error)?;
     Ok(config)
 }
@@ -120,7 +122,8 @@ pub fn check_producer(props: &Properties) -> Result<(), ApiError> {
     native.map(drop).map_err(|e| ApiError::config(e.to_string()))
 }
 
-/// Removes Java's defaults from a configuration, and adds librdkafka's own settings from its properties.
+/// Restores librdkafka's defaults by removing Java's from a configuration. Also passes on the user's values for
+/// [`OWN_KEYS`].
 pub(super) fn restore(config: &mut DataConfig) {
     for (key, java_keys) in JAVA_DEFAULTED_KEYS {
         let is_set_by_user = java_keys.iter().any(|java_key| config.props.contains_key(java_key));

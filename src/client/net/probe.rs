@@ -68,6 +68,7 @@ pub enum Refusal {
     Refused,
     /// Any other failure to connect, such as a missing route.
     Unreachable(String),
+    /// The server did not respond in time.
     Silent {
         /// Whether the port accepted the connection.
         connected: bool,
@@ -268,12 +269,12 @@ impl Servers {
             return Refusal::Login(error.text().to_owned());
         }
 
-        // A response that cannot be decoded is a plain `KafkaException`. With OAuth, that exception may also come
-        // from fetching the token, so it says nothing about the port.
+        // A port with another `security.protocol` either hangs up, or sends a response that cannot be decoded, which is
+        // a plain `KafkaException`.
         let is_garbled = error.exception() == "KafkaException";
-        let uses_oauth = matches!(security.credentials, Some(Credentials::OauthBearer(_)));
         let may_be_wrong_protocol = if is_garbled {
-            !uses_oauth
+            // With OAuth, that exception may also come from fetching the token, so it says nothing about the port.
+            !matches!(security.credentials, Some(Credentials::OauthBearer(_)))
         } else {
             error.code == ErrorCode::NETWORK_EXCEPTION
         };
@@ -281,6 +282,7 @@ impl Servers {
             return Refusal::Other(error.text().to_owned());
         }
 
+        // If the follow-up finds no other protocol in time, only the symptom is reported.
         match timeout(FOLLOW_UP_TIME, self.detect_protocol(route, address, stage)).await {
             Ok(Some(expects)) => expects,
             _ if is_garbled => Refusal::NotKafka,

@@ -199,9 +199,11 @@ impl Producer {
                 let first_new_receipt = receipts.len();
 
                 match self.next_before(deadline).await {
+                    // Only the outcomes matter for the receipts.
                     Progress::Numbered(_) => {}
                     Progress::Done(outcomes) => {
                         for outcome in outcomes {
+                            // A batch that this write has not pushed gets no receipt.
                             let Some(batch_infos) = pushed.get(&outcome.part.batch) else {
                                 continue;
                             };

@@ -90,7 +90,8 @@ pub(crate) struct MemberSettings {
     /// Whether partitions that appear later are read from their start, or from where `auto.offset.reset` says.
     pub policy: Policy,
     pub group: GroupSettings,
-    /// The state of kt's own consumer, if that is the reader. It knows which topics have been recreated.
+    /// The state of kt's own consumer, which knows which topics have been recreated. `None` if the reader is other
+    /// code, which has called [`Member::join`].
     pub reader: Option<Arc<Shared>>,
 }
 
@@ -108,14 +109,14 @@ struct TurnLock {
 pub struct Turn<'a> {
     turn_lock: &'a TurnLock,
     /// How many rebalances had begun when the reader got its assignment.
-    assigned_at_rebalance: u64,
+    rebalances_at_assignment: u64,
     _reading: MutexGuard<'a, ()>,
 }
 
 impl Turn<'_> {
     /// Whether a rebalance is waiting. The reader should then set its position and drop this.
     pub fn is_over(&self) -> bool {
-        self.turn_lock.rebalances.load(Ordering::SeqCst) != self.assigned_at_rebalance
+        self.turn_lock.rebalances.load(Ordering::SeqCst) != self.rebalances_at_assignment
     }
 }
 
@@ -170,9 +171,11 @@ pub struct Member {
     consumer: Arc<BaseConsumer<Context>>,
     /// The assignments that the poll loop has found.
     assignments: mpsc::UnboundedReceiver<AssignmentUpdate>,
-    /// How many rebalances had begun before the last change that was returned.
-    assigned_at_rebalance: u64,
+    /// How many rebalances had begun when the reader got its assignment. A higher count in `turn_lock` means that the
+    /// assignment is outdated.
+    rebalances_at_assignment: u64,
     turn_lock: Arc<TurnLock>,
+    /// Tells the poll loop to end.
     stop: Arc<AtomicBool>,
     poll_thread: Option<JoinHandle<()>>,
     positions: Arc<Positions>,
@@ -221,6 +224,7 @@ impl Member {
 
     pub(crate) fn join_with(props: &Properties, topics: &[&str], settings: MemberSettings) -> Result<Self, ApiError> {
         let mut config = librdkafka::consumer(props)?;
+        // From here on, the properties are those of the finished configuration.
         let props = &config.props.clone();
         if topics.iter().any(|topic| topic.starts_with('^')) {
             librdkafka::exclude_internal_topics(&mut config);
@@ -256,6 +260,7 @@ impl Member {
         props.observer().need(group.map(|group| Need::Group(group.to_owned())));
 
         let (updates, assignments) = mpsc::unbounded_channel();
+        // The check needs a Tokio runtime, so a caller outside of one does without it.
         if tokio::runtime::Handle::try_current().is_ok() {
             tokio::spawn(fail_if_cluster_too_old(props.clone(), updates.clone()));
         }
@@ -277,7 +282,7 @@ impl Member {
         Ok(Member {
             consumer,
             assignments,
-            assigned_at_rebalance: 0,
+            rebalances_at_assignment: 0,
             turn_lock,
             stop,
             poll_thread: Some(poll_thread),
@@ -357,6 +362,7 @@ impl Member {
         })
     }
 
+    /// The polling form of [`Member::changed`], which also has the leader epoch and the incarnation of each start.
     pub(crate) fn poll_assignment(
         &mut self,
         context: &mut task::Context<'_>,
@@ -364,7 +370,7 @@ impl Member {
         let Some(update) = task::ready!(self.assignments.poll_recv(context)) else {
             return Poll::Ready(None);
         };
-        self.assigned_at_rebalance = update.rebalances;
+        self.rebalances_at_assignment = update.rebalances;
         if update.assignment.is_err() {
             self.assignments.close();
         }
@@ -385,7 +391,7 @@ impl Member {
     pub fn turn(&self) -> Option<Turn<'_>> {
         let turn = Turn {
             turn_lock: &self.turn_lock,
-            assigned_at_rebalance: self.assigned_at_rebalance,
+            rebalances_at_assignment: self.rebalances_at_assignment,
             _reading: self.turn_lock.reading.lock(),
         };
         if turn.is_over() { None } else { Some(turn) }
@@ -418,6 +424,7 @@ impl Member {
         self.positions.unprocessed.get_or_init(|| unprocessed);
     }
 
+    /// Like [`Member::set_position_in_epoch`], for a reader that also knows the incarnation of the topic.
     pub(crate) fn advance(&self, partition: &TopicPartition, position: Position) {
         self.positions.set(partition, position);
     }
@@ -470,7 +477,8 @@ impl Member {
     /// The commit failed. The member has left the group regardless.
     pub fn close_at_exit(mut self) -> Result<(), ApiError> {
         let committed = self.commit_and_leave();
-        // Dropping the consumer does the same, but checks only every 100 ms whether it is done.
+
+        // The consumer is closed directly, because its `Drop` checks only every 100 ms whether closing is done.
         // SAFETY: `self` holds the client, and its thread has ended.
         unsafe { rdkafka_sys::rd_kafka_consumer_close(self.consumer.client().native_ptr()) };
         std::mem::forget(self);

@@ -70,8 +70,8 @@ impl Input<'_> {
     }
 }
 
-/// Queues messages for one topic. Each method returns how many of the last messages it has not queued, because the
-/// caller wants to stop.
+/// Queues messages for one topic. A method that returns a number returns how many of the last messages it has not
+/// queued, because the caller wants to stop. So 0 means that every message is queued or has failed.
 struct TopicQueue<'a> {
     producer: &'a Producer,
     name: &'a str,
@@ -125,8 +125,9 @@ impl Producer {
         let mut run = Vec::new();
         let mut done = 0;
         while done < records.len() && !should_stop() {
-            // While the topic's size limit is unknown, `in_order` sends records in rounds of one batch for each
-            // partition. A round has to count each record, so records are sent one by one until the rounds end.
+            // While the topic's size limit is unknown, the module `in_order` sends one batch for each partition, and
+            // waits for the responses. Such a *round* has to count each record, so records are sent one by one until
+            // the rounds end.
             if self.is_in_rounds() {
                 self.send_one(&input, done);
                 done += 1;
@@ -162,6 +163,7 @@ impl Producer {
     }
 
     /// Fills `run` with the messages of the run that begins at the index `start`. Returns the index after its end.
+    /// Records that are too large are reported as failed here, once they are at the start of a run.
     fn collect_run(
         &self,
         input: &Input<'_>,

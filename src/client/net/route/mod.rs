@@ -129,6 +129,7 @@ impl Route {
     /// Opens the tunnel to the first server for which that succeeds, and blocks meanwhile. Clients call this before any
     /// timeout starts, because the user may have to type a password.
     pub(crate) fn prepare(&self, servers: &[Address]) -> Result<(), ApiError> {
+        // A route without `kt.via` has nothing to open.
         let Some(via) = &self.via else { return Ok(()) };
 
         let mut last_error = None;

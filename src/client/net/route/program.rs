@@ -16,7 +16,7 @@ use crate::tie::Tie;
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(60);
-/// A tunnel that ends sooner counts as a failed attempt.
+/// A tunnel that ends within this time after its start counts as a failed attempt.
 const STABLE_TIME: Duration = Duration::from_secs(90);
 
 #[derive(Clone, Debug, thiserror::Error)]
@@ -133,8 +133,8 @@ impl Attempt {
         if program.has_ended() { None } else { Some(program.port) }
     }
 
-    /// Decides whether a program that is not running may be started again now. If so, returns how many attempts in a
-    /// row have failed.
+    /// Fails if a program that is not running must not be started again now. Otherwise returns how many attempts in a
+    /// row have failed, including this one.
     fn check_restart(&self) -> io::Result<u32> {
         let age = self.finished_at.elapsed();
         let is_too_soon = age < Backoff::new(FIRST_BACKOFF, MAX_BACKOFF).before(self.earlier_failures);

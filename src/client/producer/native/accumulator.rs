@@ -178,7 +178,7 @@ impl Accumulator {
     }
 
     /// Decides at random whether to reject a partition and draw another. The longer the partition's queue is, the more
-    /// likely it is to be rejected.
+    /// likely it is to be rejected, so that slow brokers get fewer records (KIP-794).
     fn should_redraw(&self, partition: usize) -> bool {
         let is_adaptive = self.settings.avoids_long_queues && self.settings.partitioning != Partitioning::RoundRobin;
         let queued = self.queues[partition].len().min(self.longest_queue);
@@ -327,7 +327,8 @@ impl Accumulator {
     }
 
     /// Returns an empty request for each leader that is ready. Sets `next_linger_deadline` to the earliest time
-    /// at which a batch that is not ready yet has waited for `linger.ms`.
+    /// at which a batch that is not ready yet has waited for `linger.ms`. Also updates `longest_queue`, because it
+    /// visits every queue anyway.
     fn ready_leaders(
         &mut self,
         pipeline: &impl Pipeline,
