@@ -112,12 +112,14 @@ const UNCLEANABLE: &str = "kafka.log:type=LogCleanerManager,name=uncleanable-par
 
 const BYTES_IN: &str = "kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec";
 const BYTES_OUT: &str = "kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec";
+/// The older metric for the request handlers. [`BROKER_HANDLERS`] is preferred where it exists.
 const HANDLERS: &str = "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent";
 const BROKER_HANDLERS: &str = "kafka.server:type=KafkaRequestHandlerPool,name=BrokerRequestHandlerAvgIdlePercent";
 const SHRINKS: &str = "kafka.server:type=ReplicaManager,name=IsrShrinksPerSec";
 const PRODUCE: &str = "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Produce";
 const FETCH: &str = "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=FetchConsumer";
 const MEMORY: &str = "java.lang:type=Memory";
+/// Only a node that is also a controller has this MBean.
 const CONTROLLER: &str = "kafka.server:type=ControllerServer,name=ClusterId";
 
 /// The MBeans that are read from every broker, in groups that have the same attributes.
@@ -311,6 +313,7 @@ impl Load {
             });
         }
 
+        // Only the errors that the findings report as refused requests are read.
         let error_meters = ErrorMeters::find(client, is_refusal).await?;
         requests.extend(error_meters.requests());
 

@@ -15,7 +15,7 @@ use crate::plan::change_set::value;
 use crate::plan::{ConnectorPart, Edit, Resource};
 
 /// Returns the steps that make the connectors match the files, and a fault for each config that the workers would
-/// reject. Changes nothing.
+/// reject. Changes nothing. `prune` selects the connectors that are deleted if the files do not mention them.
 ///
 /// # Errors
 /// The workers do not respond.
@@ -121,6 +121,7 @@ fn replay(
                 definition.target = target;
             }
         }
+        // The other parts are not in a definition, and a connector that does not exist has nothing to change.
         _ => {}
     }
     Ok(())

@@ -54,7 +54,7 @@ impl Instance {
             return None;
         }
 
-        let summary = self.trace.as_deref().and_then(cause);
+        let summary = self.trace.as_deref().and_then(summarize_trace);
         Some(summary.unwrap_or_else(|| "the worker gives no reason".to_owned()))
     }
 
@@ -106,6 +106,7 @@ pub struct Connector {
     pub task_count: usize,
 }
 
+/// The response to `GET /connectors/NAME`.
 #[derive(Deserialize)]
 struct Info {
     config: BTreeMap<String, Option<String>>,
@@ -143,6 +144,7 @@ impl Workers {
     /// # Errors
     /// There is no such connector, or the workers do not respond.
     pub fn connector(&self, name: &str) -> Result<Connector, Error> {
+        // With a blank name, the request would not address a connector.
         let found = match name.trim() {
             "" => None,
             _ => if_found(self.read_connector(name))?,
@@ -200,7 +202,7 @@ impl Workers {
 }
 
 /// Condenses a Java stack trace to its root cause, preceded by the outermost message that adds context.
-fn cause(trace: &str) -> Option<String> {
+fn summarize_trace(trace: &str) -> Option<String> {
     const WORKER_WRAPPERS: [&str; 3] = [
         "Tolerance exceeded in error handler",
         "Exiting WorkerSinkTask due to",
@@ -282,14 +284,17 @@ mod tests {
                      Caused by: b.ParseException: Bad token\n at [line: 1]\n\tat y\n\
                      \tSuppressed: c.Other: no\n\tCaused by: c.Inner: no\n";
         assert_eq!(
-            cause(trace).unwrap(),
+            summarize_trace(trace).unwrap(),
             "Converting failed: ParseException: Bad token at [line: 1]"
         );
         let bare = "java.lang.RuntimeException: java.lang.NullPointerException\r\n\tat x\r\n\
                     Caused by: java.lang.NullPointerException\r\n\tat y";
-        assert_eq!(cause(bare).unwrap(), "NullPointerException");
-        assert_eq!(cause("It broke: badly").unwrap(), "It broke: badly");
-        assert_eq!(cause(" \n"), None);
-        assert_eq!(cause(&"é".repeat(1000)).unwrap().chars().count(), MAX_CAUSE_CHARS + 3);
+        assert_eq!(summarize_trace(bare).unwrap(), "NullPointerException");
+        assert_eq!(summarize_trace("It broke: badly").unwrap(), "It broke: badly");
+        assert_eq!(summarize_trace(" \n"), None);
+        assert_eq!(
+            summarize_trace(&"é".repeat(1000)).unwrap().chars().count(),
+            MAX_CAUSE_CHARS + 3
+        );
     }
 }

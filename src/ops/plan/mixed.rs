@@ -30,6 +30,7 @@ trait AnyPlan: Debug + Send + Sync {
 
 impl<C: Change> AnyPlan for Plan<C> {
     fn read<'a>(&'a mut self, admin: &'a Admin) -> BoxFuture<'a, ()> {
+        // `read_present` keeps an identity that it already has, so the old one is dropped to have it read again.
         self.identity = None;
         self.read_present(admin).boxed()
     }

@@ -28,10 +28,12 @@ impl Review {
     /// Fails if the plan destroys records as a side effect and the reviewer declines, or if the plan has become out of
     /// date during the review.
     pub async fn check<C: Change>(&self, admin: &Admin, plan: &Plan<C>) -> Result<(), ApiError> {
+        // Without a reviewer, there is nobody to ask.
         let Some(reviewer) = self.reviewer.lock().clone() else {
             return Ok(());
         };
 
+        // An acceptance covers only one change, so the resource is removed from `accepted` here.
         let mut edits: Vec<Edit> = plan.edits();
         edits.retain(|edit| {
             let was_accepted = self.accepted.lock().remove(&edit.thing);

@@ -64,7 +64,8 @@ pub(super) async fn perform_by_cancelling(admin: &Admin, moves: &mut Vec<Move>) 
     let mut origins = Assignment::new();
     for planned in moves.iter() {
         let running = state.moving.get(&planned.topic_partition()).map(Placement::during);
-        if running.is_some_and(|running| have_same_brokers(&running.source, &planned.to)) {
+        let returns_to_origin = running.is_some_and(|running| have_same_brokers(&running.source, &planned.to));
+        if returns_to_origin {
             origins.insert(planned.topic_partition(), planned.to.clone());
         }
     }
@@ -144,9 +145,9 @@ pub async fn throttle(admin: &Admin, rate: i64) -> Result<usize, ApiError> {
     let running = throttles::moves(&moving, &[], &BTreeMap::new());
     let mut topic_changes = throttles::on_topics(&running).changes().to_vec();
     let present = AlterConfigs::read(admin, &topic_changes).await;
-    for (change, found) in topic_changes.iter_mut().zip(present) {
-        for (op, found) in change.ops.iter_mut().zip(found?) {
-            let before = found.setting.value().unwrap_or_default();
+    for (change, present_configs) in topic_changes.iter_mut().zip(present) {
+        for (op, present_config) in change.ops.iter_mut().zip(present_configs?) {
+            let before = present_config.setting.value().unwrap_or_default();
             op.value = op.value.as_deref().map(|added| merge_throttled_replicas(before, added));
         }
     }

@@ -120,11 +120,14 @@ pub(super) fn name_for(dir: &Path, now: &Identity) -> String {
         let recorded = serde_json::from_slice::<Memo>(&bytes)
             .ok()
             .and_then(|memo| memo.identity);
+        // A file that is damaged or has no identity counts as this cluster's, so that it is not overlooked.
         let is_of_other_cluster = recorded.is_some_and(|recorded| recorded.kinship(now).is_elsewhere());
         if !is_of_other_cluster {
             return name;
         }
     }
+
+    // This cluster has no file yet. If all names are taken, it has to share the first one.
     first_unused.unwrap_or(id)
 }
 
@@ -138,9 +141,10 @@ impl MemoFile {
         !is_finished && !is_locked(&path.with_extension("lock"))
     }
 
-    /// Locks and reads a cluster's file. Returns an empty memo if there is no file.
-    pub fn open(dir: &Path, cluster_id: &str) -> Result<(Self, Memo), OpenError> {
-        let path = path_of(dir, cluster_id);
+    /// Locks and reads a cluster's file. Returns an empty memo if there is no file. `name` is the cluster id, followed
+    /// by a number if several clusters have that id.
+    pub fn open(dir: &Path, name: &str) -> Result<(Self, Memo), OpenError> {
+        let path = path_of(dir, name);
         let lock = create_private_dir(dir).and_then(|()| File::create(path.with_extension("lock")));
         let lock = lock.map_err(OpenError::Unwritable)?;
         // Other errors are ignored, because some file systems do not support locks.

@@ -177,11 +177,13 @@ impl Selection {
     ) -> Option<Vec<T>> {
         let (first, later) = self.decoders.split_first()?;
 
+        // The first decoder is the one that reads the raw bytes. It calls back only if it has a second spelling.
         let mut results = None;
-        first.respell(raw, &mut |other, spelling| {
+        first.respell(raw, &mut |respelled, other_spelling| {
             // Errors are ignored, because the later decoders have just accepted this record in its printed spelling.
-            let _ = decode(later, other, &mut |other| {
-                let (logical, standard) = match spelling {
+            let _ = decode(later, respelled, &mut |other| {
+                // `decoded` is the record in the printed spelling, and `other` is the same record in `other_spelling`.
+                let (logical, standard) = match other_spelling {
                     Spelling::Logical => (other, decoded),
                     Spelling::Standard => (decoded, other),
                 };
@@ -210,8 +212,10 @@ impl Selection {
         let evaluate = |filters: &[Filter], record: &Received<'_>| {
             Filter::evaluate_all(filters, record).map_reason(|(filter, reason)| filter.explain(record, &reason))
         };
+
+        // A record that a decoder hides never reaches the callback, and so does not pass.
         let mut passes = Truth::No;
-        let decoded = decode(&self.decoders, record, &mut |decoded| {
+        let decoding_result = decode(&self.decoders, record, &mut |decoded| {
             let results = self.test_in_preferred_spellings(record, decoded, |filter, record| {
                 evaluate(std::slice::from_ref(filter), record)
             });
@@ -219,9 +223,10 @@ impl Selection {
             Ok(())
         });
 
-        match decoded {
+        match decoding_result {
             Ok(()) => passes,
-            // The filters may not need the part that cannot be decoded.
+            // The raw record is tested instead, because the filters may not need the part that cannot be decoded. If
+            // they do, the decoder's error is the reason why the result is unknown.
             Err(SelectionError::Undecodable(why) | SelectionError::Undecided(why)) => {
                 evaluate(&self.filters, record).map_reason(|_| why)
             }

@@ -18,7 +18,7 @@ use super::super::{Fault, Place};
 pub enum Yaml {
     Null,
     Text(String),
-    /// An integer or a boolean, which may also be meant as a name.
+    /// An integer or a boolean, as text. The user may mean it as a name, as in a topic called `2024`.
     Word(String),
     Float(f64),
     List(Vec<Spanned<Yaml>>),

@@ -52,6 +52,7 @@ pub enum Cause {
         partition: TopicPartition,
         error: String,
     },
+    /// The group's offset is below the log start. `offsets` is how many offsets were deleted before it read them.
     OffsetDeleted {
         partition: TopicPartition,
         offsets: i64,
@@ -61,6 +62,7 @@ pub enum Cause {
         offset: i64,
         end: i64,
     },
+    /// An open transaction seems to hang, and keeps `read_committed` consumers from advancing.
     OpenTransaction {
         partition: TopicPartition,
         offset: i64,
@@ -106,17 +108,22 @@ pub enum Cause {
         observed_ms: i64,
         partition: TopicPartition,
         offset: i64,
+        /// Whether to suggest skipping the record.
         can_skip: bool,
     },
     Throttled {
         quota: Quota,
     },
+    /// The group has stood still at `offset` for `standing_ms`.
     StuckRecord {
         partition: TopicPartition,
         offset: i64,
         standing_ms: i64,
+        /// The client id and the host of the member that has the partition.
         consumer: Option<String>,
+        /// Whether enough commits are known to tell how long a normal pause between two of them is.
         knows_commit_interval: bool,
+        /// Whether to suggest skipping the record.
         can_skip: bool,
     },
     NeverCommitted {
@@ -128,9 +135,11 @@ pub enum Cause {
         limit_ms: i64,
         ago_ms: i64,
     },
+    /// The group has unread records, and no member to read them.
     NoMembers {
         oldest_unread: Option<(TopicPartition, i64)>,
     },
+    /// No member has this partition, or any other partition of its topic.
     Unassigned {
         partition: TopicPartition,
     },
@@ -143,11 +152,14 @@ pub enum Cause {
     OverlookedPartition {
         partition: TopicPartition,
     },
+    /// The partition has far more records and far more lag than is usual in its topic. `percent` is its share of the
+    /// topic's records.
     HotPartition {
         partition: TopicPartition,
         percent: i64,
         lag: i64,
     },
+    /// The group has a backlog, and its partitions have received more records than it has consumed meanwhile.
     TooSlow {
         received: i64,
         consumed: i64,
@@ -262,7 +274,8 @@ impl Cause {
         }
     }
 
-    /// The field `cause` in JSON, which has one name for offsets beyond either end of the log.
+    /// The value of the field `cause` in JSON. It is the name of [`Cause::id`], except that an offset below the log
+    /// start has the same name as an offset beyond the log end.
     pub fn name(&self) -> &'static str {
         match self.id() {
             Id::LostRecords => Id::OffsetOutOfRange.name(),

@@ -32,6 +32,8 @@ pub(super) fn is_offered(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bo
 
     // If the group had members for only a part of the observation, they may not have had the time to commit.
     let is_intermittent = observation.membership.has_had_members && observation.membership.has_been_empty;
+
+    // A skip is an offset reset, which is not suggested for share groups.
     let can_be_reset = evidence.group.kind() != Some("share");
 
     // A fault outside the group, such as an ACL or a quota, would stop the consumer at the next record too.
