@@ -187,6 +187,7 @@ fn read_batch(part: &mut dyn Read) -> io::Result<Option<(BatchHeader, Bytes)>> {
 
     let size = batch::batch_size(&bytes).map_err(io::Error::other)?;
     let rest = size.unwrap_or(0).saturating_sub(RECORD_BATCH_OVERHEAD);
+    // The size is not verified yet, so it must not cause a huge allocation.
     bytes.reserve_exact(rest.min(BLOCK_BYTES as usize));
     part.take(rest as u64).read_to_end(&mut bytes)?;
 

@@ -32,8 +32,9 @@ pub(crate) type Offsets = BTreeMap<String, Vec<(TopicPartition, i64)>>;
 pub(crate) struct Remarks {
     /// A message for each group that should have moved and has not.
     pub gaps: Vec<String>,
+    /// The other messages, which do not make the copy incomplete.
     pub warnings: Vec<String>,
-    /// The new offsets of each group.
+    /// The offsets that were planned for each group. The list is empty if the group need not move.
     pub moves: Vec<(String, Vec<(TopicPartition, i64)>)>,
 }
 
@@ -209,21 +210,22 @@ impl<'a> Translation<'a> {
 
         for kind in [Kind::Consumer, Kind::Share] {
             let desired = self.desired_offsets(kind);
-            let (groups_to_fetch, new_groups): (Vec<_>, Vec<_>) = desired.keys().partition(may_exist);
+            let (groups_to_fetch, unlisted_groups): (Vec<_>, Vec<_>) = desired.keys().partition(may_exist);
 
-            for group in new_groups {
+            // Only a dry run has unlisted groups. They have no offsets yet and cannot be active, so `set` is skipped.
+            for group in unlisted_groups {
                 let offsets = safe_moves(group, &desired[group], &Committed::new(), &mut remarks);
                 remarks.moves.push((group.clone(), offsets));
             }
 
-            let mut moves = Offsets::new();
+            let mut to_commit = Offsets::new();
             let fetched = committed_offsets(admin, kind, groups_to_fetch.into_iter(), &mut remarks.gaps).await;
             for (group, committed) in fetched {
                 let offsets = safe_moves(&group, &desired[&group], &committed, &mut remarks);
                 remarks.moves.push((group.clone(), offsets.clone()));
-                moves.insert(group, offsets);
+                to_commit.insert(group, offsets);
             }
-            remarks.gaps.extend(set(admin, kind, moves, is_dry_run).await?);
+            remarks.gaps.extend(set(admin, kind, to_commit, is_dry_run).await?);
         }
 
         remarks.announce_moved_groups();
@@ -328,21 +330,21 @@ fn safe_moves(
     let mut ahead_in_target = Vec::new();
     let mut stopped_early = Vec::new();
 
-    for &(target, offset) in desired {
+    for &(target, desired_offset) in desired {
         let partition = &target.partition;
         let current = committed.get(partition).copied();
 
         // The group has read only copied records in the source, so it must stop at the first record that is not a copy.
         let next_to_read = current.unwrap_or(0).max(target.log_start);
-        let reachable = offset.min(target.copied.first_absent(next_to_read));
+        let reachable = desired_offset.min(target.copied.first_absent(next_to_read));
 
         // A group that has read all copied records in the source may have read on in the target. That needs no warning.
-        let is_ahead_in_target = current.is_some_and(|current| current > offset);
-        let has_read_all_copies = offset >= target.copied_end;
+        let is_ahead_in_target = current.is_some_and(|current| current > desired_offset);
+        let has_read_all_copies = desired_offset >= target.copied_end;
         if is_ahead_in_target && !has_read_all_copies {
             ahead_in_target.push(partition);
         }
-        if reachable < offset {
+        if reachable < desired_offset {
             stopped_early.push(partition);
         }
         if current.is_none_or(|current| current < reachable) {

@@ -8,6 +8,9 @@
 //! 1. `Sent`: the source's offsets 100..150 are about to be sent.
 //! 2. `Acknowledged`: the target has stored 50 records at offset 20. So 100..150 maps to 20..70.
 //!
+//! The copy writes with an idempotent producer, which gives each record of a partition the next *sequence number*. The
+//! ledger tracks these numbers, so that a batch in the target can be matched with its `Sent` entry.
+//!
 //! Replaying the entries gives the [`State`]. The offset mappings are not part of that state: they stay on disk, and
 //! are streamed to whoever needs them. When the file has grown enough, it is compacted and replaced atomically.
 //!
@@ -131,7 +134,8 @@ pub(super) struct SentBatch {
 }
 
 impl Position {
-    /// Finds the latest batch that was sent with the current sequence number and has this many records.
+    /// Finds the latest batch that was sent with the current sequence number and has this many records. Several batches
+    /// can start with the same number, for example a batch that was too large and the first part of it after a split.
     pub fn find_sent(&self, records: i64) -> Option<&SentBatch> {
         self.unconfirmed
             .iter()
@@ -320,7 +324,9 @@ impl State {
             sent.records_ahead >= 0
         });
 
+        // Without a matching `Sent` entry, the source offsets of the batch are unknown, so nothing can be mapped.
         let Some(sent) = acknowledged else { return };
+
         let mut target_next = base_offset;
         for source in sent.source_ranges {
             let length = source.end - source.start;
@@ -334,8 +340,10 @@ impl State {
     }
 }
 
-/// A ledger and its state. It is read-only on disk until the first [`Ledger::rewrite`], so planning, dry runs and other
-/// copies can add entries without changing the file.
+/// A ledger and its state.
+///
+/// Until the first [`Ledger::rewrite`], appended entries stay in memory. So planning, dry runs and other copies can add
+/// entries without changing the file. After it, every entry is appended to the file.
 #[derive(Debug)]
 pub(super) struct Ledger {
     pub state: State,
@@ -466,6 +474,7 @@ impl Ledger {
         self.append(Entry::SetPosition(key, Box::new(position)))
     }
 
+    /// Sets the state by replaying the ledger.
     pub fn load(&mut self) -> Result {
         self.state = self.replay(&mut |_, _| {})?;
         Ok(())
@@ -476,16 +485,16 @@ impl Ledger {
     pub fn replay(&mut self, on_mapping: &mut dyn FnMut(PartitionKey, OffsetMapping)) -> Result<State> {
         self.flush()?;
 
-        let mut on_mapping = |key, mapping: OffsetMapping| {
+        let mut on_mapping_after_truncation = |key, mapping: OffsetMapping| {
             let valid_end = self.truncation_offsets.get(&key).copied().unwrap_or(i64::MAX);
             for part in mapping.outdated_from(valid_end) {
                 on_mapping(key, part);
             }
         };
 
-        let mut state = self.replay_file(&mut on_mapping)?;
+        let mut state = self.replay_file(&mut on_mapping_after_truncation)?;
         for entry in &self.unwritten {
-            state.apply(entry.clone(), &mut on_mapping);
+            state.apply(entry.clone(), &mut on_mapping_after_truncation);
         }
         Ok(state)
     }

@@ -63,6 +63,7 @@ pub(super) struct Bucket {
     /// A second S3 client, which sends a checksum with each upload. A bucket with Object Lock requires checksums, but
     /// some S3-compatible servers reject them, so this client is only used once the server has demanded one.
     with_checksums: Option<PrefixStore<Box<dyn ObjectStore>>>,
+    /// Whether the server has demanded a checksum.
     needs_checksums: AtomicBool,
 }
 
@@ -183,6 +184,7 @@ impl Bucket {
 
         if !self.needs_checksums.load(Ordering::Relaxed) {
             match send(&self.objects).await {
+                // A server that demands a checksum names the header `Content-MD5` in its error.
                 Err(e) if e.to_string().to_lowercase().contains("content-md5") => {
                     self.needs_checksums.store(true, Ordering::Relaxed)
                 }
@@ -284,6 +286,8 @@ impl Store for Bucket {
     fn append(&self, name: &str, position: u64, mut chunks: Vec<Bytes>) -> Result {
         let mut before = None;
         if position > 0 {
+            // An object cannot be extended, so it is uploaded again with the old content in front. If it is missing or
+            // has another size, another writer has changed it.
             let found = self.get(name)?.filter(|(old, _)| old.len() as u64 == position);
             let (old, revision) = found.ok_or_else(|| self.overtaken())?;
             chunks.insert(0, old);

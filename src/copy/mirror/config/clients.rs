@@ -38,7 +38,8 @@ fn is_shared_key(key: &str) -> bool {
         || is_kt_key(key)
 }
 
-/// Merges the settings of one client. `role` is `admin`, `producer` or `consumer`. See [`Side::new`] for the rest.
+/// Merges the settings of one client. For the flow `a->b`, `flow_prefix` is `a->b.`, and `side` and `alias` are
+/// `source` and `a`, or `target` and `b`. `role` is `admin`, `producer` or `consumer`.
 fn client_properties(keys: &Keys, flow_prefix: &str, side: &str, alias: &str, role: &str) -> Properties {
     // A later prefix overrides an earlier one.
     let mut prefixes = vec![
