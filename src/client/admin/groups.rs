@@ -307,7 +307,7 @@ impl Admin {
         spec: CallSpec,
         groups: &[String],
     ) -> NodeOutcomes<String, WithSubscription> {
-        let first_outcomes = match self.consumer_group_describe(spec, groups).await {
+        let modern_outcomes = match self.send_consumer_group_describe(spec, groups).await {
             Ok(outcomes) => outcomes,
             // The broker is too old for ConsumerGroupDescribe, so all groups are left for the classic request.
             Err(e) if self.tolerates(&e) => Vec::new(),
@@ -316,8 +316,9 @@ impl Admin {
 
         let mut outcomes = Vec::new();
         let mut not_found_errors = HashMap::new();
-        for (id, outcome) in first_outcomes {
+        for (id, outcome) in modern_outcomes {
             match outcome {
+                // ConsumerGroupDescribe does not find classic groups, so this group is left for the classic request.
                 Outcome::Done(Err(e)) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => {
                     not_found_errors.insert(id, e);
                 }
@@ -327,8 +328,8 @@ impl Admin {
             }
         }
 
-        let described: indexmap::IndexSet<&String> = outcomes.iter().map(|(id, _)| id).collect();
-        let remaining: Vec<String> = groups.iter().filter(|id| !described.contains(id)).cloned().collect();
+        let settled: indexmap::IndexSet<&String> = outcomes.iter().map(|(id, _)| id).collect();
+        let remaining: Vec<String> = groups.iter().filter(|id| !settled.contains(id)).cloned().collect();
         if remaining.is_empty() {
             return Ok(outcomes);
         }
@@ -338,7 +339,7 @@ impl Admin {
             ..spec
         };
         let consumers_only = true;
-        for (id, mut outcome) in self.classic_describe(spec, &remaining, consumers_only).await? {
+        for (id, mut outcome) in self.send_describe_groups(spec, &remaining, consumers_only).await? {
             // If neither API knows the group, the first error has the more informative message.
             if let Outcome::Done(Err(e)) = &mut outcome
                 && e.code == ErrorCode::GROUP_ID_NOT_FOUND
@@ -367,12 +368,12 @@ impl Admin {
         };
         let described = self.drive_groups(names, groups, |admin: Admin, spec: CallSpec, keys: Vec<String>| {
             let consumers_only = false;
-            async move { admin.classic_describe(spec, &keys, consumers_only).await }.boxed()
+            async move { admin.send_describe_groups(spec, &keys, consumers_only).await }.boxed()
         });
         described.await
     }
 
-    async fn consumer_group_describe(
+    async fn send_consumer_group_describe(
         &self,
         spec: CallSpec,
         groups: &[String],
@@ -397,7 +398,7 @@ impl Admin {
     }
 
     /// Sends DescribeGroups. With `consumers_only`, a group of another protocol type, such as `connect`, is an error.
-    async fn classic_describe(
+    async fn send_describe_groups(
         &self,
         spec: CallSpec,
         groups: &[String],

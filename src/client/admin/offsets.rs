@@ -87,18 +87,18 @@ impl Admin {
         requested: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> Items<TopicPartition, OffsetInfo> {
-        let specs: HashMap<TopicPartition, OffsetSpec> = requested.iter().cloned().collect();
-        let specs = &specs;
+        let offset_specs: HashMap<TopicPartition, OffsetSpec> = requested.iter().cloned().collect();
+        let offset_specs = &offset_specs;
         let keys: Vec<TopicPartition> = requested.iter().map(|(tp, _)| tp.clone()).collect();
         let names = CallNames {
             lookup: "listOffsets(api=METADATA)",
             request: "listOffsets(api=LIST_OFFSETS)",
         };
 
-        let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
+        let send = |admin: Admin, call: CallSpec, keys: Vec<TopicPartition>| {
             async move {
-                let with_specs: Vec<_> = keys.iter().map(|tp| (tp.clone(), specs[tp])).collect();
-                admin.list_offsets_at(spec, &with_specs, isolation).await
+                let at_leader: Vec<_> = keys.iter().map(|tp| (tp.clone(), offset_specs[tp])).collect();
+                admin.list_offsets_at(call, &at_leader, isolation).await
             }
             .boxed()
         };
@@ -109,7 +109,7 @@ impl Admin {
     /// partitions that use it, and the request is repeated without them.
     async fn list_offsets_at(
         &self,
-        spec: CallSpec,
+        call: CallSpec,
         requested: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> NodeOutcomes<TopicPartition, OffsetInfo> {
@@ -122,15 +122,15 @@ impl Admin {
                 .map(|(_, offset_spec)| offset_spec.min_version())
                 .max()
                 .unwrap_or(1);
-            let spec = CallSpec {
+            let call = CallSpec {
                 versions: VersionRange {
                     min: needed_version,
                     max: i16::MAX,
                 },
-                ..spec
+                ..call
             };
 
-            let unsupported = match self.list_offsets_batch(spec, &remaining, isolation).await {
+            let unsupported = match self.send_list_offsets(call, &remaining, isolation).await {
                 Ok(results) => {
                     outcomes.extend(results);
                     return Ok(outcomes);
@@ -152,18 +152,18 @@ impl Admin {
     }
 
     /// Sends one ListOffsets request.
-    async fn list_offsets_batch(
+    async fn send_list_offsets(
         &self,
-        spec: CallSpec,
+        call: CallSpec,
         requested: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> NodeOutcomes<TopicPartition, OffsetInfo> {
         let make = |version: i16| {
             let mut topics: IndexMap<&str, Vec<ListOffsetsPartition>> = IndexMap::new();
-            for (tp, offset) in requested {
+            for (tp, offset_spec) in requested {
                 let partition = ListOffsetsPartition::default()
                     .with_partition_index(tp.partition)
-                    .with_timestamp(offset.timestamp());
+                    .with_timestamp(offset_spec.timestamp());
                 topics.entry(&tp.topic).or_default().push(partition);
             }
             let topic = |(name, partitions)| {
@@ -180,7 +180,7 @@ impl Admin {
             }
             request.with_isolation_level((isolation == IsolationLevel::ReadCommitted).into())
         };
-        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+        let response = self.router.call(call, make, |_| Verdict::Done).await?;
 
         let mut outcomes = Vec::new();
         for topic in &response.topics {
@@ -209,8 +209,8 @@ impl Admin {
             request: "deleteRecords(api=DELETE_RECORDS)",
         };
 
-        let send = |admin: Admin, spec: CallSpec, keys: Vec<TopicPartition>| {
-            async move { admin.delete_records_at(spec, &keys, offsets).await }.boxed()
+        let send = |admin: Admin, call: CallSpec, keys: Vec<TopicPartition>| {
+            async move { admin.delete_records_at(call, &keys, offsets).await }.boxed()
         };
         self.drive(names, &keys, leaders, send).await
     }
@@ -218,12 +218,12 @@ impl Admin {
     /// Sends one leader the DeleteRecords request for its `partitions`.
     async fn delete_records_at(
         &self,
-        spec: CallSpec,
+        call: CallSpec,
         partitions: &[TopicPartition],
         offsets: &HashMap<TopicPartition, i64>,
     ) -> NodeOutcomes<TopicPartition, i64> {
         let make = |_| delete_records_request(partitions, offsets, self.timeout_ms());
-        let response = self.router.call(spec, make, |_| Verdict::Done).await?;
+        let response = self.router.call(call, make, |_| Verdict::Done).await?;
 
         let mut outcomes = Vec::new();
         for topic in &response.topics {

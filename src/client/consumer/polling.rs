@@ -92,8 +92,9 @@ impl Consumer {
             Scope::Topics => (Coverage::Topics, None),
             Scope::Matching(pattern) => (Coverage::Pattern, Some(pattern)),
         };
-        let knows_all_topics = pattern.is_some();
-        let catalog = Catalog::new(known, knows_all_topics);
+        // With a pattern, `known` lists every topic that matched, so any other match is a new topic.
+        let has_listed_pattern = pattern.is_some();
+        let catalog = Catalog::new(known, has_listed_pattern);
 
         let mut consumer = Self::new(Background::start(settings, catalog, pattern)?, coverage);
         consumer.start_refresh_loop();
@@ -132,8 +133,8 @@ impl Consumer {
         known: &[KnownTopic],
         leader_timeout: Duration,
     ) -> Result<Self, ApiError> {
-        let knows_all_topics = false;
-        let background = Background::start(settings, Catalog::new(known, knows_all_topics), None)?;
+        let has_listed_pattern = false;
+        let background = Background::start(settings, Catalog::new(known, has_listed_pattern), None)?;
 
         // A timer belongs to a runtime, and the caller may not have one.
         let idle_timer = {

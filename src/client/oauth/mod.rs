@@ -45,6 +45,20 @@ const GOOGLE_HANDLER: &str = "GcpLoginCallbackHandler";
 const AZURE_HANDLER: &str = "KafkaOAuth2AuthenticateCallbackHandler";
 pub(crate) const TOKEN_COMMAND: &str = "kt.token.command";
 
+/// Where the tokens come from. All variants but `Command` stand for a Java handler class.
+#[derive(Clone, Copy, Debug)]
+enum Handler {
+    Kafka,
+    Strimzi,
+    Google,
+    Azure,
+    Aws,
+    /// Kafka's default handler, which builds an unsigned token from the options of the login module.
+    Unsecured,
+    /// The program in [`TOKEN_COMMAND`].
+    Command,
+}
+
 /// Gets a new token, or says why there is none. May block.
 type Retriever = Box<dyn Fn() -> Result<Token, String> + Send + Sync>;
 
@@ -117,18 +131,17 @@ impl Source {
 
         let mut iam = None;
         let retrieve: Retriever = match handler {
-            Some(KAFKA_HANDLER) => with_error_prefix(kafka::retriever(entry, props)?),
-            Some(STRIMZI_HANDLER) => with_error_prefix(strimzi::retriever(entry, environment)?),
-            Some(TOKEN_COMMAND) => command::retriever(props),
-            Some(GOOGLE_HANDLER) => with_error_prefix(google::retriever(environment)),
-            Some(AZURE_HANDLER) => with_error_prefix(azure::retriever(entry, props, environment)?),
-            Some(AWS_HANDLER) => {
+            Handler::Kafka => with_error_prefix(kafka::retriever(entry, props)?),
+            Handler::Strimzi => with_error_prefix(strimzi::retriever(entry, environment)?),
+            Handler::Command => command::retriever(props),
+            Handler::Google => with_error_prefix(google::retriever(environment)),
+            Handler::Azure => with_error_prefix(azure::retriever(entry, props, environment)?),
+            Handler::Aws => {
                 let signer = Arc::new(aws::Iam::new(entry, props, environment)?);
                 iam = Some(signer.clone());
                 Box::new(move || signer.token())
             }
-            // Kafka's default handler builds an unsigned token from the options of the login module.
-            _ => {
+            Handler::Unsecured => {
                 let options = entry.options.clone();
                 Box::new(move || unsecured(&options, now_ms()))
             }
@@ -171,11 +184,11 @@ impl Source {
 }
 
 /// Returns the options of the login module that are SASL extensions (KIP-342), without the prefix that marks them.
-fn sasl_extensions(entry: &JaasEntry, handler: Option<&str>) -> Vec<(String, String)> {
+fn sasl_extensions(entry: &JaasEntry, handler: Handler) -> Vec<(String, String)> {
     let prefix = match handler {
-        Some(STRIMZI_HANDLER) => "oauth.sasl.extension.",
-        Some(UNSECURED_HANDLER) | None => "unsecuredLoginExtension_",
-        Some(_) => "extension_",
+        Handler::Strimzi => "oauth.sasl.extension.",
+        Handler::Unsecured => "unsecuredLoginExtension_",
+        Handler::Kafka | Handler::Google | Handler::Azure | Handler::Aws | Handler::Command => "extension_",
     };
 
     let mut extensions = Vec::new();
@@ -187,11 +200,11 @@ fn sasl_extensions(entry: &JaasEntry, handler: Option<&str>) -> Vec<(String, Str
     extensions
 }
 
-/// Returns the simple name of the handler class, or [`TOKEN_COMMAND`]. If no class is named, a token endpoint implies
-/// Kafka's handler. `None` means an unsecured token.
-fn choose_handler(entry: &JaasEntry, props: &Properties) -> Result<Option<&'static str>, ApiError> {
+/// Chooses the handler: a token command comes first, and then the class that the settings name. If no class is named, a
+/// token endpoint implies Kafka's handler.
+fn choose_handler(entry: &JaasEntry, props: &Properties) -> Result<Handler, ApiError> {
     if kafka::setting(props, TOKEN_COMMAND).is_some() {
-        return Ok(Some(TOKEN_COMMAND));
+        return Ok(Handler::Command);
     }
 
     let handlers = [
@@ -206,10 +219,16 @@ fn choose_handler(entry: &JaasEntry, props: &Properties) -> Result<Option<&'stat
     let named = classes::known_class(props, "sasl.login.callback.handler.class", &handlers, advice)?;
 
     let has_unsecured_claims = entry.options.iter().any(|(key, _)| key.starts_with("unsecuredLogin"));
-    if named.is_none() && props.contains_key(kafka::ENDPOINT_URL) && !has_unsecured_claims {
-        return Ok(Some(KAFKA_HANDLER));
-    }
-    Ok(named)
+    Ok(match named {
+        Some(KAFKA_HANDLER) => Handler::Kafka,
+        Some(STRIMZI_HANDLER) => Handler::Strimzi,
+        Some(GOOGLE_HANDLER) => Handler::Google,
+        Some(AZURE_HANDLER) => Handler::Azure,
+        Some(AWS_HANDLER) => Handler::Aws,
+        None if props.contains_key(kafka::ENDPOINT_URL) && !has_unsecured_claims => Handler::Kafka,
+        // The settings name `UNSECURED_HANDLER`, or no class at all.
+        Some(_) | None => Handler::Unsecured,
+    })
 }
 
 impl Tokens<ApiError> for TokenSource {

@@ -17,10 +17,10 @@ use crate::error::ApiError;
 use crate::net::metadata::{Answer, Metadata, Topic, TopicScope};
 
 /// The default of `metadata.max.age.ms`: how long a producer may go on writing without noticing new partitions.
-const MAX_AGE: Duration = Duration::from_secs(2);
+const DEFAULT_MAX_AGE: Duration = Duration::from_secs(2);
 /// The lower limit of `metadata.max.age.ms`. Metadata must stay valid until the partition that has requested it can use
 /// it.
-const SHORTEST_AGE: Duration = Duration::from_millis(100);
+const SHORTEST_MAX_AGE: Duration = Duration::from_millis(100);
 /// A topic that takes longer to appear is logged.
 const SLOW_CREATION: Duration = Duration::from_secs(3);
 
@@ -89,8 +89,8 @@ impl Destinations {
         Self(Arc::new(Shared {
             admin: admin.clone(),
             max_age: millis(admin, "metadata.max.age.ms")
-                .unwrap_or(MAX_AGE)
-                .max(SHORTEST_AGE),
+                .unwrap_or(DEFAULT_MAX_AGE)
+                .max(SHORTEST_MAX_AGE),
             ignores_keys: has_class || flag(admin, "partitioner.ignore.keys") == Some(true),
             round_robin: AtomicUsize::new(rand::random::<u16>().into()),
         }))
@@ -160,7 +160,8 @@ impl Destinations {
         .boxed()
     }
 
-    /// Polls the metadata until the topic exists. `timeout` limits how long the brokers may report it as unknown.
+    /// Polls the metadata until the topic exists. `timeout` limits how long the brokers may report it as unknown
+    /// (`Absent`). The client's own timeout limits how long it may be `Pending`.
     async fn wait_for(&self, name: &Arc<str>, creates: bool, timeout: Duration) -> Result<Arc<Topic>, Error> {
         let lookup_error = |cause| Error::Lookup {
             topic: name.clone(),

@@ -80,7 +80,7 @@ pub use self::settings::{Identity, Options};
 use self::statistics::Traffic;
 use crate::admin::Admin;
 
-/// An idle producer with more queues than this drops them all, to bound its memory.
+/// An idle producer with more queues than this drops them all to bound its memory, if it can rebuild their state.
 const MAX_IDLE_QUEUES: usize = 10_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -379,6 +379,7 @@ impl Producer {
             if !self.numbered.is_empty() {
                 return Poll::Ready(Progress::Numbered(std::mem::take(&mut self.numbered)));
             }
+            // `dispatch` may have failed batches, or left partitions ready. Both are handled before waiting.
             if !self.outcomes.is_empty() || !self.ready.is_empty() {
                 continue;
             }

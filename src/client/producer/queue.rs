@@ -30,7 +30,7 @@ use crate::net::backoff::Backoff;
 /// A broker recognizes a duplicate among the last five batches of a producer.
 pub(super) const MAX_IN_FLIGHT: usize = 5;
 /// After so long without a write, the broker may have expired the producer's state.
-const CONFIRMATION_TIME: Duration = Duration::from_secs(10);
+const PRODUCER_STATE_TRUST_TIME: Duration = Duration::from_secs(10);
 
 /// The delivery timeout and the retries of the first batch of a queue.
 #[derive(Debug)]
@@ -78,7 +78,7 @@ pub(super) struct Queue {
     pub topic_id: Uuid,
     /// Whether the topic has existed in some metadata. If it is missing later, it was deleted.
     pub has_seen_topic: bool,
-    /// The size of the smallest batch that was too large.
+    /// The size of the smallest batch that was too large, or `usize::MAX` if none was.
     pub too_large_bytes: usize,
     /// The offset after the last record that was written.
     pub end_offset: i64,
@@ -135,7 +135,8 @@ impl Queue {
         self.window().any(|batch| matches!(batch.state, State::InFlight))
     }
 
-    /// Whether the broker has accepted a batch that comes after the first.
+    /// Whether the broker has accepted a batch that comes after the first. A written batch at the front is removed at
+    /// once, so any written batch that is still queued is a later one.
     pub fn has_later_write(&self) -> bool {
         self.batches
             .iter()
@@ -178,7 +179,9 @@ impl Queue {
     fn pipeline_depth(&self, max_in_flight: usize) -> usize {
         // A broker without state for a producer accepts any sequence number, so the second batch could overtake a first
         // one that fails (KAFKA-14312).
-        let leader_knows_producer = self.last_accepted_at.is_some_and(|at| at.elapsed() < CONFIRMATION_TIME);
+        let leader_knows_producer = self
+            .last_accepted_at
+            .is_some_and(|at| at.elapsed() < PRODUCER_STATE_TRUST_TIME);
 
         if leader_knows_producer {
             max_in_flight

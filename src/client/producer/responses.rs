@@ -9,6 +9,8 @@
 //! - A partition's *queue* has its batches without an outcome. The partition is *ready* if it may be able to send.
 //! - A batch has had a *lost attempt* if a request with it got no definite response. If the batch also has sequence
 //!   numbers, it is *in doubt*: the partition may or may not have it, so it must not be split or renumbered.
+//! - A batch in doubt is *skipped* if the leader has rejected its retry as out of order. The producer sends the next
+//!   batch instead, whose response may show that the skipped one was written.
 //! - An *inquiry* asks the cluster whether the batches in doubt were written. Its results are *findings*.
 //! - A producer can *resume* the sequence of an earlier producer, whose last batches may still be in flight. Those
 //!   batches may use up to `resumed_unconfirmed_records` of the next sequence numbers.
@@ -67,8 +69,9 @@ pub(super) enum Response {
 pub(super) enum Decision {
     Continue,
     Retry(ApiError),
+    /// All batches of the queue fail.
     Fail(Error),
-    /// The first batch fails, and its outcome names the records that are at fault.
+    /// Only the first batch fails, and its outcome names the records that are at fault.
     ReturnInvalid(Error, Vec<InvalidRecord>),
 }
 
@@ -287,13 +290,16 @@ impl Producer {
             _ => false,
         };
 
+        // The order of the arms matters: an error whose guard does not hold falls through, and fails in the last arm.
         match class {
+            // An attempt that was never sent does not count against `max_retries`.
             ErrorClass::Retriable { .. } if has_retries_left || !rejection.was_sent => {
                 queue.retry_state().failed_requests += u32::from(rejection.was_sent);
                 Decision::Retry(rejection.cause)
             }
-            // A first attempt cannot be a duplicate, so this error does not prove that the batch was written. A retry
-            // with the same sequence number is safe whether it was or not.
+            // `note_result` has handled the duplicates that were in doubt. A first attempt cannot be a duplicate, so
+            // here the error does not prove that the batch was written. A retry with the same sequence number is safe
+            // whether it was or not.
             ErrorClass::DuplicateSequence if !sequence_may_be_taken => Decision::Retry(rejection.cause),
             // The arms below split or renumber batches, which is not safe while one of them may have been written.
             ErrorClass::TooLarge
@@ -340,8 +346,11 @@ impl Producer {
         let are_all_invalid = record_errors.len() == count;
         let caller_removes_invalid = returns_invalid && !record_errors.is_empty();
         let needs_split = !are_all_invalid && !caller_removes_invalid;
-        if may_split && needs_split && queue.split_evenly(0, 2) == Ok(true) {
-            return Decision::Continue;
+        if may_split && needs_split {
+            let was_halved = queue.split_evenly(0, 2) == Ok(true);
+            if was_halved {
+                return Decision::Continue;
+            }
         }
 
         if let Some(message) = record_errors.first().and_then(|error| error.message.clone()) {

@@ -43,7 +43,7 @@ const KEY_PROPERTIES: [(&str, &str); 3] = [
 ];
 
 /// The connect timeout for metadata services. It is short, because outside a cloud nothing responds at their addresses.
-const LOCAL_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+const METADATA_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const GOOGLE_METADATA: &str = "metadata.google.internal";
 const MAX_RESPONSE_BYTES: u64 = 1 << 20;
@@ -154,8 +154,8 @@ impl FileRead for System {
     }
 }
 
-/// Runs a profile's `credential_process` through a shell, as AWS's SDK does. It ignores the command that reqsign
-/// passes, because reqsign only splits the line into words.
+/// Holds the command line of a profile's `credential_process`, and runs it through a shell, as AWS's SDK does. It
+/// ignores the command that reqsign passes, because reqsign only splits the line into words.
 #[derive(Debug)]
 pub(super) struct Shell(pub String);
 
@@ -216,7 +216,7 @@ impl HttpSend for Http {
         let is_ip_address = host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
         let may_be_metadata_service = is_ip_address || ["localhost", GOOGLE_METADATA].contains(&host);
         if may_be_metadata_service {
-            config = config.proxy(None).timeout_connect(Some(LOCAL_CONNECT_TIMEOUT));
+            config = config.proxy(None).timeout_connect(Some(METADATA_CONNECT_TIMEOUT));
         }
 
         // The TLS code takes Kafka's `ssl.*` settings, so the CA bundle is presented as a PEM truststore.
@@ -248,7 +248,7 @@ impl HttpSend for Http {
 }
 
 /// Converts a hash to the fixed-size array that reqsign expects.
-fn array<const N: usize>(hash: impl AsRef<[u8]>) -> Result<[u8; N]> {
+fn to_array<const N: usize>(hash: impl AsRef<[u8]>) -> Result<[u8; N]> {
     hash.as_ref()
         .try_into()
         .map_err(|_| Error::unexpected("a hash has the wrong length"))
@@ -257,11 +257,11 @@ fn array<const N: usize>(hash: impl AsRef<[u8]>) -> Result<[u8; N]> {
 impl CryptoProvider for System {
     /// SHA-1 is only used for the names of the files in the cache of `aws sso login`.
     fn sha1(&self, input: &[u8]) -> Result<[u8; 20]> {
-        array(digest::digest(&digest::SHA1_FOR_LEGACY_USE_ONLY, input))
+        to_array(digest::digest(&digest::SHA1_FOR_LEGACY_USE_ONLY, input))
     }
 
     fn sha256(&self, input: &[u8]) -> Result<[u8; 32]> {
-        array(digest::digest(&digest::SHA256, input))
+        to_array(digest::digest(&digest::SHA256, input))
     }
 
     fn rsa_pkcs1v15_sha256_sign(&self, pem: &[u8], message: &[u8]) -> Result<Vec<u8>> {
@@ -271,13 +271,13 @@ impl CryptoProvider for System {
     }
 
     fn hmac_sha1(&self, key: &[u8], input: &[u8]) -> Result<[u8; 20]> {
-        array(hmac::sign(
+        to_array(hmac::sign(
             &hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, key),
             input,
         ))
     }
 
     fn hmac_sha256(&self, key: &[u8], input: &[u8]) -> Result<[u8; 32]> {
-        array(hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), input))
+        to_array(hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), input))
     }
 }

@@ -270,6 +270,7 @@ impl Fetched {
             } else {
                 parse(bytes).and_then(|batch| {
                     offset = offset.max(batch.header.base_offset);
+                    // `decompress_ahead` stops at the first batch that it leaves alone, so its bodies are in step.
                     self.visit_batch(&batch, decompressed.next(), &mut filter, each)
                 })
             };
@@ -499,6 +500,7 @@ impl TransactionFilter {
     /// Whether the records of a batch are visible. Must be called for each batch in the order of the log.
     fn accepts(&mut self, batch: &Batch<'_>) -> Result<bool, RecordError> {
         let header = &batch.header;
+        // With `read_uncommitted`, and for a batch that cannot be in a transaction, only control batches are hidden.
         let Some(upcoming) = &mut self.upcoming else {
             return Ok(!header.is_control());
         };

@@ -53,6 +53,7 @@ pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<
             // too old for the request.
             Some(Err(e)) if e.is_authorization() || admin.tolerates(&e) => validated.push(cursor),
             Some(Err(e)) => return Err(e.about(format!("cannot validate the offset of {}", cursor.partition))),
+            // The offset is still in the log, the leader does not know the epoch, or no validation was needed.
             Some(Ok(_)) | None => validated.push(cursor),
         }
     }
@@ -71,6 +72,7 @@ fn epoch_to_validate(cursor: &Cursor) -> Option<(TopicPartition, i32)> {
     (epoch < cursor.leader_epoch).then(|| (cursor.partition.clone(), epoch))
 }
 
+/// Moves a cursor back to where the log diverges. With `auto.offset.reset=none`, it fails instead.
 fn rewind(context: &Context, cursor: &mut Cursor, divergence: &OffsetAndEpoch) -> Result<(), ApiError> {
     if context.shared.settings.fetch.reset.is_none() {
         return Err(log_truncation(&cursor.partition, divergence));

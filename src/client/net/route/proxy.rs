@@ -50,11 +50,14 @@ impl Login {
     /// Runs an attempt to connect, unless the proxy has already rejected the password. Until the proxy has accepted the
     /// password, attempts take turns, because directory services lock an account after a few wrong passwords.
     pub async fn guard(&self, attempt: impl Future<Output = io::Result<TcpStream>>) -> io::Result<TcpStream> {
-        let mut exclusive = tokio::time::timeout(FIRST_ATTEMPT_TIME, self.attempt_lock.lock())
+        // After the timeout, the attempt runs without the lock.
+        let mut turn = tokio::time::timeout(FIRST_ATTEMPT_TIME, self.attempt_lock.lock())
             .await
             .ok();
         // Once the password is known to be right, the lock is released early so that attempts run concurrently.
-        exclusive.take_if(|_| self.is_accepted.load(Ordering::Relaxed));
+        if self.is_accepted.load(Ordering::Relaxed) {
+            drop(turn.take());
+        }
 
         if let Some(reason) = self.rejection.get() {
             return Err(io::Error::other(reason.clone()));
