@@ -8,6 +8,7 @@ use super::phases;
 use super::planner::Move;
 use super::snapshot::Snapshot;
 
+/// What one broker stores. `leaders` counts the partitions of which it is the preferred leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Holdings {
     pub replicas: i64,
@@ -24,11 +25,18 @@ pub struct BrokerChange {
 }
 
 impl Holdings {
-    /// Adds a replica, or removes it if `times` is -1. `position` is its index in the replica list.
-    fn add(&mut self, position: usize, size_bytes: i64, times: i64) {
-        self.replicas += times;
-        self.leaders += times * i64::from(position == 0);
-        self.bytes += times * size_bytes;
+    /// Adds a replica. `position` is its index in the replica list, whose first entry is the preferred leader.
+    fn add(&mut self, position: usize, size_bytes: i64) {
+        self.replicas += 1;
+        self.leaders += i64::from(position == 0);
+        self.bytes += size_bytes;
+    }
+
+    /// The opposite of [`Self::add`].
+    fn remove(&mut self, position: usize, size_bytes: i64) {
+        self.replicas -= 1;
+        self.leaders -= i64::from(position == 0);
+        self.bytes -= size_bytes;
     }
 }
 
@@ -45,7 +53,7 @@ pub fn brokers(snapshot: &Snapshot, moves: &[Move]) -> BTreeMap<i32, BrokerChang
                 .entry(*id)
                 .or_default()
                 .before
-                .add(position, partition.size_bytes, 1);
+                .add(position, partition.size_bytes);
         }
     }
     for change in changes.values_mut() {
@@ -53,14 +61,13 @@ pub fn brokers(snapshot: &Snapshot, moves: &[Move]) -> BTreeMap<i32, BrokerChang
     }
 
     for planned in moves {
-        for (replicas, times) in [(&planned.from, -1), (&planned.to, 1)] {
-            for (position, id) in replicas.iter().enumerate() {
-                changes
-                    .entry(*id)
-                    .or_default()
-                    .after
-                    .add(position, planned.size_bytes, times);
-            }
+        for (position, id) in planned.from.iter().enumerate() {
+            let change = changes.entry(*id).or_default();
+            change.after.remove(position, planned.size_bytes);
+        }
+        for (position, id) in planned.to.iter().enumerate() {
+            let change = changes.entry(*id).or_default();
+            change.after.add(position, planned.size_bytes);
         }
         for id in planned.gaining() {
             changes.entry(id).or_default().incoming_bytes += planned.size_bytes;

@@ -1,4 +1,5 @@
-//! Checks that a majority of the KRaft controllers would remain.
+//! Checks that a majority of the KRaft controllers would remain in sync if some nodes were stopped. Without a majority,
+//! the cluster cannot change its metadata, and so cannot elect partition leaders.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -12,6 +13,7 @@ use super::{Assessment, Obstacle, Outage};
 /// Kafka's default `controller.quorum.fetch.timeout.ms`. A healthy voter fetches four times as often.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// Why kt cannot tell whether a majority would remain.
 #[derive(Debug, thiserror::Error)]
 enum Unknown {
     #[error("the cluster has no active controller")]
@@ -24,6 +26,8 @@ enum Unknown {
 
 /// Adds an obstacle to the assessment if the quorum would lose its majority. Returns the ids of all voters and
 /// observers.
+///
+/// `has_controller` is whether the cluster's metadata names a controller. It only matters with ZooKeeper.
 pub async fn check(
     admin: &Admin,
     stopping: &BTreeSet<i32>,
@@ -43,16 +47,23 @@ pub async fn check(
             );
             await_majority(admin, quorum, stopping).await
         }
-        // `tolerates` is true if the cluster does not support the request, which is taken to mean ZooKeeper.
-        Err(e) if !admin.tolerates(&e) => Err(e.into()),
-        // With ZooKeeper, any other broker takes over as the controller.
-        Err(_) if has_controller => Ok(None),
-        Err(_) => Err(Unknown::NoLeader),
+        // A cluster that does not support the request is taken to run with ZooKeeper. There, any other broker takes
+        // over as the controller.
+        Err(e) if admin.tolerates(&e) => {
+            if has_controller {
+                Ok(None)
+            } else {
+                Err(Unknown::NoLeader)
+            }
+        }
+        Err(e) => Err(Unknown::Request(e)),
     };
 
     match outcome {
         Ok(obstacle) => assessment.obstacles.extend(obstacle),
-        Err(why) => drop(assessment.unknown.insert(why.to_string())),
+        Err(why) => {
+            assessment.unknown.insert(why.to_string());
+        }
     }
     ids
 }
@@ -85,10 +96,10 @@ async fn await_majority(
         let is_last_try = started.elapsed() >= FETCH_TIMEOUT;
         quorum = admin.describe_metadata_quorum().await?;
 
-        let obstacle = remaining_voters(&quorum, stopping, start_ms);
-        if obstacle.remaining.len() >= obstacle.needed {
+        let Some(obstacle) = missing_majority(&quorum, stopping, start_ms) else {
             return Ok(None);
-        }
+        };
+        // Waiting can only help if some voter may still catch up.
         if obstacle.lagging.is_empty() || is_last_try {
             return Ok(Some(obstacle));
         }
@@ -96,8 +107,8 @@ async fn await_majority(
     }
 }
 
-/// Sorts the voters that are not stopping by whether they have caught up since `start_ms`.
-fn remaining_voters(quorum: &QuorumInfo, stopping: &BTreeSet<i32>, start_ms: i64) -> Obstacle {
+/// Returns an obstacle unless a majority of the voters stays, and has caught up since `start_ms`.
+fn missing_majority(quorum: &QuorumInfo, stopping: &BTreeSet<i32>, start_ms: i64) -> Option<Obstacle> {
     let mut obstacle = Obstacle {
         outage: Outage::Quorum,
         remaining: Vec::new(),
@@ -121,5 +132,7 @@ fn remaining_voters(quorum: &QuorumInfo, stopping: &BTreeSet<i32>, start_ms: i64
             obstacle.lagging.push(voter.replica_id);
         }
     }
-    obstacle
+
+    let has_majority = obstacle.remaining.len() >= obstacle.needed;
+    (!has_majority).then_some(obstacle)
 }

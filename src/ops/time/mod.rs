@@ -42,6 +42,7 @@ pub fn short_duration(ms: i64) -> String {
             parts.push(format!("{}{name}", rest / unit));
             rest %= unit;
         } else if !parts.is_empty() {
+            // Only adjacent units are shown, so one day and five seconds is `1d`.
             break;
         }
     }

@@ -123,7 +123,8 @@ impl SavedPlan {
         // A reviewer reads the summary or the Markdown, so both must still describe the edits.
         let summary_matches = plan.summary.iter().cloned().eq(plan.changes.iter().map(wording::line));
         let markdown_matches = || markdown::write(&plan).is_ok_and(|rendered| markdown::says_the_same(&rendered, text));
-        if summary_matches && (embedded.is_none() || markdown_matches()) {
+        let is_plain_json = embedded.is_none();
+        if summary_matches && (is_plain_json || markdown_matches()) {
             Ok(plan)
         } else {
             Err(EDITED.to_owned())
@@ -133,9 +134,11 @@ impl SavedPlan {
     /// Returns sentences if the cluster, or a topic that the plan changes, is not the one that the plan was made for.
     /// `now` must have the topics of [`SavedPlan::cluster`].
     pub fn other_identities(&self, now: &Identity) -> Vec<String> {
+        // A plan that changes only connectors is not tied to a Kafka cluster.
         let Some(seen) = &self.cluster else { return Vec::new() };
         let mut differences = seen.differences(now, &stale::topics_of(&self.changes));
         if differences.is_empty() {
+            // Even then it may be another cluster, for example one with the same id at other addresses.
             differences.extend(seen.kinship(now).doubt().map(str::to_owned));
         }
         differences
@@ -152,9 +155,15 @@ impl SavedPlan {
 
         let mut differences = Vec::new();
         for Edit { thing, before, after } in &self.changes {
-            match unmatched.get_mut(thing).and_then(Vec::pop) {
-                // This edit only accompanies the deletion of a topic, whose own edit is compared.
-                _ if matches!(thing, Resource::Records { .. }) => {}
+            let counterpart = unmatched.get_mut(thing).and_then(Vec::pop);
+
+            // An edit of records only accompanies the deletion of a topic, whose own edit is compared. Its counterpart
+            // is still taken above, so that it does not count as an additional change.
+            if matches!(thing, Resource::Records { .. }) {
+                continue;
+            }
+
+            match counterpart {
                 None => differences.push(format!("{thing} is gone, or no longer {before}")),
                 // `equals` also accepts another spelling of the same config value, but never holds for a secret.
                 Some(now) if now.before != *before && !now.before.equals(before) => {

@@ -18,6 +18,7 @@ const DISCOVERY_MS: i64 = 6 * 60 * 1000;
 /// The default `group.initial.rebalance.delay.ms`, by which a generation is later than its first join.
 const INITIAL_REBALANCE_DELAY_MS: i64 = 3000;
 
+/// Returns what holds the group back in this partition, or `None` if nothing does or the evidence is too weak.
 pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<Cause> {
     let group = evidence.group;
     let partition = progress.row.partition.clone();
@@ -36,6 +37,7 @@ pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
     let is_blocked =
         progress.stands_still() || has_long_been_unassigned(evidence, progress) || is_locked_out(evidence, progress);
     if !is_blocked {
+        // A partition that is not blocked may still get more records than its consumer can handle.
         return pace::hot_partition(evidence, progress);
     }
 
@@ -44,7 +46,9 @@ pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
         return None;
     }
 
-    match progress.next.clone()? {
+    // If kt could not read what comes next in the partition, it has nothing to blame.
+    let next = progress.next.clone()?;
+    match next {
         Next::CorruptBatch(error) => Some(Cause::CorruptBatch { partition, error }),
         Next::OpenTransaction { offset, blocker } => {
             Some(open_transaction(evidence, progress, offset, blocker.transactional_id))
@@ -56,9 +60,11 @@ pub(super) fn cause(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
 /// Finds out why the group does not get past an ordinary record. The record itself is blamed last, after every other
 /// explanation has failed.
 fn cause_at_record(evidence: &Evidence<'_>, progress: &Progress<'_>, offset: i64) -> Option<Cause> {
-    if is_unassigned(evidence, progress) {
+    if is_unassigned_in_stable_group(evidence, progress) {
         return Some(unassigned_cause(evidence, progress));
     }
+    // The record is not at fault if no running consumer should have advanced here, as in a topic that is no longer
+    // read.
     if !evidence.expects_progress_in(progress) {
         return None;
     }
@@ -82,7 +88,8 @@ fn cause_at_record(evidence: &Evidence<'_>, progress: &Progress<'_>, offset: i64
     Some(stuck_record(evidence, progress, offset))
 }
 
-fn is_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
+/// During a rebalance, it is normal that a partition has no member. So this holds only if no rebalance was seen.
+fn is_unassigned_in_stable_group(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
     let is_stable = evidence.group.state == Some("Stable") && evidence.observation.membership.rebalances == 0;
 
     progress.row.member.is_none() && is_stable
@@ -100,7 +107,10 @@ fn has_long_been_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) ->
     // Some clients have assignments in a format of their own, in which kt sees no partition at all.
     let are_assignments_visible = group.members.iter().any(|member| !member.assignment.is_empty());
 
-    age_ms > DISCOVERY_MS && is_unassigned(evidence, progress) && !progress.is_no_longer_read && are_assignments_visible
+    age_ms > DISCOVERY_MS
+        && is_unassigned_in_stable_group(evidence, progress)
+        && !progress.is_no_longer_read
+        && are_assignments_visible
 }
 
 /// Whether a consumer with manual assignment has been locked out, because members have joined under its group id. The
@@ -109,7 +119,7 @@ fn has_long_been_unassigned(evidence: &Evidence<'_>, progress: &Progress<'_>) ->
 fn is_locked_out(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
     progress.has_lag()
         && progress.is_no_longer_read
-        && is_unassigned(evidence, progress)
+        && is_unassigned_in_stable_group(evidence, progress)
         && was_stopped_by_join(evidence.group, progress)
 }
 
@@ -174,6 +184,8 @@ fn stuck_record(evidence: &Evidence<'_>, progress: &Progress<'_>, offset: i64) -
     }
 }
 
+/// Tells apart three kinds of open transaction: one that is too young to be a problem, one that a fault of the cluster
+/// may keep from ending, and any other.
 fn open_transaction(
     evidence: &Evidence<'_>,
     progress: &Progress<'_>,

@@ -37,10 +37,15 @@ pub(super) async fn check(
 
     let leaders = poll(admin, || have_leaders(admin, &topics, brokers));
     let configs = check_configs(admin, edits, confirmations);
-    let doubt = match tokio::join!(timeout_at(deadline, leaders), timeout_at(deadline, configs)) {
-        (Ok(()), Ok(())) => return,
-        (Err(_), Ok(())) => Doubt::NoLeaders,
-        (_, Err(_)) => Doubt::Timeout,
+    let (leaders_in_time, configs_in_time) = tokio::join!(timeout_at(deadline, leaders), timeout_at(deadline, configs));
+
+    let doubt = if configs_in_time.is_err() {
+        Doubt::Timeout
+    } else if leaders_in_time.is_err() {
+        Doubt::NoLeaders
+    } else {
+        // `check_configs` has already downgraded the topics whose configs are wrong.
+        return;
     };
 
     for confirmation in confirmations {
@@ -116,6 +121,7 @@ async fn have_leaders(admin: &Admin, topics: &[String], reachable: &BTreeSet<i32
                 }
                 // With ZooKeeper, the controller elects the first leader in a second step.
                 None if partition.isr.is_empty() && partition.replicas.iter().all(is_reachable) => return false,
+                // Any other partition is offline or has an unreachable leader, so kt does not wait for it.
                 Some(_) | None => {}
             }
         }

@@ -41,6 +41,7 @@ fn not_json_reason(record: &Received<'_>, part: Part, bytes: &[u8]) -> Reason {
 /// Whether the bytes look like binary data. Only the start is examined, where binary numbers and lengths show.
 fn is_binary(bytes: &[u8]) -> bool {
     let start = &bytes[..bytes.len().min(16)];
+    // This is the fast path for ASCII text, which has no control characters below the tab.
     if start.iter().all(|byte| (b'\t'..0x80).contains(byte)) {
         return false;
     }
@@ -102,15 +103,15 @@ impl Condition {
             return self.test.on_nullable(None);
         };
 
-        let outcome = match (&self.test, &self.field) {
+        let outcome_if_json = match (&self.test, &self.field) {
             (Test::Jq(condition), _) => Json::parse(bytes).ok().map(|json| evaluate_jq(condition, json)),
             (test, Field::Inside(_, fields)) => test.on_json_fields(fields, bytes),
-            (test, _) => Some(test.on_key_or_value(record, part, bytes)),
+            (test, _) => return test.on_key_or_value(record, part, bytes),
         };
 
-        // There is no outcome if the test needs JSON, and the bytes are not JSON.
-        match outcome {
+        match outcome_if_json {
             Some(outcome) => outcome,
+            // Empty data cannot hide the field in another format, so the result is certain.
             None if bytes.is_empty() => Truth::No,
             None => not_json_reason(record, part, bytes).unknown_guessing_no(),
         }
@@ -243,6 +244,7 @@ impl Test {
 
     /// Tests the fields at a path. One match is enough. Returns `None` if the bytes are not JSON that can have fields.
     fn on_json_fields(&self, fields: &Fields, json: &[u8]) -> Option<Outcome> {
+        // A path in jq's language can apply to any JSON. A plain path needs an object, a list or null.
         if !fields.is_jq && !looks_like_object_or_list(json) && json.trim_ascii() != b"null" {
             return None;
         }
