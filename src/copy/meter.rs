@@ -71,7 +71,8 @@ struct PolledEnd {
 }
 
 impl PartitionProgress {
-    fn check_pending_end(&mut self) {
+    /// Advances `reached_ms` if the copy has reached the pending end, which makes room for the next one.
+    fn settle_pending_end(&mut self) {
         // `None` is less than any `Some`, so no end is reached while `next` is unknown.
         let reached = self.pending_end.take_if(|polled| self.next >= Some(polled.end));
         if let Some(pending_end) = reached {
@@ -144,7 +145,7 @@ impl Gauge {
         if let Some(progress) = metrics.partitions.get_mut(partition) {
             progress.next = Some(next);
             progress.timestamp = timestamp.or(progress.timestamp);
-            progress.check_pending_end();
+            progress.settle_pending_end();
         }
     }
 
@@ -203,7 +204,7 @@ impl Gauge {
                 if progress.pending_end.is_none() {
                     progress.pending_end = progress.end.map(|end| PolledEnd { end, polled_ms });
                 }
-                progress.check_pending_end();
+                progress.settle_pending_end();
             }
         }
         tokio::time::sleep(POLL_INTERVAL).await;

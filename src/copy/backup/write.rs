@@ -69,7 +69,7 @@ pub(crate) struct Writer {
     /// Its offsets already include the parts that are not uploaded yet, so it may only be stored when there are none.
     manifest: Manifest,
     /// The names of the topics in the backup, by their index in the run.
-    names: Vec<String>,
+    topic_names: Vec<String>,
     /// The age beyond which files are pruned.
     max_age: Option<Duration>,
 
@@ -98,16 +98,17 @@ struct LastCommit {
     content_hash: u64,
 }
 
+/// Whether these records are too new for a part or file that began at `first_ms`. See [`FILE_MS`].
 fn is_a_day_later(first_ms: i64, contents: RecordSummary) -> bool {
     contents.newest_ms.saturating_sub(first_ms) > FILE_MS
 }
 
 impl Writer {
-    pub(super) fn new(claim: Claim, manifest: Manifest, names: Vec<String>, max_age: Option<Duration>) -> Self {
+    pub(super) fn new(claim: Claim, manifest: Manifest, topic_names: Vec<String>, max_age: Option<Duration>) -> Self {
         Self {
             claim: Arc::new(claim),
             manifest,
-            names,
+            topic_names,
             max_age,
             open_parts: HashMap::new(),
             open_bytes: 0,
@@ -123,7 +124,7 @@ impl Writer {
     }
 
     fn stored_topic(&mut self, index: usize) -> &mut StoredTopic {
-        self.manifest.topics.entry(self.names[index].clone()).or_default()
+        self.manifest.topics.entry(self.topic_names[index].clone()).or_default()
     }
 
     fn stored_partition(&mut self, partition: SourcePartition) -> &mut Partition {
@@ -298,7 +299,7 @@ impl Writer {
             bytes,
             ..
         } = part;
-        let topic = self.names[partition.topic].as_str();
+        let topic = self.topic_names[partition.topic].as_str();
         let name = segment.name(&TopicPartition::new(topic, partition.number));
         let claim = self.claim.clone();
         let packing = self.manifest.packing.clone();
@@ -353,7 +354,11 @@ impl Writer {
         self.finish_commit().await?;
         self.upload_all_parts().await?;
 
-        let pruned = if may_prune { self.expire() } else { Vec::new() };
+        let pruned = if may_prune {
+            self.unlist_expired_files()
+        } else {
+            Vec::new()
+        };
         let expired_files: Vec<String> = pruned.iter().flat_map(|partition| partition.files.clone()).collect();
 
         let claim = self.claim.clone();
@@ -413,11 +418,11 @@ impl Writer {
     }
 
     /// Removes the files that are older than `max_age` from the manifest. The caller deletes them.
-    fn expire(&mut self) -> Vec<Pruned> {
+    fn unlist_expired_files(&mut self) -> Vec<Pruned> {
         let Some(max_age) = self.max_age else { return Vec::new() };
 
         let mut pruned = Vec::new();
-        for name in &self.names {
+        for name in &self.topic_names {
             if let Some(stored) = self.manifest.topics.get_mut(name) {
                 pruned.extend(stored.expire(name, max_age));
             }

@@ -98,8 +98,10 @@ impl Names {
             || topic.ends_with(&format!("{separator}checkpoints{separator}internal"))
     }
 
-    /// Whether a prefix of the name, as in `c.b.orders`, shows that the topic was mirrored from the target.
+    /// Whether a prefix of the name, as in `c.b.orders`, shows that the topic was mirrored from the target. Copying
+    /// such a topic back would make its records circle for ever.
     fn came_through_target(&self, topic: &str) -> bool {
+        // The last segment is the original name. The segments before it are the aliases of clusters.
         let mut clusters = topic.rsplit(self.separator.as_str()).skip(1);
         self.gets_prefix(topic) && !self.separator.is_empty() && clusters.any(|cluster| cluster == self.target)
     }

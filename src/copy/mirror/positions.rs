@@ -103,6 +103,7 @@ impl Shift<'_> {
         let partition = &assigned.partition;
         let ids = assigned.topic.ids;
 
+        // A tombstone has deleted the position, so it counts like a missing record.
         let Some(PositionRecord {
             value: Some(json),
             header_trail,
@@ -146,6 +147,7 @@ impl Shift<'_> {
             (Some(number), Some(end)) => Some(Epoch { number, end }),
             _ => None,
         };
+        // A flow has a host, which is its Connect worker, only if it runs as a connector.
         let is_connector = flow.host.is_some();
         Ok(Progress {
             assigned,
@@ -183,6 +185,7 @@ impl Shift<'_> {
             return true;
         }
 
+        // `first_topics` has the topics that the flow found when it started. Anything that it lacks counts as new.
         let Some(first_topics) = self.context.first_topics.get() else {
             return true;
         };

@@ -21,6 +21,9 @@ use crate::catalog::{Catalog, Side};
 use crate::error::{Result, refused};
 use crate::inventory::Schema;
 
+/// Stands for the source's version number of a retired schema. It precedes every real version, which start at 1.
+const RETIRED_VERSION: i64 = 0;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mode {
     /// Changes nothing, but fails where registering would fail.
@@ -44,7 +47,7 @@ pub(crate) struct Registrar<'a> {
     mode: Mode,
     /// The source's registry, to look up versions that were deleted there after an earlier copy.
     source: Option<&'a Client>,
-    /// Maps a subject and version in the target to the version number in the source, or to 0 for a retired schema.
+    /// Maps a subject and version in the target to the version number in the source, or to [`RETIRED_VERSION`].
     source_versions: HashMap<(String, i64), i64>,
     /// The schemas that a dry run would have added to each subject.
     planned: HashMap<String, Vec<PlannedSchema>>,
@@ -189,7 +192,11 @@ impl<'a> Registrar<'a> {
             let in_target = self.find_or_register_next(catalog, target_versions, subject)?;
 
             if let Some(in_target) = &in_target {
-                let source_version = if catalog.is_retired(schema) { 0 } else { schema.version };
+                let source_version = if catalog.is_retired(schema) {
+                    RETIRED_VERSION
+                } else {
+                    schema.version
+                };
                 let key = (in_target.subject.clone(), in_target.version);
                 self.source_versions.insert(key, source_version);
             }
@@ -259,7 +266,7 @@ impl<'a> Registrar<'a> {
             return Ok(fallback);
         }
         if self.is_newer_than_latest(&subject, schema)? {
-            self.check_compatible(&subject, text, parse(&catalog.schemas, index).as_ref())?;
+            self.check_compatible_in_dry_run(&subject, text, parse(&catalog.schemas, index).as_ref())?;
             return Ok(subject);
         }
 
@@ -267,7 +274,7 @@ impl<'a> Registrar<'a> {
         let later_schemas = &catalog.schemas[index + 1..];
         let is_latest_in_source = later_schemas.iter().all(|later| later.subject != schema.subject);
         if is_latest_in_source && self.planned(&subject).is_empty() {
-            self.check_compatible(&subject, text, None)?;
+            self.check_compatible_in_dry_run(&subject, text, None)?;
         }
 
         self.notes.push(format!(
@@ -283,6 +290,7 @@ impl<'a> Registrar<'a> {
 
     /// Returns the version under which a subject in the target has this schema, if it does.
     fn look_up(&self, subject: &str, text: Option<&SchemaText>) -> Result<Option<Version>> {
+        // A schema has no `text` if it references one that is only planned. The target cannot have it then.
         let Some(text) = text else { return Ok(None) };
 
         let normalize = false;
@@ -312,7 +320,8 @@ impl<'a> Registrar<'a> {
     /// In a dry run, fails if the schema is incompatible with the subject. In the other modes, it does nothing.
     ///
     /// The registry checks the schema against the versions that it has, and kt against those that are only planned.
-    fn check_compatible(
+    /// The first check needs `text`, and the second needs `parsed`. Each is skipped without its input.
+    fn check_compatible_in_dry_run(
         &self,
         subject: &str,
         text: Option<&SchemaText>,
@@ -364,10 +373,10 @@ impl<'a> Registrar<'a> {
 
     /// Records that a dry run would register the schema at `index`. Fails if the subject's mode would not allow that.
     fn record_planned(&mut self, subject: String, schemas: &[Schema], index: usize) -> Result {
-        if let Ok(mode) = self.registry.setting(Setting::Mode, Some(&subject))
-            && (mode.starts_with("READONLY") || mode == "IMPORT")
+        if let Ok(subject_mode) = self.registry.setting(Setting::Mode, Some(&subject))
+            && (subject_mode.starts_with("READONLY") || subject_mode == "IMPORT")
         {
-            return Err(rejection(&subject, format!("it is in the mode {mode}")));
+            return Err(rejection(&subject, format!("it is in the mode {subject_mode}")));
         }
 
         let Schema { id, version, .. } = schemas[index];

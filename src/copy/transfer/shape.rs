@@ -110,6 +110,7 @@ impl Piece {
             }
         }
 
+        // Only the last part inherits `next`, which may lie beyond dropped records and transaction markers.
         let next = match runs.last() {
             Some(last) if !self.ends_with(part) => last.end,
             _ => self.next,
@@ -143,8 +144,7 @@ struct OpenBatch {
     builder: RecordBatchBuilder,
     codec: Compression,
     runs: Vec<Range<i64>>,
-    /// The timestamp of its first record.
-    timestamp: i64,
+    first_timestamp: i64,
 }
 
 /// The state while the batches of one fetch are turned into pieces.
@@ -267,6 +267,7 @@ impl PieceBuilder<'_> {
         Ok(())
     }
 
+    /// Small uncompressed batches are always joined, because that is cheap. Compressed ones must be compressed again.
     fn is_worth_joining(&self, size: usize, codec: Compression) -> bool {
         let joins_compressed = self.shaper.joins_compressed && self.fetched.batches.len() > MAX_UNJOINED_BATCHES;
         size < LARGE_BYTES && (codec == Compression::None || joins_compressed)
@@ -402,7 +403,7 @@ impl PieceBuilder<'_> {
 
         // A backup begins a new file when the timestamps have advanced by `FILE_MS`, and a batch cannot span two files.
         let is_in_next_backup_file =
-            self.shaper.keeps_offsets && record.timestamp.saturating_sub(open.timestamp) > FILE_MS;
+            self.shaper.keeps_offsets && record.timestamp.saturating_sub(open.first_timestamp) > FILE_MS;
 
         // An eighth of the limit is kept free, which is more than any codec adds to data that it cannot compress.
         let room = self.shaper.preferred_batch_bytes.min(self.shaper.limit / 8 * 7);
@@ -431,7 +432,7 @@ impl PieceBuilder<'_> {
             }),
             codec,
             runs: Vec::new(),
-            timestamp: record.timestamp,
+            first_timestamp: record.timestamp,
         });
 
         match open.runs.last_mut() {
