@@ -69,7 +69,7 @@ pub(super) enum Response {
 pub(super) enum Decision {
     Continue,
     Retry(ApiError),
-    /// All batches of the queue fail.
+    /// All batches of the queue fail, or only the first if one of its records is at fault and no batch is in doubt.
     Fail(Error),
     /// Only the first batch fails, and its outcome names the records that are at fault.
     ReturnInvalid(Error, Vec<InvalidRecord>),
