@@ -103,7 +103,7 @@ impl Background {
 
         Task(self.shared.runtime.spawn(async move {
             if !immediately {
-                tokio::time::sleep(shared.settings.refresh_interval(0)).await;
+                tokio::time::sleep(shared.shortest_refresh_interval()).await;
             }
             shared.refresh_loop().await;
         }))
@@ -130,6 +130,12 @@ impl Shared {
         let _ = self.sender.send(message);
     }
 
+    /// The interval grows with the number of partitions. This one applies when no response has told that number.
+    fn shortest_refresh_interval(&self) -> Duration {
+        let partitions = 0;
+        self.settings.refresh_interval(partitions)
+    }
+
     async fn refresh_loop(&self) {
         let mut backoff = Backoff::of_effective(&self.settings.connect.props);
         let mut compared_at = Instant::now();
@@ -148,15 +154,16 @@ impl Shared {
                     pause.await;
                 }
                 Err(e) if e.is_retriable() => backoff.wait_after(&e).await,
+                // With a pattern, the consumer may have no topic to fetch, so nothing else would report the error.
                 Err(e) if self.pattern.is_some() => return self.send(Message::Failed(e)),
                 // For named topics, the fetches run into the same error and report it.
-                Err(_) => tokio::time::sleep(self.settings.refresh_interval(0)).await,
+                Err(_) => tokio::time::sleep(self.shortest_refresh_interval()).await,
             }
         }
     }
 
-    /// Switches to another broker's metadata if that has newer leaders. A deposed leader that also serves the metadata
-    /// would otherwise look like a partition without new records.
+    /// Switches to another broker's metadata if that has newer leaders. A deposed leader may not know that it was
+    /// replaced. If it also serves the metadata, its partition would otherwise just seem to have no new records.
     ///
     /// A failure is ignored, because the comparison is repeated.
     async fn switch_broker_if_stale(&self) {

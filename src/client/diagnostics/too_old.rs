@@ -5,7 +5,11 @@
 //! an error. So the [`Observer`], to which all clients of a cluster report, records every request that a node was too
 //! old for. The command line prints [`Observer::advice`] if the command fails.
 //!
-//! Code that falls back to another request on old brokers must call [`Admin::tolerates`], which removes the record.
+//! Code that falls back to another request on old brokers must call [`Admin::tolerates`], which removes that request
+//! from the observer again.
+//!
+//! The file also has the errors that Java's clients report in these cases: see `member_refusal`, `reword` and
+//! `name_field`.
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
@@ -27,16 +31,16 @@ pub(crate) struct MissingApi {
     key: ApiKey,
     /// The oldest version that can carry the request.
     needed: i16,
-    /// The newest version that the node has.
+    /// The newest version that the node has. `None` if it lacks the whole API.
     available: Option<i16>,
     /// Whether the node has APIs of later releases. If so, it omits this API for a reason other than its age.
-    is_omitted: bool,
+    is_omitted_on_purpose: bool,
 }
 
 impl MissingApi {
     fn advice(&self, release: Release) -> String {
         let key = self.key;
-        if self.is_omitted {
+        if self.is_omitted_on_purpose {
             return format!("This cluster does not offer the {key:?} API.");
         }
 
@@ -147,9 +151,9 @@ pub(crate) fn explain(mut error: ApiError, conn: &Conn, api: ApiRange, fits: &dy
 
     // The needed version is the oldest that is newer than the node's, and that can carry the request.
     let available = conn.versions().get(&api.key).map(|node_versions| node_versions.max);
-    let is_too_new = |version: i16| available.is_none_or(|newest| version > newest);
+    let is_newer_than_node = |version: i16| available.is_none_or(|newest| version > newest);
     let mut our_versions = api.versions.min..=api.versions.max;
-    let Some(needed) = our_versions.find(|&version| is_too_new(version) && fits(version)) else {
+    let Some(needed) = our_versions.find(|&version| is_newer_than_node(version) && fits(version)) else {
         return error;
     };
 
@@ -164,7 +168,7 @@ pub(crate) fn explain(mut error: ApiError, conn: &Conn, api: ApiRange, fits: &dy
         key,
         needed,
         available,
-        is_omitted: lacks_whole_api && !depends_on_kraft && is_newer_than_api,
+        is_omitted_on_purpose: lacks_whole_api && !depends_on_kraft && is_newer_than_api,
     });
     error
 }

@@ -136,7 +136,9 @@ impl Metadata {
     /// Sends a Metadata request to any broker, and updates the cache from the response.
     pub async fn fetch(admin: &Admin, scope: TopicScope<'_>) -> Result<Self, ApiError> {
         let make = |version| scope.request(version);
-        let response = admin.request("metadata", Target::Any, make, judge).await?;
+        let response = admin
+            .request("metadata", Target::Any, make, retry_without_brokers)
+            .await?;
         admin.update_cache(&response);
 
         let mut metadata = Self::default();
@@ -153,7 +155,7 @@ impl Metadata {
 }
 
 /// Retries a response without brokers. It comes from a broker that has just started, and knows no topics either.
-fn judge(response: &MetadataResponse) -> Verdict {
+fn retry_without_brokers(response: &MetadataResponse) -> Verdict {
     if response.brokers.is_empty() {
         return Verdict::Retry(ErrorCode::LEADER_NOT_AVAILABLE.into());
     }

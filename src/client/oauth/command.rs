@@ -15,6 +15,7 @@ pub(super) fn retriever(props: &Properties) -> Retriever {
         match serde_json::from_str(&printed) {
             Ok(response @ Value::Object(_)) => token_in(&response),
             Ok(token @ Value::String(_)) => token_in(&json!({"token": token})),
+            // Any other output is a bare token. It is wrapped in a response, so that it gets the same checks.
             _ => token_in(&json!({"token": printed})),
         }
     };

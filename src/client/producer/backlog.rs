@@ -1,4 +1,6 @@
-//! The records that a producer still has to deliver, as another thread sees them.
+//! Lets another thread count or discard the records that a producer still has to deliver.
+//!
+//! kt has several kinds of producers, each with its own queue. So each supplies the two operations as closures.
 
 /// A handle to a producer's queue. It does not keep the producer alive.
 pub struct Backlog {

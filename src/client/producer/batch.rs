@@ -4,9 +4,17 @@
 //! and the batch's sequence number into the header.
 //!
 //! A *lost attempt* is a request that got no definite response. After one, the partition may or may not have the batch,
-//! so the batch is *in doubt*. It must then keep its sequence numbers and its records, because a broker recognizes a
+//! so a numbered batch is *in doubt*. It must then keep its numbers and its records, because a broker recognizes a
 //! retry only by them. The types enforce this: such a batch is an [`InDoubt`], which has no method that renumbers or
 //! splits it. Only a [`ProofOfAbsence`], which shows that the partition lacks the batch, turns it back into a draft.
+//!
+//! Three similar methods describe a batch that has had a lost attempt:
+//!
+//! | the batch | `has_lost_attempt` | `may_be_written` | `is_in_doubt` |
+//! | --- | --- | --- | --- |
+//! | has a sequence number | yes | yes | yes |
+//! | has none, because the producer is not idempotent | yes | yes | no |
+//! | has since been proven absent | yes | no | no |
 
 use std::ops::Range;
 
@@ -27,7 +35,7 @@ pub(super) enum State {
     /// The request has failed. The producer handles that once no batch of the partition is in flight.
     Rejected(Rejection),
     /// The leader has rejected the batch's retry as out of order. The response to a later batch may still show that
-    /// this batch was written. See `doubt`.
+    /// this batch was written. See the module `doubt`.
     Skipped,
 }
 
@@ -89,6 +97,7 @@ impl Batch {
         i32::try_from(self.records.len()).unwrap_or(i32::MAX)
     }
 
+    /// A batch that cannot be parsed counts as compressed.
     pub fn is_compressed(&self) -> bool {
         parse(self.bytes()).and_then(|batch| batch.header.compression()) != Ok(Compression::None)
     }
@@ -150,7 +159,7 @@ impl Batch {
         }
     }
 
-    /// Turns a batch in doubt back into a draft.
+    /// Turns a batch in doubt back into a draft. The proof is not read: it only forces the caller to have one.
     pub fn clear_doubt(&mut self, _proof: &ProofOfAbsence) {
         if let Content::InDoubt(in_doubt) = &mut self.content {
             self.content = Content::Draft(Draft {

@@ -5,8 +5,8 @@
 //! points at transaction markers, aborted records, or a gap that compaction has left.
 //!
 //! This file sends the Fetch requests. Each partition has a [`Search`], which decides what to fetch and collects the
-//! results. `drive` looks up the leaders, calls `send` once for each leader with its partitions, and repeats that for
-//! the partitions whose leader has moved. A search keeps its results across those retries.
+//! results. `Admin::drive` looks up the leaders, runs `search_at_leader` for each leader with its partitions, and
+//! repeats that for the partitions whose leader has moved. A search keeps its results across those retries.
 
 mod search;
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! Decides how much to fetch at a time from a distant broker.
 //!
 //! A partition can have only one fetch in flight, because the response determines the next offset. Kafka's default of
-//! 1 MiB therefore limits it to 10 MiB/s at 100 ms. Fetches start at that size, so that reading a few records stays
-//! cheap, and grow while responses arrive quickly. Sizes that the user has set are never exceeded.
+//! 1 MiB therefore limits it to 10 MiB/s if a round trip takes 100 ms. Fetches start at that size, so that reading a
+//! few records stays cheap, and grow while responses arrive quickly. Sizes that the user has set are never exceeded.
 
 use std::time::Duration;
 
@@ -64,7 +64,8 @@ impl FetchSize {
     /// Sizes the next fetch by the throughput of the last one. `brokers` is how many brokers share the budget.
     ///
     /// If 4 MiB arrived in 0.5 s, the next response may have 8 MiB. With four partitions that have more records, each
-    /// may fill half of it.
+    /// may fill half of it, not just a quarter. A batch that is cut off at a partition's limit is fetched again, so
+    /// fewer and larger pieces waste less.
     pub fn adapt(&mut self, received: &[Fetched], took: Duration, brokers: usize) {
         let bytes: usize = received.iter().map(Fetched::size_in_bytes).sum();
         let growth = TARGET_TIME.div_duration_f64(took).min(MAX_GROWTH);
@@ -74,11 +75,9 @@ impl FetchSize {
         let with_more_records = received
             .iter()
             .filter(|fetched| fetched.next_offset < fetched.high_watermark);
-        let partitions = with_more_records.count().max(1);
+        let partitions_per_response = with_more_records.count().max(1).div_ceil(2);
 
         self.adapted_response_bytes = response_bytes as i32;
-        // A batch that is cut off at a partition's limit is fetched again. So the response is divided among only half
-        // of the partitions: fewer and larger pieces waste less.
-        self.adapted_partition_bytes = (response_bytes / partitions.div_ceil(2) as f64) as i32;
+        self.adapted_partition_bytes = (response_bytes / partitions_per_response as f64) as i32;
     }
 }

@@ -28,9 +28,12 @@ const LIBRDKAFKA_KEYS: [&str; 10] = [
 ];
 /// The keys among [`LIBRDKAFKA_KEYS`] that a stream honours too.
 const ALSO_SUPPORTED_KEYS: [&str; 2] = ["max.in.flight.requests.per.connection", "retries"];
-/// How much a stream buffers if `buffer.memory` is between 12 and 36 MiB, like the default of 32 MiB. The stream fills
-/// a smaller `buffer.memory` completely. Of a larger one it fills only a third, because a batch takes up to three times
-/// its size: it grows by doubling, and leaves gaps in the heap.
+/// How many bytes of records a stream usually buffers. It depends on `buffer.memory`:
+///
+/// - Below 12 MiB, the stream buffers all of `buffer.memory`.
+/// - From 12 to 36 MiB, which includes the default of 32 MiB, it buffers this amount.
+/// - Above 36 MiB, it buffers a third, because a batch takes up to three times its size in memory: it grows by
+///   doubling, and leaves gaps in the heap.
 const USUAL_BUFFER_BYTES: usize = 12 << 20;
 
 #[derive(Debug)]
@@ -42,6 +45,7 @@ pub struct Settings {
     /// The limit on the bytes of all records without an outcome, before compression.
     pub(super) buffer_bytes: usize,
     pub(super) linger: Duration,
+    /// How long to wait for the topic's metadata.
     pub(super) max_block: Duration,
     /// How long a record waits for room in the buffer.
     pub(super) max_buffer_wait: Duration,
@@ -51,7 +55,8 @@ pub struct Settings {
     pub(super) delivery_timeout: Duration,
 }
 
-/// A stream reports the outcome of each record, so it needs at least the leader's response.
+/// A stream reports the outcome of each record, so it needs at least the leader's response. It treats `acks=0` as
+/// `acks=1`.
 fn acks(props: &Properties) -> Acks {
     match props.get("acks").map(str::trim) {
         None | Some("all" | "-1") => Acks::InSyncReplicas,
@@ -87,7 +92,8 @@ impl Settings {
         ignored
     }
 
-    /// `props` have been resolved and validated as those of a producer.
+    /// Reads the settings. `props` are all producer properties, already resolved and validated, and `given` are those
+    /// that the user has set.
     pub fn new(props: &Properties, given: &Properties) -> Self {
         let mut props = props.clone();
         let linger = config::millis(&props, "linger.ms", 5);
