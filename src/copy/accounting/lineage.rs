@@ -27,7 +27,7 @@ use crate::transfer::source::{Kind, Source, Step};
 pub(crate) enum Lineage {
     /// Before this offset, the log is the one that was read. `i64::MAX` means that no limit is known.
     SameBefore(i64),
-    /// The log has other records than were read, and the point of divergence is unknown.
+    /// This is another log: it has other records than were read, and the point of divergence is unknown.
     Other,
     /// There is no evidence either way, for example because retention has deleted the marked record.
     Unknown,
@@ -44,7 +44,7 @@ pub(crate) async fn trace(
     let marks = accounts
         .iter()
         .filter_map(|(partition, account)| Some((*partition, account.mark?)));
-    let mark_matches = check_marks(source, topics, marks.collect()).await?;
+    let mark_results = check_marks(source, topics, marks.collect()).await?;
 
     let mut searches = HashMap::new();
     for (partition, account) in accounts {
@@ -55,7 +55,8 @@ pub(crate) async fn trace(
 
         let search = EpochSearch {
             epochs: account.epochs.clone(),
-            has_diverged: mark_matches.get(partition) == Some(&false),
+            is_at_newest_epoch: true,
+            has_diverged: mark_results.get(partition) == Some(&false),
         };
         searches.insert(partition.named(topics), search);
     }
@@ -67,7 +68,7 @@ pub(crate) async fn trace(
     let mut lineages = Lineages::new();
     for (partition, account) in accounts {
         let divergence = divergences.get(&partition.named(topics)).copied();
-        let mark_matches = mark_matches.get(partition).copied();
+        let mark_matches = mark_results.get(partition).copied();
         lineages.insert(*partition, weigh_evidence(account, divergence, mark_matches));
     }
     Ok(lineages)
@@ -138,6 +139,8 @@ async fn check_marks(
 struct EpochSearch {
     /// The epochs of the account that are left to check. The newest is checked first.
     epochs: Vec<Epoch>,
+    /// Whether the epoch to check next is the newest one of the account.
+    is_at_newest_epoch: bool,
     /// Whether the log is already known to differ, from its mark or from a newer epoch.
     has_diverged: bool,
 }
@@ -171,10 +174,12 @@ async fn find_divergences(
             let Some(mut search) = searches.remove(&partition) else {
                 continue;
             };
-            // The response has the leader's newest epoch up to the requested one, with its end offset.
             let Some(read_epoch) = search.epochs.pop() else {
                 continue;
             };
+
+            // The response has the leader's newest epoch up to the requested one, with its end offset. Without such a
+            // response, the search of this partition ends, because it is not put back into `searches`.
             let leader_end = match response {
                 Ok(Some(leader_end)) => leader_end,
                 Err(e) if e.is_retriable() => return Err(e.into()),
@@ -185,9 +190,7 @@ async fn find_divergences(
             let only_lacks_epoch = leader_end.offset >= read_epoch.end && !search.has_diverged;
             if leader_end.epoch == read_epoch.number || only_lacks_epoch {
                 // The newest epoch may have grown since it was read. An older epoch agrees only as far as it was read.
-                // A partition has an entry in `divergences` only if a newer epoch has disagreed in an earlier round.
-                let is_newest_epoch = !divergences.contains_key(&partition);
-                let end = if is_newest_epoch {
+                let end = if search.is_at_newest_epoch {
                     leader_end.offset
                 } else {
                     leader_end.offset.min(read_epoch.end)
@@ -195,6 +198,7 @@ async fn find_divergences(
                 divergences.insert(partition, Divergence::At(end));
             } else {
                 search.epochs.retain(|epoch| epoch.number <= leader_end.epoch);
+                search.is_at_newest_epoch = false;
                 search.has_diverged = true;
 
                 // This result stands unless an older epoch agrees in a later round.

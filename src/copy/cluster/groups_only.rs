@@ -20,7 +20,7 @@ use crate::options::JobOptions;
 use crate::transfer::sink::SourcePartition;
 use crate::transfer::source::{Cluster, Source};
 
-/// Sets the offsets of the `named_groups` groups in the target, or of all groups if `named_groups` is empty.
+/// Sets the offsets of the groups in `named_groups` in the target, or of all groups if that list is empty.
 ///
 /// In the original topic that a backup was taken from, the offsets apply unchanged. In a copy, they are translated
 /// through the ledgers in the directory `ledger_dir`.
@@ -65,6 +65,8 @@ pub async fn restore_groups(
     let partitions: Vec<_> = SourcePartition::all(topics).filter(has_commits).collect();
 
     let first_copied = history.first_copied()?;
+
+    // This translates the commits in copies. The loop below adds the original topics, and refuses any other topic.
     let mut translation = Translation::new(&mut history, topics, &details, partitions.iter().copied())?;
 
     for partition in partitions {
@@ -77,6 +79,7 @@ pub async fn restore_groups(
             continue;
         }
 
+        // A copy is known from the ledger of this job, or from the offset mappings in any ledger.
         let is_in_this_ledger = history.ledger_key(partition).is_some();
         let has_offset_mappings = first_copied.contains_key(&partition);
         if !is_in_this_ledger && !has_offset_mappings {
@@ -93,7 +96,8 @@ pub async fn restore_groups(
     Ok(remarks.gaps.into_iter().map(Shortfall::Groups).collect())
 }
 
-/// Drops the consumer groups and share groups that are not `named_groups`, unless no group is named.
+/// Drops the consumer groups and share groups that are not in `named_groups`, unless no group is named. Fails if a
+/// named group has no offsets in these topics.
 fn select_groups(topics: &mut [Topic], details: &mut [TopicDetails], named_groups: &[String]) -> Result {
     let mut found = BTreeSet::new();
     for (topic, details) in topics.iter_mut().zip(details) {

@@ -57,7 +57,8 @@ pub(crate) struct Writer {
     /// The partition of the source for each partition of the target.
     source_partitions: HashMap<TopicPartition, SourcePartition>,
     queued_bytes: usize,
-    /// The first error. [`Writer::step`] returns it on the next call, after the batches that were acknowledged with it.
+    /// The first error. [`Writer::step`] first returns the pieces that were acknowledged at the same time, and
+    /// returns this error on its next call.
     failure: Option<Error>,
 }
 
@@ -131,11 +132,11 @@ impl Writer {
             piece,
             acknowledged_records: 0,
         });
-        self.pop_empty_pieces(source_partition)
+        self.pop_pieces_without_batch(source_partition)
     }
 
     /// Takes the pieces without a batch off the front of a queue.
-    fn pop_empty_pieces(&mut self, source_partition: SourcePartition) -> Result<Vec<Written>> {
+    fn pop_pieces_without_batch(&mut self, source_partition: SourcePartition) -> Result<Vec<Written>> {
         let mut written = Vec::new();
         if let Some(queue) = self.queues.get_mut(&source_partition) {
             while let Some(QueuedPiece { batch: None, piece, .. }) = queue.pieces.front() {
@@ -149,6 +150,7 @@ impl Writer {
         Ok(written)
     }
 
+    /// Discards the batches that have not been sent yet.
     pub fn drop_queued(&mut self) {
         self.producer.discard_queued();
     }
@@ -164,7 +166,7 @@ impl Writer {
             Progress::Numbered(parts) => {
                 // These parts have their sequence numbers, but are not sent yet. If one were sent without a ledger
                 // entry, the next run could not find out whether it has arrived.
-                if let Err(e) = self.record_all_sent(&parts) {
+                if let Err(e) = self.record_before_sending(&parts) {
                     self.producer.abandon();
                     return Err(e);
                 }
@@ -186,15 +188,16 @@ impl Writer {
         &self.queues[&self.source_partitions[partition]]
     }
 
-    fn record_all_sent(&mut self, parts: &[Numbered]) -> Result {
+    /// Records each part in the ledger and flushes it. Only then may the producer send them.
+    fn record_before_sending(&mut self, parts: &[Numbered]) -> Result {
         for part in parts {
-            self.record_sent(part)?;
+            self.record_part(part)?;
         }
         self.history.ledger.flush()
     }
 
     /// Records that a part of a batch is about to be sent.
-    fn record_sent(&mut self, Numbered { part, sequence }: &Numbered) -> Result {
+    fn record_part(&mut self, Numbered { part, sequence }: &Numbered) -> Result {
         let queue = self.queue_of(&part.partition);
         let key = queue.route.key;
         let Some(index) = queue.pieces.iter().position(|queued| queued.batch == Some(part.batch)) else {
@@ -304,10 +307,11 @@ impl Writer {
                 mark.offset = ack.offset;
                 self.history.ledger.append(Entry::SetTargetMark(key, mark))?;
             }
-            written.extend(self.pop_empty_pieces(source_partition)?);
+            written.extend(self.pop_pieces_without_batch(source_partition)?);
         }
 
-        // Without permission to describe the configs, this response is the only sign that the topic uses LogAppendTime.
+        // A topic with LogAppendTime replaces the records' timestamps, so the copy stops. Without permission to
+        // describe the configs, this response is the only sign of that setting.
         match ack.log_append_time_ms {
             Some(_) => Err(replaced_timestamps(&part.partition.topic)),
             None => Ok(()),
@@ -333,6 +337,7 @@ impl Writer {
             .append(Entry::SetAccount(self.queues[&source_partition].route.key, account))
     }
 
+    /// Syncs the ledger to disk.
     pub fn checkpoint(&mut self) -> Result {
         self.history.ledger.sync()
     }

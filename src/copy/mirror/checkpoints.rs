@@ -122,11 +122,14 @@ impl<'a> Checkpoints<'a> {
         let flow = self.flow;
         let syncs_topic = match &flow.syncs {
             Some(topic) if !self.partitions.is_empty() => topic,
+            // Without offset syncs or without partitions, there is nothing to translate.
             _ => return std::future::pending().await,
         };
 
         let mut checkpoint_timer = Due::new(flow.emit_checkpoints);
         let mut commit_timer = Due::new(flow.sync_groups);
+
+        // Not every round commits. The problems of commits are kept apart, so that the other rounds do not clear them.
         let mut warnings = Warnings::default();
         let mut commit_warnings = Warnings::default();
 
@@ -139,7 +142,8 @@ impl<'a> Checkpoints<'a> {
                 let problems = self.read_committed_offsets().await?;
                 self.search_syncs(syncs_topic).await?;
                 if commits_offsets {
-                    commit_warnings.set(flow, advance(self.target, self.target_offsets()).await?);
+                    let commit_problems = advance(self.target, self.target_offsets()).await?;
+                    commit_warnings.set(flow, commit_problems);
                 }
                 if writes_checkpoints {
                     self.write_checkpoints().await?;
@@ -238,6 +242,7 @@ impl<'a> Checkpoints<'a> {
         })
         .await?;
 
+        // A search that is still open has seen every sync so far, so the next round resumes after them.
         for search in self.open_searches() {
             search.cursor = offsets.end;
         }
@@ -256,6 +261,7 @@ impl<'a> Checkpoints<'a> {
             return 0;
         };
 
+        // Decoding the trail is wasted work if no search needs it.
         if !tracked.searches.values().any(Search::is_open) {
             return 0;
         }

@@ -41,13 +41,13 @@ pub trait Hooks: Debug {
     /// Transforms a record that is bound for partition `to`. Appends one record to `out`, or none to drop it.
     ///
     /// # Errors
-    /// The connector must fail.
+    /// The record cannot be transformed. The connector then fails.
     fn rewrite(&self, to: &TopicPartition, record: &Record<'_>, out: &mut Rewritten) -> Result;
 
     /// How to create a topic that a transform has chosen, if the connector's config says so.
     ///
     /// # Errors
-    /// The connector must fail.
+    /// Any error makes the connector fail.
     fn new_topic(&self, name: &str) -> Result<Option<Topic>>;
 
     /// Reports that the connector writes to this topic.
@@ -101,6 +101,7 @@ pub async fn run_task(
         Role::Heartbeat => {}
     }
 
+    // A disabled connector has nothing to do.
     let flow = &flow;
     if !flow.is_enabled {
         return Ok(());
@@ -140,6 +141,7 @@ async fn run_checkpoints(flow: &Flow) -> crate::error::Result {
     let interval = flow.checkpoint_interval();
     flow.report_topic_use(&flow.checkpoints.name);
 
+    // The first pass of the loop has no topics. It only waits until the survey has found some.
     let mut topics = Vec::new();
     let mut warnings = Warnings::default();
     loop {

@@ -42,7 +42,7 @@ pub(super) struct MirroredTopic {
     /// The number of partitions that both sides have.
     pub partitions: i32,
     pub ids: TopicIds,
-    /// The copy's `max.message.bytes`.
+    /// The copy's `max.message.bytes`. `already_copied` reads no configs, and uses a default here.
     pub max_batch_bytes: usize,
 }
 
@@ -79,7 +79,8 @@ struct ExistingTopic {
     ids: TopicIds,
 }
 
-/// Lists the topics that a flow would copy, and fails where the start of the flow would. Its clients are read-only.
+/// Lists the topics that a flow would copy, without changing either cluster. It runs the checks of the flow's start as
+/// a dry run, and so fails where that start would.
 pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
     let source = flow.source.admin().await?.read_only();
     let target = flow.target.admin().await?.read_only();
@@ -200,7 +201,8 @@ impl<'a> TopicSurvey<'a> {
         Ok(source.kinship(&target) == Kinship::Same)
     }
 
-    /// If the source and the target are the same cluster, the flow would otherwise copy its own copies endlessly.
+    /// Removes the flow's own copies from `names`, for a flow whose source and target are the same cluster. The flow
+    /// would otherwise copy them endlessly. Fails if the copies would have the same names as their source topics.
     fn skip_copies_made_by_flow(&self, names: &mut Vec<String>) -> Result {
         let flow = self.flow;
 
@@ -364,7 +366,7 @@ impl<'a> TopicSurvey<'a> {
         Ok(topics)
     }
 
-    /// Describes the copies to create. It skips a topic whose configs cannot be read.
+    /// Returns the requests for the copies to create. It skips a topic whose configs cannot be read.
     async fn plan_new_topics(&mut self, pairs: &[TopicPair]) -> Result<Vec<NewTopic>> {
         let names = without_copy(pairs).map(|topic| topic.name.clone()).collect();
         let source_configs = self.read_configs(self.source, names).await?;
@@ -475,6 +477,7 @@ impl<'a> TopicSurvey<'a> {
         let target_configs = self.read_configs(self.target, remote_names.clone()).await?;
         let source_configs = match self.flow.sync_configs {
             Some(_) => self.read_configs(self.source, names.clone()).await?,
+            // The flow does not sync configs. Without the source's configs, the loop below finds no changes.
             None => HashMap::new(),
         };
 

@@ -59,11 +59,12 @@ impl ReadPlan {
 
 #[derive(Debug, Default)]
 pub(crate) struct OffsetsToRead {
-    /// One range for each partition to copy. It is empty if the partition has nothing new.
+    /// One range for each partition to copy. A range is empty if the partition has nothing new.
     pub ranges: Vec<OffsetRange>,
     /// The account of each of those partitions at the start of this run.
     pub accounts: BTreeMap<SourcePartition, Account>,
-    /// The records to skip: other copies have transferred them, or the target has newer values of their keys.
+    /// The records to skip, because they count as present in the target: other copies have transferred them, or the
+    /// target has newer values of their keys.
     pub present: HashMap<SourcePartition, Present>,
     /// What should be copied, but is already known to be missing.
     pub gaps: Vec<Shortfall>,
