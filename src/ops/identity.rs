@@ -77,7 +77,8 @@ pub async fn metadata(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result
 
         MetadataRequest::default()
             .with_topics(topics)
-            // Without names, nothing can be created. The flag then keeps its default, which versions before 4 imply.
+            // A request for all topics creates none, whatever this flag says. The flag then keeps its default of true,
+            // because versions before 4 cannot express false.
             .with_allow_auto_topic_creation(names.is_none())
     };
     admin
@@ -162,7 +163,7 @@ impl Identity {
         self
     }
 
-    /// Keeps only these topics, and the landmark.
+    /// Keeps only these topics, and the preferred landmark.
     pub(crate) fn narrowed(&self, topics: &BTreeSet<String>) -> Self {
         let names = topics.iter().map(String::as_str).chain([LANDMARK]);
         let known = names.filter_map(|name| self.topics.get_key_value(name));
@@ -227,6 +228,8 @@ impl Identity {
         {
             return vec![why.to_owned()];
         }
+
+        // `__consumer_offsets` is practically never deleted, so a new id means a new cluster.
         if self.is_replaced(LANDMARK, now) {
             return vec!["the cluster has the same id and address, but was recreated".to_owned()];
         }

@@ -9,6 +9,7 @@ pub fn count(n: usize, what: &str) -> String {
     format!("{n} {what}{}", if n == 1 { "" } else { "s" })
 }
 
+/// Formats a number of bytes with its unit. The sign is dropped.
 pub fn size(bytes: i64) -> String {
     ByteSize(bytes.unsigned_abs()).to_string()
 }

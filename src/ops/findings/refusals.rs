@@ -9,8 +9,8 @@ use kt_formats::printable;
 use super::{Finding, Id, Subjects};
 use crate::broker_load::{BrokerLoad, Load};
 
-/// The requests with which applications write, join and commit.
-const REQUESTS: &[&str] = &[
+/// The requests with which applications write, join and commit. Only these requests can raise an alarm.
+const ALARM_REQUESTS: &[&str] = &[
     "Produce",
     "InitProducerId",
     "AddPartitionsToTxn",
@@ -29,13 +29,14 @@ const REQUESTS: &[&str] = &[
 
 /// Read requests never raise an alarm, because tools with few permissions, including kt, have them refused all the
 /// time.
-const READS: &[&str] = &["Metadata", "Fetch"];
+const READ_REQUESTS: &[&str] = &["Metadata", "Fetch"];
 
 const CHECK_ACLS: &str = "The brokers' authorizer log names the user and the resource.";
 const CHECK_INSTANCE_IDS: &str = "Give each consumer its own group.instance.id.";
 const CHECK_FENCING: &str = "Give each producer its own transactional.id, and commit within transaction.timeout.ms.";
 
-/// Java's producer splits such a batch and sends it again, so this error alone does not show a failure.
+/// Java's producer splits a batch that is too large and sends it again, so this error alone does not show a failure.
+/// Its finding is only a risk.
 const TOO_LARGE: &str = "MESSAGE_TOO_LARGE";
 
 /// The errors that repeating the request does not overcome, with their usual remedies.
@@ -110,7 +111,8 @@ const RECENT_PER_MINUTE: f64 = 0.2;
 
 /// Whether the rules need the metric of an error.
 pub(crate) fn is_refusal(request: &str, error: &str) -> bool {
-    (REQUESTS.contains(&request) || READS.contains(&request)) && ERRORS.iter().any(|(name, _)| *name == error)
+    (ALARM_REQUESTS.contains(&request) || READ_REQUESTS.contains(&request))
+        && ERRORS.iter().any(|(name, _)| *name == error)
 }
 
 /// One kind of refusal, on all brokers together.
@@ -125,7 +127,7 @@ struct Refusal {
 
 #[derive(Default)]
 struct Total {
-    /// The requests or the listeners.
+    /// The names of the refused requests, or of the listeners on which authentication has failed.
     names: BTreeSet<String>,
     brokers: BTreeSet<i32>,
     count: f64,
@@ -154,7 +156,7 @@ impl fmt::Display for Refusal {
 }
 
 pub(super) fn find(loads: &[BrokerLoad]) -> Vec<Finding> {
-    let mut lasting = refusals(loads, REQUESTS);
+    let mut lasting = refusals(loads, ALARM_REQUESTS);
     lasting.retain(|refusal| refusal.total.count >= ALARM_COUNT && refusal.total.per_minute >= ALARM_PER_MINUTE);
 
     let findings = lasting.iter().map(|refusal| {
@@ -170,9 +172,9 @@ pub(super) fn find(loads: &[BrokerLoad]) -> Vec<Finding> {
 /// Describes every recent refusal that may concern an application. The caller excludes reads if kt's own reads have
 /// been refused.
 pub(crate) fn recent(loads: &[BrokerLoad], includes_reads: bool) -> Vec<String> {
-    let mut requests = REQUESTS.to_vec();
+    let mut requests = ALARM_REQUESTS.to_vec();
     if includes_reads {
-        requests.extend(READS);
+        requests.extend(READ_REQUESTS);
     }
 
     refusals(loads, &requests).iter().map(ToString::to_string).collect()
@@ -184,7 +186,7 @@ fn refusals(loads: &[BrokerLoad], requests: &[&str]) -> Vec<Refusal> {
     found.extend(
         ERRORS
             .iter()
-            .map(|(error, advice)| with_error(loads, requests, error, advice)),
+            .map(|(error, advice)| refusal_with_error(loads, requests, error, advice)),
     );
 
     found.retain(|refusal| !refusal.total.brokers.is_empty());
@@ -192,7 +194,7 @@ fn refusals(loads: &[BrokerLoad], requests: &[&str]) -> Vec<Refusal> {
     found
 }
 
-fn with_error(loads: &[BrokerLoad], requests: &[&str], error: &str, advice: &'static str) -> Refusal {
+fn refusal_with_error(loads: &[BrokerLoad], requests: &[&str], error: &str, advice: &'static str) -> Refusal {
     let mut total = Total::default();
     for (broker, load) in readable_loads(loads) {
         for rate in &load.errors {

@@ -31,9 +31,10 @@ const TAIL_RECORDS: i64 = 2_000_000;
 /// The lower bound for one partition's share of [`TAIL_RECORDS`].
 const MIN_TAIL_RECORDS: i64 = 50_000;
 
-/// A service keeps its responses small, to save memory.
+/// The usual limit on a Fetch response. It is small, to save memory in a long-running monitor.
 const RESPONSE_BYTES: i32 = 2 << 20;
-/// A quick check reads about 30 MB at most, and does so in two round trips from three brokers.
+/// The limit with `is_brief`. It is larger, because a quick health check should finish in few round trips: its 30 MB at
+/// most take two from three brokers.
 const BRIEF_RESPONSE_BYTES: i32 = 8 << 20;
 
 /// The partition of `__consumer_offsets` in which Kafka stores a group's commits.
@@ -103,16 +104,19 @@ struct PartitionProgress {
     began_at_log_start: bool,
     /// The commits of open transactions, by producer id. The log is read with `read_uncommitted`, because
     /// `read_committed` would stop at the first open transaction.
-    open: HashMap<i64, Vec<LogEntry>>,
+    open_transactions: HashMap<i64, Vec<LogEntry>>,
 }
 
 impl PartitionProgress {
     /// Passes the entries of a chunk to `on_entry`. Transactional commits are held back until their marker is read.
     fn read_chunk(&mut self, chunk: &Chunk, on_entry: &mut impl FnMut(LogEntry)) -> Result<(), ApiError> {
         // A part is a range of offsets that belongs to one producer's transaction: either its records or its marker.
+        // `part.commits` has nothing to do with offset commits: it says whether a marker commits the transaction.
         let mut parts = chunk.transaction_parts().into_iter().peekable();
         let Self {
-            first_record_ms, open, ..
+            first_record_ms,
+            open_transactions,
+            ..
         } = self;
 
         self.next = chunk.visit_raw(&mut |record| {
@@ -120,21 +124,21 @@ impl PartitionProgress {
 
             // Markers are not visited as records, so those before this record are handled here.
             while let Some(part) = parts.next_if(|part| part.offsets.end <= record.offset) {
-                end_transaction(open, part.producer_id, part.commits, on_entry);
+                end_transaction(open_transactions, part.producer_id, part.commits, on_entry);
             }
 
             let transaction = parts.peek().filter(|part| part.offsets.contains(&record.offset));
             match (decode(record.key, record.value, record.timestamp), transaction) {
-                (Some(entry), Some(part)) => open.entry(part.producer_id).or_default().push(entry),
+                (Some(entry), Some(part)) => open_transactions.entry(part.producer_id).or_default().push(entry),
                 (Some(entry), None) => on_entry(entry),
                 (None, _) => {}
             }
             ControlFlow::Continue(())
         })?;
 
-        // These parts lie behind the last record of the chunk.
+        // These parts end after the last record of the chunk.
         for part in parts {
-            end_transaction(&mut self.open, part.producer_id, part.commits, on_entry);
+            end_transaction(&mut self.open_transactions, part.producer_id, part.commits, on_entry);
         }
         Ok(())
     }
@@ -143,14 +147,14 @@ impl PartitionProgress {
 /// Passes on the offset commits of a producer's open transaction when its marker is read. `is_committed` says whether
 /// the marker commits or aborts. It is `None` for a batch that is not a marker, which ends nothing.
 fn end_transaction(
-    open: &mut HashMap<i64, Vec<LogEntry>>,
+    open_transactions: &mut HashMap<i64, Vec<LogEntry>>,
     producer_id: i64,
     is_committed: Option<bool>,
     on_entry: &mut impl FnMut(LogEntry),
 ) {
     let Some(is_committed) = is_committed else { return };
 
-    for mut entry in open.remove(&producer_id).unwrap_or_default() {
+    for mut entry in open_transactions.remove(&producer_id).unwrap_or_default() {
         if !is_committed {
             entry.event = GroupEvent::Abort;
         }
@@ -200,9 +204,9 @@ impl CommitLog {
                 }
             };
 
-            let event = tokio::time::timeout_at(deadline, consumer.next()).await;
+            let before_deadline = tokio::time::timeout_at(deadline, consumer.next()).await;
             self.consumer = Some(consumer);
-            let Ok(event) = event else { break };
+            let Ok(event) = before_deadline else { break };
 
             // The next round replaces a consumer that has failed.
             if event.is_err() {
@@ -222,6 +226,7 @@ impl CommitLog {
                         progress.began_at_log_start = false;
                     }
                 }
+                // The progress belongs to a topic that is gone, so the next round starts over.
                 Event::Recreated(_) | Event::Deleted(_) => *self = Self::default(),
                 Event::NewPartition(_) | Event::NewTopic(_) | Event::Assigned(_) | Event::End => {}
             }

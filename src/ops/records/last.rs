@@ -35,12 +35,16 @@ pub struct Last {
 }
 
 impl Last {
+    /// Returns a reader of the records that come after these. It never ends.
+    ///
+    /// # Errors
+    /// No thread can be started.
     pub fn follow(self) -> Result<Reader, ApiError> {
         let has_end = false;
         Reader::of_spans(self.partitions.clone(), self.spans_from_end(), has_end)
     }
 
-    /// Reads the records that come after these, for ever.
+    /// Like [`Self::follow`], but returns the consumer itself instead of a reader.
     ///
     /// # Errors
     /// No thread can be started.
@@ -223,8 +227,7 @@ async fn read_step(
     }
 
     for tail in tails.values_mut().filter(|tail| !tail.found_in_step.is_empty()) {
-        tail.found_in_step.append(&mut tail.records);
-        std::mem::swap(&mut tail.found_in_step, &mut tail.records);
+        tail.finish_step();
     }
     Ok(gaps)
 }
@@ -235,6 +238,13 @@ impl Tail {
         self.lowest_offset = self.read_from;
     }
 
+    /// Moves the records of the current step in front of `records`, which are newer.
+    fn finish_step(&mut self) {
+        self.found_in_step.append(&mut self.records);
+        std::mem::swap(&mut self.found_in_step, &mut self.records);
+    }
+
+    /// Keeps a record that passes the selection. If the tail then has more than `count`, its oldest record is dropped.
     fn add_if_selected(&mut self, record: &Record<'_>, count: usize, selection: &Selection) -> Result<(), String> {
         let is_wanted = match selection.preselects(&record.received) {
             Ok(is_wanted) => is_wanted,

@@ -133,8 +133,8 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
 
     // A crashed broker stays in the ISR until its session expires, so only one that responds counts.
     let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await?;
-    let mut known_ids: BTreeSet<i32> = cluster.nodes.iter().map(|node| node.id).collect();
-    let mut responding = known_ids.clone();
+    let listed_brokers: BTreeSet<i32> = cluster.nodes.iter().map(|node| node.id).collect();
+    let mut responding = listed_brokers.clone();
     for (node, _) in health::silent_brokers(admin, &cluster.nodes).await {
         responding.remove(&node.id);
     }
@@ -149,7 +149,7 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
 
     // This comes after the slow steps, so that the in-sync replicas are recent.
     let metadata = identity::metadata(admin, None).await?;
-    let listed: BTreeSet<&str> = metadata
+    let listed_topics: BTreeSet<&str> = metadata
         .topics
         .iter()
         .filter_map(|topic| Some(topic.name.as_ref()?.as_str()))
@@ -162,13 +162,14 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
     partitions::check(admin, &metadata, &nodes, is_checked, &mut assessment).await;
 
     // The metadata omits topics that ACLs hide. The log directories of the stopping brokers reveal them.
-    let running: Vec<i32> = stopping.intersection(&known_ids).copied().collect();
-    let may_be_hidden = |topic: &str| is_checked(topic) && !listed.contains(topic);
+    let running: Vec<i32> = stopping.intersection(&listed_brokers).copied().collect();
+    let may_be_hidden = |topic: &str| is_checked(topic) && !listed_topics.contains(topic);
     if let Truth::Unknown(why) = lag::sees_topics_on(admin, &running, may_be_hidden).await {
         assessment.unknown.insert(why);
     }
 
-    // An id is rejected only if nothing is unknown, because an unchecked part of the cluster might contain it.
+    // A node that is down is still known if it has replicas, or is a member of the quorum.
+    let mut known_ids = listed_brokers;
     let all_partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
     known_ids.extend(
         all_partitions
@@ -176,6 +177,8 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
             .map(|id| id.0),
     );
     known_ids.extend(quorum_members);
+
+    // An id is rejected only if every check was made, because an unchecked part of the cluster might contain it.
     match stopping.difference(&known_ids).next() {
         Some(id) if assessment.unknown.is_empty() => Err(Error::NoSuchNode(*id)),
         _ => Ok(assessment),

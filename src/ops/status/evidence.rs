@@ -44,7 +44,8 @@ pub struct Evidence {
     pub(crate) controller_addresses: Option<String>,
     /// The replication factor with which the brokers would create each internal topic that is known not to exist.
     pub uncreated_topics: HashMap<&'static str, usize>,
-    /// Whether the brokers demand `min.insync.replicas` even of a partition with fewer replicas.
+    /// Whether the brokers demand `min.insync.replicas` even of a partition with fewer replicas, as they do before
+    /// Kafka 3.7. It is checked only if some topic may have too few replicas.
     pub enforces_any_min_isr: bool,
     /// Whether the first replication throttle that was found is set as a default for all brokers, not on one broker.
     pub has_default_throttle: bool,
@@ -97,7 +98,8 @@ pub struct Degraded {
     /// The number of replicas, without any that a reassignment is adding.
     pub replicas: usize,
     pub in_sync: usize,
-    /// The brokers whose replicas are out of sync. Without a leader, those that were last in sync.
+    /// The brokers that the partition waits for. With a leader, their replicas are out of sync. Without a leader, they
+    /// are those that were last in sync.
     pub lagging: Vec<i32>,
 }
 
@@ -167,7 +169,8 @@ impl Evidence {
         self.topics.insert(topic.name.clone(), facts);
     }
 
-    /// A replica that is still being copied to its new broker is not missing (KIP-352).
+    /// Removes from `degraded` the replicas that a reassignment is adding, and the partitions that lack only those. A
+    /// replica that is still being copied to its new broker is not missing (KIP-352).
     pub(super) fn ignore_adding_replicas(&mut self, moving: &[(TopicPartition, PartitionReassignment)]) {
         let moving: HashMap<&TopicPartition, &PartitionReassignment> =
             moving.iter().map(|(partition, to)| (partition, to)).collect();

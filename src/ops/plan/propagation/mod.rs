@@ -77,6 +77,7 @@ pub(super) async fn confirm<C: Change>(
         let mut edits = plan.edits_of(index);
         edits.retain(|edit| edit.is_change() && !accepted.refused.contains(&edit.thing));
 
+        // A change that fits neither case cannot be checked, so its confirmation stays `None`.
         if edits.iter().any(is_read_back) {
             indexes_in_plan.push(index);
             accepted.changes.push(change.clone());
@@ -89,7 +90,8 @@ pub(super) async fn confirm<C: Change>(
         return confirmations;
     }
 
-    // A client that is connected to the controllers cannot reach the brokers.
+    // Every broker has its own copy of the metadata, so all are polled. The exception is a client that is connected to
+    // the controllers, which cannot reach the brokers.
     let read_back = if accepted.edits.iter().flatten().any(is_in_metadata) && !admin.uses_controllers() {
         brokers::confirm(admin, &accepted).await
     } else {
@@ -159,7 +161,9 @@ impl<C: Change> Accepted<C> {
                 Observation::Shown => Confirmation::Holds,
                 Observation::Unknown(doubt) => Confirmation::NotConfirmed(doubt),
                 // The coordinator has the only copy of a group's offsets, so it cannot merely be behind.
-                Observation::Differs(mismatch) if is_of_offsets(&mismatch) => Confirmation::DoesNotHold(mismatch),
+                Observation::Differs(mismatch) if concerns_only_offsets(&mismatch) => {
+                    Confirmation::DoesNotHold(mismatch)
+                }
                 Observation::Differs(mismatch) => Confirmation::NotConfirmed(Doubt::NotShown(mismatch)),
             })
             .collect()
@@ -221,7 +225,7 @@ impl<C: Change> Accepted<C> {
     }
 }
 
-fn is_of_offsets(Mismatch(edits): &Mismatch) -> bool {
+fn concerns_only_offsets(Mismatch(edits): &Mismatch) -> bool {
     edits.iter().all(|edit| matches!(edit.thing, Resource::Offset { .. }))
 }
 

@@ -26,6 +26,7 @@ const DRAINED: i32 = 1;
 struct Partition {
     /// The replicas before the running move. Without a move, they equal `target`.
     source: Vec<i32>,
+    /// The replicas after the running move.
     target: Vec<i32>,
     isr: BTreeSet<i32>,
     /// Whether ACLs hide the topic from the metadata.
@@ -37,6 +38,7 @@ impl Partition {
         [self.target.clone(), without(&self.source, &self.target)].concat()
     }
 
+    /// Gives the partition a new target. The replicas that are in neither `source` nor the new target leave the ISR.
     fn redirect(&mut self, target: Vec<i32>) {
         self.target = target;
 
@@ -119,6 +121,8 @@ impl Cluster {
             }
             _ => {}
         }
+
+        // The controller notices at once that a broker has started.
         self.unfenced.extend(&self.running);
 
         // In each available partition, a random replica catches up. A move ends once its whole target is in sync.
@@ -259,6 +263,8 @@ fn no_step_removes_a_last_copy_and_no_drain_succeeds_too_early() {
         drained: [DRAINED].into(),
         ..Options::default()
     };
+
+    // These counts show that the seeds reach each of the three outcomes often enough to test it.
     let mut seen = BTreeMap::<&str, u64>::new();
 
     for seed in 0..seeds {

@@ -35,14 +35,15 @@ struct Spreading<'l, 'a> {
 
 /// Changes the layout so that each topic is spread more evenly.
 pub fn topics(layout: &mut Layout<'_>, limits: &Limits) {
-    let slots = layout.brokers().len();
-    let brokers = layout.loads.len();
+    // `layout.brokers()` has the broker of each slot, and `layout.loads` has the load of each broker.
+    let slot_count = layout.brokers().len();
+    let broker_count = layout.loads.len();
 
     // The candidates are the replicas that are copied anyway. With a lower replication factor, there is also the
     // choice of which replicas to drop.
-    let mut candidates: Vec<usize> = (0..slots).filter(|slot| layout.needs_copy(*slot)).collect();
+    let mut candidates: Vec<usize> = (0..slot_count).filter(|slot| layout.needs_copy(*slot)).collect();
     let shrinks = |slot: &usize| layout.item(*slot).old_brokers.len() > layout.item(*slot).slots.len();
-    candidates.extend((0..slots).filter(shrinks));
+    candidates.extend((0..slot_count).filter(shrinks));
     if candidates.is_empty() {
         return;
     }
@@ -60,19 +61,20 @@ pub fn topics(layout: &mut Layout<'_>, limits: &Limits) {
         let slot = candidates[index];
         let from = layout.brokers()[slot];
         let old_brokers = &layout.item(slot).old_brokers;
-        let other = candidates[rng.random_range(0..candidates.len())];
-        let replacement = rng.random_range(0..slots);
+        let other_candidate = candidates[rng.random_range(0..candidates.len())];
+        let replacement = rng.random_range(0..slot_count);
 
+        // Each try makes one of four kinds of change.
         match rng.random_range(0..4) {
             // The replica goes to a random broker.
             0 => {
-                let to = rng.random_range(0..brokers);
+                let to = rng.random_range(0..broker_count);
                 spreading.apply_if_better(&[(slot, to)]);
             }
             // The replica swaps brokers with another candidate.
             1 => {
-                let to = layout.brokers()[other];
-                spreading.apply_if_better(&[(slot, to), (other, from)]);
+                let to = layout.brokers()[other_candidate];
+                spreading.apply_if_better(&[(slot, to), (other_candidate, from)]);
             }
             // The partition keeps a different one of its old brokers.
             2 if !old_brokers.is_empty() => {
@@ -81,12 +83,13 @@ pub fn topics(layout: &mut Layout<'_>, limits: &Limits) {
                 spreading.apply_if_better(&[(sibling, old_broker)]);
             }
             // The replica returns to an old broker, and another partition is copied in its place.
-            _ if !old_brokers.is_empty() => {
+            3 if !old_brokers.is_empty() => {
                 let old_broker = old_brokers[rng.random_range(0..old_brokers.len())];
                 if spreading.apply_if_better(&[(slot, old_broker), (replacement, from)]) {
                     candidates[index] = replacement;
                 }
             }
+            // The last two kinds need an old broker.
             _ => {}
         }
     }

@@ -13,7 +13,8 @@ use crate::records::DecodingWarning;
 
 /// How many failed ids are remembered. Binary data can begin like any id.
 const MAX_FAILURES: usize = 100_000;
-/// The first schemas that are used go into a list of this size, where they are found without hashing their subject.
+/// The first schemas that are used go into a list of this size, the *fast cache*. Decoders look up a
+/// schema for each record, and the list finds it without hashing its subject.
 const MAX_FAST_SCHEMAS: usize = 32;
 
 /// Why the schema of an id is not available.
@@ -145,7 +146,7 @@ impl Warnings {
 
     /// Adds the warning about a record that only seems to begin with a schema id.
     pub fn add_look_alike(&self, text: impl FnOnce() -> String) {
-        if self.seen_kinds.lock().insert("misfit") {
+        if self.seen_kinds.lock().insert("look-alike") {
             self.push(DecodingWarning::look_alike(text()));
         }
     }
