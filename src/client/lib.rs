@@ -14,8 +14,8 @@
 //! - [`props`]: Java's `.properties` format; [`config`]: typed keys of Kafka's AdminClientConfig, with its error texts
 //! - [`error`]: [`ApiError`], modelled on the errors of Kafka's Java clients: code, exception class, message, cause
 //! - [`admin`]: the methods of Kafka's `Admin`, one file per noun
-//! - `consumer`: the one consumer, on [`fetch`]; [`share`]: the consumer of share groups
-//! - `producer`: the one producer
+//! - `consumer`: kt's own consumer, built on [`fetch`]; [`share`]: the consumer of share groups
+//! - `producer`: kt's own producer
 //! - `net`: sockets ([`conn`]), the connection pool and metadata cache, routing and deadlines ([`router`]), the back-off,
 //!   and whether the cluster answers ([`reach`], [`probe`])
 //! - [`too_old`]: the Kafka release that a refused request needs
@@ -79,4 +79,5 @@ pub use error::{AdminError, ApiError};
 pub use librdkafka::{acked, backlog, bulk, consume, produce, record_size};
 #[doc(inline)]
 pub use net::{conn, probe, reach, router, view};
+// These are the paths that earlier releases had for parts of `diagnostics`.
 pub use released::{gaps, needs, waits};

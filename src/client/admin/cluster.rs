@@ -139,10 +139,9 @@ mod tests {
         assert!(cluster.cluster_id.is_some() && !cluster.nodes.is_empty());
         let versions = admin.api_versions().await.unwrap();
         assert_eq!(versions.len(), cluster.nodes.len());
-        assert!(
-            versions
-                .iter()
-                .all(|(_, v)| v.as_ref().is_ok_and(|v| v.iter().any(|(key, _)| *key == 18)))
-        );
+        assert!(versions.iter().all(|(_, v)| {
+            v.as_ref()
+                .is_ok_and(|v| v.iter().any(|(key, _)| *key == ApiKey::ApiVersions as i16))
+        }));
     }
 }

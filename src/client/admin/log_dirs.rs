@@ -159,7 +159,7 @@ impl Admin {
     async fn log_dirs_of(
         &self,
         broker: i32,
-        name: &'static str,
+        call_name: &'static str,
         partitions: Option<&Vec<TopicPartition>>,
     ) -> Result<Vec<LogDirDescription>, ApiError> {
         let make = |_| {
@@ -173,7 +173,7 @@ impl Admin {
         };
         self.brokers_only()?;
         let response = self
-            .request(name, Target::Node(broker), make, |_| Verdict::Done)
+            .request(call_name, Target::Node(broker), make, |_| Verdict::Done)
             .await?;
         ApiError::check(response.error_code, None)?;
 

@@ -9,12 +9,13 @@ use crate::props::Properties;
 
 /// kt's default for `fetch.max.bytes`. Java's is 50 MiB, but a consumer holds about three responses in memory.
 const RESPONSE_BYTES: i32 = 8 << 20;
-/// How often metadata is refreshed unless `metadata.max.age.ms` is set.
+/// kt's default for `metadata.max.age.ms`. It is short, so that new partitions and topics are noticed soon.
 pub(super) const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
 /// The interval grows with the partitions in the Metadata response, so that a large cluster is not kept busy.
 const INTERVAL_PER_PARTITION: Duration = Duration::from_micros(200);
-/// The default of `metadata.max.age.ms`.
+/// Kafka's default for `metadata.max.age.ms`.
 const KAFKA_DEFAULT_INTERVAL: Duration = Duration::from_secs(300);
+/// A lower `metadata.max.age.ms` is raised to this.
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Where a consumer reads when the caller has not chosen an offset: in new partitions, and after records were deleted.
@@ -80,9 +81,12 @@ impl Settings {
         if props.contains_key("metadata.max.age.ms") {
             return config::millis(props, "metadata.max.age.ms", 0).max(SHORTEST_INTERVAL);
         }
-        let scaled = INTERVAL_PER_PARTITION.saturating_mul(u32::try_from(partitions).unwrap_or(u32::MAX));
+
         match self.policy {
-            Policy::SkipNothing => scaled.clamp(REFRESH_INTERVAL, KAFKA_DEFAULT_INTERVAL),
+            Policy::SkipNothing => {
+                let scaled = INTERVAL_PER_PARTITION.saturating_mul(u32::try_from(partitions).unwrap_or(u32::MAX));
+                scaled.clamp(REFRESH_INTERVAL, KAFKA_DEFAULT_INTERVAL)
+            }
             Policy::AsKafka => KAFKA_DEFAULT_INTERVAL,
         }
     }

@@ -50,7 +50,8 @@ impl WorkGroup {
         self.0.has_news()
     }
 
-    /// Delays rebalances until the result is dropped. Returns `None` if the last assignment is outdated.
+    /// Delays rebalances until the returned guard is dropped, so that the caller can work on its partitions. Returns
+    /// `None` if the last assignment is outdated, so that its partitions may belong to another member by now.
     pub fn turn(&self) -> Option<Turn<'_>> {
         self.0.turn()
     }

@@ -213,6 +213,8 @@ impl Consumer {
     /// Like [`Consumer::subscribe`], but faster for a group that has never committed offsets. Otherwise librdkafka
     /// would request the committed offsets, and wait 100 ms before it starts at `auto.offset.reset`.
     ///
+    /// `reset` is the value of that property. Only `earliest` and `latest` get the faster start.
+    ///
     /// # Errors
     /// librdkafka rejects a name.
     pub fn subscribe_new_group(&self, topics: &[&str], reset: &str) -> Result<(), ApiError> {
@@ -300,6 +302,8 @@ impl Consumer {
         // Dropping the consumer does the same, but checks only every 100 ms whether it is done.
         // SAFETY: `self` holds the client, and nobody else uses it.
         unsafe { rdkafka_sys::rd_kafka_consumer_close(self.inner.client().native_ptr()) };
+
+        // The consumer is leaked, because its destructor would wait for librdkafka's threads.
         std::mem::forget(self);
     }
 }

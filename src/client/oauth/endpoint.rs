@@ -55,6 +55,7 @@ impl Form {
         }
     }
 
+    /// Adds a field whose value is sent as it is, without URL encoding.
     pub fn with_encoded(mut self, name: &str, value: &str) -> Self {
         self.fields.push(format!("{name}={value}"));
         self
@@ -189,6 +190,7 @@ impl Endpoint {
 
         json.map_err(|e| Failure {
             why: format!("the response is not JSON: {e}"),
+            // An empty body may be a passing failure of the endpoint. Any other text would come again.
             is_retriable: body.is_empty(),
         })
     }

@@ -57,10 +57,10 @@ impl ShareSettings {
     /// Those of Java's constructor: a `ConfigException` for a property that is invalid or not for share groups, or
     /// `KafkaException: Failed to construct Kafka share consumer` with its cause.
     pub fn new(connect: &ConnectConfig) -> Result<Self, ApiError> {
-        let given = UNSUPPORTED.into_iter().filter(|key| connect.props.contains_key(key));
-        let given: Vec<&str> = given.collect();
-        if !given.is_empty() {
-            let text = format!("{} cannot be set when using a share group.", given.join(", "));
+        let unsupported = UNSUPPORTED.into_iter().filter(|key| connect.props.contains_key(key));
+        let unsupported: Vec<&str> = unsupported.collect();
+        if !unsupported.is_empty() {
+            let text = format!("{} cannot be set when using a share group.", unsupported.join(", "));
             return Err(ApiError::config(text));
         }
 
@@ -73,6 +73,9 @@ impl ShareSettings {
             let why = "You must provide a valid group.id in the consumer configuration.";
             return failed(ApiError::with_text(ErrorCode::INVALID_GROUP_ID, why));
         }
+
+        // This validates the connection properties, such as `bootstrap.servers`. The error may be wrapped in "Failed to
+        // create new KafkaAdminClient", which Java's share consumer does not report, so only its cause is kept.
         if let Err(e) = ClientConfig::for_admin(&connect.inside_client()) {
             return failed(e.cause().cloned().unwrap_or(e));
         }

@@ -238,7 +238,8 @@ impl Context {
         cursors.iter().all(has_current_id).then_some(metadata)
     }
 
-    /// Chooses the broker for a cursor, and updates the cursor's topic id and leader epoch from the metadata.
+    /// Chooses the broker for a cursor, and updates the cursor's topic id and leader epoch from the metadata. If the
+    /// fetcher has found that the log was replaced, this also resets the cursor, or reports the topic as recreated.
     fn route(&self, cursor: &mut Cursor, metadata: &Metadata) -> Result<Route, ApiError> {
         let name = &cursor.partition.topic.clone();
         let Some(topic_id) = self.shared.catalog().id(name, cursor.incarnation) else {
@@ -247,6 +248,7 @@ impl Context {
         let topic = match metadata.topics.get(name) {
             Some(Answer::Exists(topic)) if !is_other_topic(topic.id, topic_id) => topic,
             Some(Answer::Refused(e)) => return Err(e.clone()),
+            // The metadata lacks the topic, or has a topic of that name with another id.
             _ => return Ok(Route::Waiting),
         };
 
@@ -302,6 +304,8 @@ impl Context {
         if settings.policy == Policy::SkipNothing && self.shared.catalog().was_fetched(&cursor.partition) {
             return Ok(Reset::To(Start::Earliest));
         }
+
+        // A `Start` cannot express `by_duration`, so that strategy is read from the property itself.
         match self.admin.property("auto.offset.reset").and_then(OffsetReset::parse) {
             Some(OffsetReset::ByDuration { ms }) => Ok(Reset::ByDuration { ms }),
             _ => Ok(Reset::To(start)),

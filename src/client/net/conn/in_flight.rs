@@ -57,6 +57,7 @@ struct State {
     /// The requests that await a response, oldest first.
     pending: VecDeque<Pending>,
     is_closed: bool,
+    /// Whether a request that expects no response (Produce with `acks=0`) has ever been sent.
     has_sent_without_acks: bool,
     /// The error that all callers get, if the client has closed the connection for a specific reason.
     close_reason: Option<ApiError>,
@@ -113,6 +114,7 @@ pub(super) struct InFlight {
 }
 
 impl InFlight {
+    /// Takes over a stream after its handshake. `round_trip` is the first estimate of the time that a response takes.
     pub fn start(stream: Box<dyn Stream>, next_correlation_id: i32, round_trip: Duration) -> Self {
         let state = Arc::new(Mutex::new(State {
             pending: VecDeque::new(),
@@ -139,6 +141,7 @@ impl InFlight {
         self.state.lock().is_closed
     }
 
+    /// How long the connection has been idle, or `None` while a request awaits its response.
     pub fn idle_time(&self) -> Option<Duration> {
         let state = self.state.lock();
         state.pending.is_empty().then(|| state.progress_at.elapsed())
@@ -201,10 +204,14 @@ impl InFlight {
         loop {
             match tokio::time::timeout(self.time_left(queued_at, timeouts), &mut event).await {
                 Ok(Ok(value)) => return Ok(value),
+                // The sender was dropped, which happens when the connection closes.
                 Ok(Err(_)) => return Err(self.state.lock().closed_error()),
-                Err(_) if self.time_left(queued_at, timeouts).is_zero() => break,
-                // The connection has made progress meanwhile, which extends the timeout.
-                Err(_) => {}
+                Err(_elapsed) => {}
+            }
+
+            // The connection may have made progress meanwhile, which extends the timeout.
+            if self.time_left(queued_at, timeouts).is_zero() {
+                break;
             }
         }
 
