@@ -93,8 +93,10 @@ pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], details:
                     topic.configs = Some(overrides(&configs));
                 }
             }
-            Err(e) if e.is_retriable() && e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return false,
-            // The topic was deleted, or its configs cannot be described. It keeps its last configs.
+            // The topic was deleted, so it keeps its last configs. Kafka counts this error as retriable.
+            Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
+            Err(e) if e.is_retriable() => return false,
+            // Another attempt would not describe the configs either, so the topic keeps its last ones.
             Err(_) => {}
         }
     }
@@ -246,6 +248,7 @@ pub(crate) async fn facts(admin: &Admin, topics: &[Topic]) -> Result<Vec<TopicDe
     Ok(details)
 }
 
+/// Returns the ids of the groups that have one of these protocol types.
 async fn list_groups(admin: &Admin, protocols: &[&str]) -> Result<Vec<String>> {
     let groups = admin.list_groups(&ListGroupsOptions::default()).await?.all()?;
     Ok(groups
@@ -364,7 +367,8 @@ pub(crate) async fn blocked_partitions(admin: &Admin, topic: &Topic) -> Result<V
     Ok(blocked)
 }
 
-/// Reads the offsets of the target's topics, given their descriptions. A missing topic has no partitions in the result.
+/// Reads the offsets of the target's topics, which are the copies of the source's. `found` has a description for each
+/// of `names`, or `None` if the target lacks that topic. Such a topic has no partitions in the result.
 pub(crate) async fn copies(admin: &Admin, names: &[String], found: &[Option<TopicDescription>]) -> Result<Vec<Topic>> {
     let mut topics = Vec::new();
     for (name, found) in names.iter().zip(found) {

@@ -132,13 +132,10 @@ pub(crate) async fn of_cluster(
     // modes only warn.
     let keeps_newer_keys = read_plan.job.newer_keys == NewerKeys::Keep;
     if !keeps_newer_keys {
-        let topics: BTreeSet<usize> = overlaps.iter().map(|overlap| overlap.partition.topic).collect();
-        for topic in topics {
-            if target.are_configs_hidden[topic] {
-                hazards.push(Hazard::UnknownPolicy(read_plan.job.options.names[topic].clone()));
-            }
-        }
+        hazards.extend(unknown_policies(read_plan, target, &overlaps));
     }
+
+    // Only in a compacted topic can an older record replace a newer one.
     overlaps.retain(|overlap| {
         let topic = overlap.partition.topic;
         target.are_compacted[topic] || (keeps_newer_keys && target.are_configs_hidden[topic])
@@ -149,6 +146,16 @@ pub(crate) async fn of_cluster(
         skip_records(&mut read_plan.to_read, partition, &offsets);
     }
     Ok(hazards)
+}
+
+/// Returns a hazard for each topic of `overlaps` whose configs in the target cannot be described.
+fn unknown_policies(read_plan: &ReadPlan, target: &cluster::Prepared, overlaps: &[Overlap<'_>]) -> Vec<Hazard> {
+    let topics: BTreeSet<usize> = overlaps.iter().map(|overlap| overlap.partition.topic).collect();
+    topics
+        .into_iter()
+        .filter(|topic| target.are_configs_hidden[*topic])
+        .map(|topic| Hazard::UnknownPolicy(read_plan.job.options.names[topic].clone()))
+        .collect()
 }
 
 /// Pairs each range to read with the span of the target's partition that holds its `foreign` records, if it has any.
@@ -206,7 +213,8 @@ fn skip_records(to_read: &mut OffsetsToRead, partition: SourcePartition, skipped
     }
 }
 
-/// Only committed records can be compared, so each range of the target ends at its last stable offset.
+/// Ends each range of the target at its last stable offset, because only committed records can be compared, and drops
+/// the overlaps that become empty. Returns a hazard for each compacted partition whose range was cut short.
 async fn stop_at_open_transactions(target: &cluster::Prepared, overlaps: &mut Vec<Overlap<'_>>) -> Result<Vec<Hazard>> {
     let mut hazards = Vec::new();
     let (cluster, target_topics) = target.history.target();
@@ -322,7 +330,7 @@ async fn topics_over_size_limit(read_plan: &ReadPlan, target: &cluster::Prepared
             .sum();
 
         let estimated_size = (sample_bytes as i64).saturating_mul(offsets_to_copy[&partition]) / sample_offsets.max(1);
-        if target.size_limits[partition.topic].is_none_or(|limit| estimated_size > limit) {
+        if target.size_limits[partition.topic].is_some_and(|limit| estimated_size > limit) {
             topics.insert(partition.topic);
         }
     }

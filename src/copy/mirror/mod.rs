@@ -97,6 +97,7 @@ pub async fn run(config: &Config, stop: impl Future<Output = ()>) -> Result {
         stop.await;
         stop_sender.send_replace(true);
     };
+    // This future never completes, so only the end of the flows ends the `select!` below.
     let background = async {
         tokio::join!(forward_stop, join_all(heartbeat_loops));
         std::future::pending().await

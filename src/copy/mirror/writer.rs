@@ -89,13 +89,19 @@ impl<'a> Progress<'a> {
         }
     }
 
-    /// Where the consumer starts to read the partition. Without a position, the presence of a trail decides: a
-    /// partition that starts at its earliest offset is given an empty trail.
+    /// Where the consumer starts to read the partition.
     pub fn start(&self) -> Start {
-        match (self.next, &self.trail) {
-            (Some(offset), _) => Start::Offset(offset),
-            (None, None) => Start::Latest,
-            (None, Some(_)) => Start::Earliest,
+        if let Some(offset) = self.next {
+            return Start::Offset(offset);
+        }
+
+        // A trail records the source offset at which the copy began. A partition that starts at its earliest offset is
+        // given an empty trail at once, but one that starts at its latest offset gets none until that offset is known.
+        let starts_at_latest = self.trail.is_none();
+        if starts_at_latest {
+            Start::Latest
+        } else {
+            Start::Earliest
         }
     }
 
@@ -287,7 +293,7 @@ impl<'a> Writer<'a> {
                     in_flight.insert(batch_id, queued);
                 }
                 // A piece without a batch only moves the position.
-                None => self.advance(&queued, &queued.piece, None),
+                None => self.record_written(&queued, &queued.piece, None),
             }
         }
 
@@ -303,7 +309,7 @@ impl<'a> Writer<'a> {
             match outcome.result {
                 Ok(written) => {
                     let written_piece = queued.piece.part(&outcome.part);
-                    self.advance(queued, &written_piece, written.known_offset());
+                    self.record_written(queued, &written_piece, written.known_offset());
                 }
                 Err(e) if result.is_ok() => result = Err(e.into()),
                 Err(_) => {}
@@ -312,9 +318,9 @@ impl<'a> Writer<'a> {
         result
     }
 
-    /// Moves the partition past `written_piece`. That is the queued piece, or a part of it if the producer has split
-    /// the batch.
-    fn advance(&mut self, queued: &QueuedPiece, written_piece: &Piece, target_offset: Option<i64>) {
+    /// Moves the partition past `written_piece`, counts its records, and schedules a commit. `written_piece` is the
+    /// queued piece, or a part of it if the producer has split the batch.
+    fn record_written(&mut self, queued: &QueuedPiece, written_piece: &Piece, target_offset: Option<i64>) {
         let progress = &mut self.partitions[queued.partition_index];
 
         // If a transform has chosen another topic, the offset there is of no use for translating group offsets.

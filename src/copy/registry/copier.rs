@@ -32,9 +32,9 @@ const MAX_UNKNOWN_IDS: usize = 1000;
 /// The registries between which schemas are copied, and the options for it.
 #[derive(Clone, Copy, Debug)]
 pub struct Route<'a> {
-    /// The source's registry. A backup needs none, because it contains its schemas.
+    /// The source's registry. A backup as the source needs none, because it contains its schemas.
     pub from: Option<&'a Client>,
-    /// The target's registry. A backup needs none, because it stores the schemas itself.
+    /// The target's registry. A backup as the target needs none, because it stores the schemas itself.
     pub to: Option<&'a Client>,
     pub gate: Option<&'a Gate>,
     pub is_dry_run: bool,
@@ -81,6 +81,18 @@ struct SideState {
     /// The ids for which the source's registry has no schema.
     unknown_ids: HashSet<u32>,
     has_warned: bool,
+}
+
+impl SideState {
+    /// Whether bytes that decode with a schema are still more likely to be a plain number.
+    ///
+    /// A serialized long, such as 00 00 00 00 07 00 00 02, looks like schema id 7 and may decode by chance. So unless a
+    /// schema was already found, eight bytes count as a number in keys, which often are numbers, and in values where
+    /// other records had unknown ids.
+    fn is_probably_number(&self, side: Side, bytes: &[u8]) -> bool {
+        let numbers_are_likely = side == Side::Key || !self.unknown_ids.is_empty();
+        bytes.len() == LONG_BYTES && self.ids.is_empty() && numbers_are_likely
+    }
 }
 
 impl TopicSchemas {
@@ -237,7 +249,12 @@ impl<'a> SchemaCopier<'a> {
         let state = &mut topic.sides[side as usize];
         let subject = subject_of(&topic.name, side);
 
-        let (Some(registry), Some(framed)) = (self.route.from, Framed::read(bytes, None)) else {
+        // Without a source registry, the catalog already has all schemas that can be found.
+        let Some(registry) = self.route.from else {
+            return Ok(false);
+        };
+        // This fails for the id 0, which no registry assigns.
+        let Some(framed) = Framed::read(bytes, None) else {
             return Ok(false);
         };
         if state.unknown_ids.contains(&id) || state.unknown_ids.len() >= MAX_UNKNOWN_IDS {
@@ -257,11 +274,7 @@ impl<'a> SchemaCopier<'a> {
                 return Ok(false);
             }
 
-            // A serialized long, such as 00 00 00 00 07 00 00 02, looks like schema id 7 and may decode by chance. So
-            // unless a schema was already found, eight bytes count as a number in keys, which often are numbers, and in
-            // values where other records had unknown ids.
-            let numbers_are_likely = side == Side::Key || !state.unknown_ids.is_empty();
-            if bytes.len() == LONG_BYTES && state.ids.is_empty() && numbers_are_likely {
+            if state.is_probably_number(side, bytes) {
                 self.warn_once(topic, side, &format!("is a number, or has schema id {id}"));
                 return Ok(false);
             }
