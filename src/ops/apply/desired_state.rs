@@ -71,6 +71,7 @@ impl Kind {
         match resource {
             Resource::Acl { .. } | Resource::Quota { .. } | Resource::Credential { .. } => Self::Users,
             Resource::Connector { .. } => Self::Connectors,
+            // Schemas and compatibility levels have no variant of their own, so `kt apply` plans them as `Other`.
             Resource::Other { .. } => Self::Subjects,
             _ => Self::Topics,
         }
@@ -178,7 +179,7 @@ impl DesiredState {
         self.connectors.is_empty() && self.has_only_connectors()
     }
 
-    /// Whether nothing in it needs the brokers or a registry.
+    /// Whether nothing in it needs the brokers or a registry. This is also true if it has no connectors either.
     pub fn has_only_connectors(&self) -> bool {
         self.topics.is_empty()
             && self.acls.is_empty()

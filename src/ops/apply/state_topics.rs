@@ -22,7 +22,8 @@ const STREAMS_ENDINGS: [&str; 4] = [
     "-subscription-registration-topic",
     "-subscription-response-topic",
 ];
-/// The prefixes of the record keys in Connect's config, status and offset topics.
+/// The prefixes of the record keys in Connect's config, status and offset topics. The last two are those of source
+/// offsets, whose key is a JSON array that starts with the connector's name.
 const CONNECT_KEYS: [&str; 13] = [
     "connector-",
     "task-",
@@ -68,8 +69,9 @@ pub async fn among(admin: &Admin, names: &[String]) -> Result<BTreeMap<String, &
         }
     }
 
-    let has_workers = may_lack_groups || listed.groups.iter().any(|group| group.protocol == "connect");
-    for name in connect_topics(admin, names, has_workers).await? {
+    // The workers of a Connect cluster form a group with the protocol `connect`.
+    let may_have_workers = may_lack_groups || listed.groups.iter().any(|group| group.protocol == "connect");
+    for name in connect_topics(admin, names, may_have_workers).await? {
         found.entry(name).or_insert(CONNECT);
     }
     Ok(found)
@@ -77,7 +79,7 @@ pub async fn among(admin: &Admin, names: &[String]) -> Result<BTreeMap<String, &
 
 /// Returns the state topics of Kafka Connect among `names`. They are always compacted, but may have any name. So the
 /// keys of their first records decide, and names and partition counts only if no record can be read.
-async fn connect_topics(admin: &Admin, names: &[String], has_workers: bool) -> Result<Vec<String>, ApiError> {
+async fn connect_topics(admin: &Admin, names: &[String], may_have_workers: bool) -> Result<Vec<String>, ApiError> {
     let mut partition_counts = BTreeMap::new();
     for (name, definition) in names.iter().zip(definitions(admin, names).await) {
         let Some(topic) = definition? else { continue };
@@ -95,9 +97,9 @@ async fn connect_topics(admin: &Admin, names: &[String], has_workers: bool) -> R
         let has_role_in_name = ["config", "offset", "status"].iter().any(|role| lower.contains(role));
 
         let is_state = match has_connect_keys.get(name) {
-            Some(&keys_match) => keys_match && (has_workers || has_role_in_name),
+            Some(&keys_match) => keys_match && (may_have_workers || has_role_in_name),
             // No record of the topic could be read, so only its name and its size are left as hints.
-            None if has_workers => has_role_in_name || CONNECT_PARTITIONS.contains(&partition_count),
+            None if may_have_workers => has_role_in_name || CONNECT_PARTITIONS.contains(&partition_count),
             None => has_role_in_name && lower.contains("connect"),
         };
         if is_state {

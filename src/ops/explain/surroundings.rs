@@ -74,9 +74,11 @@ async fn denies_by_default(admin: &Admin, broker: i32) -> bool {
 pub(super) async fn refused_requests(props: &Properties, report: &Report) -> Vec<OtherCause> {
     let loads = broker_load::read(props, &report.brokers, None).await;
 
-    // If kt's own reads have been refused, the metrics of refused reads may count only those.
-    let may_read_all = !report.visibility.lacks_topics && !report.is_sampled;
-    let recent = refusals::recent(&loads, may_read_all);
+    // If kt's own reads have been refused, the metrics of refused reads may count only those. That is possible if
+    // topics are hidden from kt, or if it had to sample the commits because it cannot read `__consumer_offsets`.
+    let kt_may_be_refused = report.visibility.lacks_topics || report.is_sampled;
+    let includes_reads = !kt_may_be_refused;
+    let recent = refusals::recent(&loads, includes_reads);
     let mut causes: Vec<_> = recent.into_iter().map(OtherCause::RefusedRequests).collect();
 
     if let Some(e) = loads.iter().find_map(|entry| entry.load.as_ref().err()) {
@@ -167,6 +169,7 @@ pub(super) async fn add_quotas(admin: &Admin, evidence: &mut Evidence<'_>) {
 
 /// Whether the quota names a client id that none of the group's members has.
 fn is_of_other_client(quota: &Quota, group: &Group) -> bool {
+    // A quota without a client id (`None`), or the default for all client ids (`Some(None)`), may apply to any member.
     let Some(Some(client_id)) = &quota.client_id else {
         return false;
     };

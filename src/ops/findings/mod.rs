@@ -43,6 +43,7 @@ pub struct Snapshot<'a> {
     /// When the groups were read.
     pub now_ms: i64,
     pub visibility: Visibility,
+    /// Whether `__consumer_offsets` could not be read.
     pub lacks_commit_history: bool,
     pub loads: &'a [BrokerLoad],
 }
@@ -98,7 +99,8 @@ impl Severity {
 pub struct Finding {
     pub id: Id,
     pub severity: Severity,
-    /// What was seen. With several subjects it names none, because a user of the console may not see all of them.
+    /// What was seen. If there are several topics, partitions or groups, this text names none of them, because a user
+    /// of the console may not be allowed to see them all. [`Finding::evidence`] adds their names.
     pub what: String,
     pub subjects: Subjects,
     /// What clients notice.
@@ -310,7 +312,7 @@ fn nest(findings: Vec<Finding>) -> Vec<Finding> {
 /// Whether `root` is the root cause of `finding`. For example, "broker 3 is down" explains a partition whose only
 /// lagging replica is on broker 3.
 fn explains(root: &Finding, finding: &Finding) -> bool {
-    let failed_brokers = failed_nodes(root);
+    let failed_brokers = failed_brokers_of(root);
 
     // A check that could not be made is blamed on a lost quorum, or on any failed broker.
     if finding.id == Id::CheckFailed {
@@ -329,7 +331,7 @@ fn explains(root: &Finding, finding: &Finding) -> bool {
 }
 
 /// The brokers that a finding reports as failed. Empty for any other kind of finding.
-fn failed_nodes(finding: &Finding) -> &[i32] {
+fn failed_brokers_of(finding: &Finding) -> &[i32] {
     match (&finding.subjects, finding.id) {
         (Subjects::Nodes(ids), Id::BrokerDown | Id::BrokerUnreachable | Id::SharedAddress | Id::LogDirOffline) => ids,
         _ => &[],

@@ -1,7 +1,8 @@
 //! Detects a consumer that advances, but stays far behind.
 //!
-//! Burrow warns only if the lag has not fallen once in the window. Records arrive unevenly, so a lag that grows slowly
-//! falls now and then, and that verdict flaps. This rule looks at the window as a whole.
+//! The *window* is a partition's recent commits. Burrow, LinkedIn's lag monitor, warns only if the lag has not fallen
+//! once in the window. Records arrive unevenly, so a lag that grows slowly falls now and then, and that verdict flaps.
+//! This rule looks at the window as a whole.
 
 use super::Commit;
 
@@ -15,7 +16,10 @@ pub(super) fn stays_behind(commits: &[Commit], allowed_lag: i64, was_warned: boo
         .iter()
         .filter_map(|commit| Some((commit.offset, commit.lag?)))
         .unzip();
-    if lags.len() < MIN_COMMITS || !offsets.is_sorted() {
+
+    // If the offset has gone back, for example by a reset, the window does not show how much was consumed.
+    let was_rewound = !offsets.is_sorted();
+    if lags.len() < MIN_COMMITS || was_rewound {
         return false;
     }
 

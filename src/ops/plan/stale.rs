@@ -43,22 +43,39 @@ pub fn topics_of<'a>(edits: impl IntoIterator<Item = &'a Edit>) -> BTreeSet<Stri
     names.into_iter().map(str::to_owned).collect()
 }
 
-/// Returns a sentence for each resource whose `before` state in `now` differs from that in `then`.
+/// Returns a sentence for each resource whose `before` state in `now` differs from that in `then`. `then` has the edits
+/// as they were planned, and `now` has the edits of the same changes after the cluster was read again.
 ///
 /// It is a difference even if somebody else has already made the planned change. Otherwise the journal would claim that
 /// change, and an undo would revert it.
 pub fn differences(then: &[Edit], now: &[Edit]) -> Vec<String> {
     let old_states: HashMap<&Resource, &State> = then.iter().map(|edit| (&edit.thing, &edit.before)).collect();
     let mut differences = Vec::new();
-    for Edit { thing, before, .. } in now {
-        match old_states.get(thing) {
-            // Retention advances the log start offset all the time, so that is not a difference.
-            _ if matches!(thing, Resource::Records { .. }) => {}
-            Some(State::Unknown) => {}
-            Some(old_state) if *old_state == before || old_state.equals(before) => {}
-            Some(_) if *before == State::Unknown => differences.push(format!("{thing} cannot be read, or is gone")),
-            Some(old_state) => differences.push(format!("{thing} was {old_state}, but is {before} now")),
-            None => differences.push(format!("{thing} would change, too")),
+
+    for edit in now {
+        let thing = &edit.thing;
+        let new_state = &edit.before;
+
+        // Retention advances the log start offset all the time, so that is not a difference.
+        if matches!(thing, Resource::Records { .. }) {
+            continue;
+        }
+        let Some(&old_state) = old_states.get(thing) else {
+            differences.push(format!("{thing} would change, too"));
+            continue;
+        };
+
+        // `equals` accepts two spellings of the same value, but never two secrets. `==` accepts those.
+        let is_unchanged = old_state == new_state || old_state.equals(new_state);
+        let was_unknown = *old_state == State::Unknown;
+        if is_unchanged || was_unknown {
+            continue;
+        }
+
+        if *new_state == State::Unknown {
+            differences.push(format!("{thing} cannot be read, or is gone"));
+        } else {
+            differences.push(format!("{thing} was {old_state}, but is {new_state} now"));
         }
     }
     differences

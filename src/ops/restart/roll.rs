@@ -97,14 +97,9 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
     let mut nodes: Vec<Node> = brokers.collect();
 
     // Metadata names a broker that is down only among the replicas.
-    let topics = identity::metadata(admin, None).await?.topics;
-    let partitions = topics.iter().flat_map(|topic| &topic.partitions);
-    let with_replicas: BTreeSet<i32> = partitions
-        .flat_map(|partition| &partition.replica_nodes)
-        .map(|id| id.0)
-        .collect();
+    let with_replicas = brokers_with_replicas(&identity::metadata(admin, None).await?);
 
-    // These nodes are not running brokers: they are dedicated controllers, or brokers that are down.
+    // Add the nodes that are not running brokers: the dedicated controllers, and the brokers that are down.
     for &id in voters.union(&with_replicas) {
         if cluster.nodes.iter().any(|broker| broker.id == id) {
             continue;
@@ -123,6 +118,14 @@ pub async fn nodes(admin: &Admin) -> Result<Vec<Node>, ApiError> {
 
     sort_for_restart(&mut nodes);
     Ok(nodes)
+}
+
+fn brokers_with_replicas(cluster: &MetadataResponse) -> BTreeSet<i32> {
+    let partitions = cluster.topics.iter().flat_map(|topic| &topic.partitions);
+    partitions
+        .flat_map(|partition| &partition.replica_nodes)
+        .map(|id| id.0)
+        .collect()
 }
 
 /// The order is the brokers rack by rack, the dedicated controllers, and the active controller. The active controller's
@@ -283,8 +286,10 @@ impl Return {
         self.first_check_ms = self.first_check_ms.or(now_ms);
         let caught_up_ms = voter(self.node.id).and_then(|voter| voter.last_caught_up_timestamp);
 
-        // Both times must be known. An unknown `caught_up_ms` fails, because `None` is less than any `Some`.
-        let has_caught_up = self.first_check_ms.is_some() && caught_up_ms > self.first_check_ms;
+        let has_caught_up = match (self.first_check_ms, caught_up_ms) {
+            (Some(first_check_ms), Some(caught_up_ms)) => caught_up_ms > first_check_ms,
+            _ => false,
+        };
 
         if quorum.leader_id == self.node.id || has_caught_up {
             return Ok(());

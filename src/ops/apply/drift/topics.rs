@@ -60,6 +60,7 @@ impl Finder<'_> {
             let factor = self.compare_factor(name, desired, &current);
             let change = self.config_changes(name, desired, &current);
 
+            // A topic can only drop below its `min.insync.replicas` if that is set, or if the topic loses replicas.
             let sets_min_isr = change.ops.iter().any(|op| op.name == MIN_ISR && op.value.is_some());
             if let Some(factor) = factor
                 && (sets_min_isr || self.drift.falling.contains_key(name))
@@ -149,6 +150,7 @@ impl Finder<'_> {
             .replication_factor
             .and_then(|factor| usize::try_from(factor).ok())
         else {
+            // The file sets no replication factor, so the topic keeps its replicas.
             return lowest_factor;
         };
 
@@ -169,7 +171,8 @@ impl Finder<'_> {
     }
 
     /// Returns the change that makes a topic's configs match its file. A config that the file lacks is reset to its
-    /// default, except for replication throttles, which belong to whoever is moving partitions.
+    /// default, except for replication throttles, which belong to whoever is moving partitions. A topic from a topicctl
+    /// file keeps such configs, and gets a note instead.
     fn config_changes(&mut self, name: &str, desired: &Definition, current: &Definition) -> AlterConfigs {
         let mut change = AlterConfigs::new(ConfigResource::new(ResourceType::Topic, name));
         for (key, value) in &desired.configs {
@@ -197,10 +200,7 @@ impl Finder<'_> {
             for key in unlisted {
                 change = change.delete(key);
             }
-            return change;
-        }
-
-        if !unlisted.is_empty() {
+        } else if !unlisted.is_empty() {
             let keys = list("config", &unlisted);
             self.drift.notes.push(format!(
                 "topic {name} keeps the configs that its file omits, as with topicctl: {keys}"

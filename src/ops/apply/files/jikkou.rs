@@ -192,7 +192,8 @@ fn read_entity(spec: Node<'_>) -> Result<QuotaEntity, Fault> {
         .get("entity")
         .allow_only_keys(&["user", "clientId"])?;
 
-    // Each part of an entity is Kafka's entity type, and the field that has its name. `None` is the default entity.
+    // Each of Jikkou's types has one or two parts. A part is a pair of Kafka's entity type and the field of
+    // `spec.entity` that has its name. A part without a field (`None`) is the default for all users, or all clients.
     let user = ("user", Some("user"));
     let client = ("client-id", Some("clientId"));
     let types: [(&str, &[_]); 6] = [
@@ -281,19 +282,16 @@ fn read_subject(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredSta
     // A subject may have several numbered versions, in any order. All go into `versions`. `subjects` gets only the
     // newest, so a version either replaces the newest one so far, or is not added there.
     if let Some(version) = document.annotation(VERSION_ANNOTATION).number_at_least(1)? {
-        let versions = &mut desired.reach.versions;
-        let of_subject = (name.to_owned(), 0)..=(name.to_owned(), i64::MAX);
-        let last_entry = versions.range(of_subject).next_back();
-        let newest = last_entry.map(|((_subject, number), _)| *number);
+        let newest_so_far = newest_version(desired, name);
         define_once(
-            versions,
+            &mut desired.reach.versions,
             &format!("version {version} of {what}"),
             (name.to_owned(), version),
             place.clone(),
             subject.clone(),
         )?;
 
-        match newest {
+        match newest_so_far {
             Some(newest) if newest > version => return Ok(()),
             Some(_) => {
                 desired.subjects.remove(name);
@@ -302,6 +300,13 @@ fn read_subject(document: Document<'_>, spec: Node<'_>, desired: &mut DesiredSta
         }
     }
     define_once(&mut desired.subjects, &what, name.to_owned(), place, subject)
+}
+
+/// Returns the highest version number of a subject in the documents that have been read so far.
+fn newest_version(desired: &DesiredState, subject: &str) -> Option<i64> {
+    let of_subject = (subject.to_owned(), 0)..=(subject.to_owned(), i64::MAX);
+    let last_entry = desired.reach.versions.range(of_subject).next_back();
+    last_entry.map(|((_subject, number), _)| *number)
 }
 
 /// Returns the keyword that a node names, in its canonical spelling. `None` if the value is missing.

@@ -46,7 +46,8 @@ pub trait Units {
 struct Edge {
     /// How many units at the front of the source broker's `initial_units` cannot take this edge.
     skipped: usize,
-    /// Units that cost less than their base cost, or have become movable later, as pairs of cost and unit.
+    /// The units that `initial_units` does not rank correctly for this edge, as pairs of cost and unit. Their cost
+    /// differs from their base cost, or an earlier move may have changed it.
     offered: BinaryHeap<Reverse<(i32, u32)>>,
     /// The cheapest unit of both lists, or `usize::MAX` if there is none.
     cheapest_unit: usize,
@@ -54,6 +55,7 @@ struct Edge {
 
 struct Graph<'a, U> {
     units: &'a mut U,
+    /// The number of brokers.
     brokers: usize,
     /// The units that each broker started with, the cheapest first.
     initial_units: Vec<Vec<usize>>,
@@ -88,13 +90,13 @@ pub fn balance(units: &mut impl Units, mut counts: Vec<i64>, penalty: impl Fn(us
 
         // Walk back from the end to the start, and collect the unit of each edge.
         let mut path = Vec::new();
-        let mut broker = end;
-        while let Some(from) = previous[broker] {
-            path.push((graph.edges[from * graph.brokers + broker].cheapest_unit, broker));
-            broker = from;
+        let mut start = end;
+        while let Some(from) = previous[start] {
+            path.push((graph.edges[from * graph.brokers + start].cheapest_unit, start));
+            start = from;
         }
 
-        counts[broker] -= 1;
+        counts[start] -= 1;
         counts[end] += 1;
         for (unit, to) in path {
             graph.move_unit(unit, to);
@@ -184,9 +186,9 @@ impl<'a, U: Units> Graph<'a, U> {
     }
 
     /// Moves a unit, and updates the edges that this affects.
-    fn move_unit(&mut self, moved: usize, to: usize) {
+    fn move_unit(&mut self, moved: usize, new_broker: usize) {
         let old_broker = self.units.broker(moved);
-        let affected = self.units.set(moved, to);
+        let affected = self.units.set(moved, new_broker);
 
         // The affected units may have new costs. An edge needs a refresh if one of them is, or was, its cheapest unit.
         for unit in affected.clone() {
