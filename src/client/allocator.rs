@@ -7,12 +7,15 @@ pub fn keep_freed_memory() {
     set_thresholds(32 << 20, 256 << 20);
 }
 
-/// Makes glibc return large buffers at once. By default, each thread keeps twice the largest one that was ever freed.
+/// Makes glibc return buffers of 1 MiB or more to the kernel as soon as they are freed. By default, glibc raises its
+/// thresholds once a large buffer has been freed, and each thread may then keep twice the size of that buffer.
 #[doc(hidden)]
 pub fn return_freed_memory() {
     set_thresholds(1 << 20, 2 << 20);
 }
 
+/// An allocation of at least `mmap_bytes` gets its own mapping, which is returned when it is freed. Smaller ones come
+/// from the heap, which shrinks once more than `trim_bytes` are free at its end.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 fn set_thresholds(mmap_bytes: i32, trim_bytes: i32) {
     // SAFETY: mallopt only changes settings of the allocator, and holds the allocator's lock while it does.

@@ -26,7 +26,8 @@ impl OffsetReset {
         }
     }
 
-    /// Reads validated properties.
+    /// Reads `auto.offset.reset`, whose default is `latest`. The properties must have been validated, because an
+    /// invalid value also gives the default.
     pub fn of(props: &Properties) -> Self {
         let given = props.get("auto.offset.reset").and_then(Self::parse);
         given.unwrap_or(Self::Latest)

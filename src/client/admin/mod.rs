@@ -17,7 +17,6 @@
 //! from all brokers, and `versions` handles brokers that are too old for a request.
 
 mod acls;
-
 mod cluster;
 mod configs;
 mod coordinators;
@@ -234,7 +233,8 @@ impl Admin {
         }
     }
 
-    /// Returns the same client, but every call fails without connecting, and sets `call_attempted`.
+    /// Returns the same client, but every call fails without connecting. Each call also sets `call_attempted`, from
+    /// which the caller learns that the cluster was needed.
     #[doc(hidden)]
     #[must_use]
     pub fn offline(self, call_attempted: Arc<AtomicBool>) -> Admin {
@@ -500,6 +500,7 @@ fn topic_name(s: &str) -> TopicName {
     TopicName(text(s))
 }
 
+/// Converts the protocol's broker ids to plain numbers. `broker_ids` does the reverse.
 fn ids(brokers: &[BrokerId]) -> Vec<i32> {
     brokers.iter().map(|id| id.0).collect()
 }

@@ -166,6 +166,7 @@ fn described_topology(group: &DescribedGroup) -> DescribedTopology {
 }
 
 fn description(group: &DescribedGroup, topology: &Topology, coordinator: NodeInfo) -> StreamsGroupDescription {
+    // Parsing a group's state cannot fail.
     let Ok(state) = group.group_state.parse();
     StreamsGroupDescription {
         group_id: group.group_id.to_string(),
@@ -180,7 +181,7 @@ fn description(group: &DescribedGroup, topology: &Topology, coordinator: NodeInf
 }
 
 fn subtopology(subtopology: &Subtopology) -> StreamsSubtopology {
-    let infos = |infos: &[TopicInfo]| infos.iter().map(|info| info.name.to_string()).collect();
+    let names = |infos: &[TopicInfo]| infos.iter().map(|info| info.name.to_string()).collect();
     StreamsSubtopology {
         id: subtopology.subtopology_id.to_string(),
         source_topics: subtopology
@@ -188,8 +189,8 @@ fn subtopology(subtopology: &Subtopology) -> StreamsSubtopology {
             .iter()
             .map(|name: &TopicName| name.to_string())
             .collect(),
-        repartition_topics: infos(&subtopology.repartition_source_topics),
-        changelog_topics: infos(&subtopology.state_changelog_topics),
+        repartition_topics: names(&subtopology.repartition_source_topics),
+        changelog_topics: names(&subtopology.state_changelog_topics),
     }
 }
 

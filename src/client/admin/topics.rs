@@ -70,6 +70,11 @@ pub fn parse_topic_id(text: &str) -> Option<Uuid> {
 /// Maximum number of partitions per response: the default of Kafka's `partitionSizeLimitPerResponse`.
 const PARTITION_LIMIT: i32 = 2000;
 
+/// The first version of Metadata that can forbid the auto-creation of the topics that it names.
+const FIRST_WITHOUT_AUTO_CREATION: i16 = 4;
+/// The first version of Metadata that can return the authorized operations of a topic.
+const FIRST_WITH_AUTHORIZED_OPERATIONS: i16 = 8;
+
 impl Admin {
     /// Kafka: `listTopics`. Sorted by name. `list_internal` includes internal topics.
     #[boxed]
@@ -112,7 +117,6 @@ impl Admin {
             ErrorCode::TOPIC_AUTHORIZATION_FAILED,
             ErrorCode::INVALID_TOPIC_EXCEPTION,
         ];
-        const FIRST_WITHOUT_AUTO_CREATION: i16 = 4;
         self.brokers_only()?;
 
         // Naming a topic in the request could create it: old versions cannot forbid auto-creation, and brokers before
@@ -187,7 +191,8 @@ impl Admin {
         in_request_order(names, results)
     }
 
-    /// Like [`Self::describe_topics`], for callers that need neither eligible leader replicas nor authorized operations.
+    /// Like [`Self::describe_topics`], for callers that need neither eligible leader replicas nor authorized
+    /// operations.
     #[doc(hidden)]
     #[boxed]
     pub async fn describe_leaders(&self, names: &[String]) -> Items<String, TopicDescription> {
@@ -244,7 +249,8 @@ impl Admin {
 
         const FIRST_WITH_LOOKUP_BY_ID: i16 = 12;
         let spec = self.spec("describeTopicsWithIds", Target::Any);
-        let spec = spec.require_version_if(FIRST_WITH_LOOKUP_BY_ID, true);
+        let looks_up_by_id = true;
+        let spec = spec.require_version_if(FIRST_WITH_LOOKUP_BY_ID, looks_up_by_id);
 
         // Kafka's client words the error of an older broker in one way before 4.4, and in another since then.
         let too_old_message =
@@ -330,11 +336,13 @@ impl Admin {
         let make = |version| {
             let topic = |name: &String| MetadataRequestTopic::default().with_name(Some(topic_name(name)));
 
-            // Versions before 4 cannot forbid auto-creation, and can only be encoded with the default, which is true.
+            // Older versions cannot forbid auto-creation, and can only be encoded with the default, which is true.
             MetadataRequest::default()
                 .with_topics(Some(names.iter().map(topic).collect()))
-                .with_allow_auto_topic_creation(version < 4)
-                .with_include_topic_authorized_operations(authorized_operations && version >= 8)
+                .with_allow_auto_topic_creation(version < FIRST_WITHOUT_AUTO_CREATION)
+                .with_include_topic_authorized_operations(
+                    authorized_operations && version >= FIRST_WITH_AUTHORIZED_OPERATIONS,
+                )
         };
         let response = self
             .request("describeTopics", Target::Any, make, |_| Verdict::Done)
@@ -465,6 +473,7 @@ fn merge_page(merged: &mut Pages, topic: &DescribeTopicPartitionsResponseTopic, 
     });
 
     if let Some(earlier) = merged.get_mut(&name) {
+        // If an earlier page has reported an error for the topic, that error stays.
         if let Ok(description) = earlier {
             description.partitions.extend(partitions);
         }

@@ -99,7 +99,7 @@ impl Wait {
         }
     }
 
-    /// Gives an error as the reason for the current wait.
+    /// Replaces the reason for the current wait with this error. Does nothing unless [`Wait::set`] has named a subject.
     pub fn explain(&self, error: &ApiError) {
         if let Some(entry) = &self.entry
             && let Some(awaited) = entry.awaited.lock().as_mut()

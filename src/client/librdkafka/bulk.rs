@@ -5,6 +5,10 @@
 //! are a *burst*, and share a *tag*: a number of the caller's choice, which comes back in their reports. One report
 //! covers a *run* of consecutive records with the same tag and size, which keeps measuring cheap.
 //!
+//! There are two ways to use it. kt's load tests create it with `with_own_defaults`, and send through `BurstProducer`.
+//! Users of this library create it with [`BulkProducer::new`], which has Java's defaults, call [`BulkProducer::send`],
+//! and get one report for each record through [`Completions`].
+//!
 //! `events` is the thread that receives the delivery reports. `buffer` blocks the sender while too many records are
 //! unreported.
 
@@ -149,8 +153,8 @@ impl BulkProducer {
         }
 
         let rules = SendRules::new(&mut config);
-        let max_records = usize::MAX;
-        let buffer = Buffer::new(max_records, options.max_unacked_bytes);
+        let unlimited_records = usize::MAX;
+        let buffer = Buffer::new(unlimited_records, options.max_unacked_bytes);
         let sinks = EventSinks::new(buffer, Arc::new(PerRecordReports(completions)));
 
         Self::create(&config, rules, Partitioning::Java, topic, sinks)
@@ -176,7 +180,8 @@ impl BulkProducer {
         };
         let rules = SendRules::new(&mut config);
 
-        // This removes Java's defaults. Unless kt's partitioner is used, it also undoes what `SendRules::new` has set.
+        // `config` still has Java's defaults, and `restore` goes back to librdkafka's. It must follow `SendRules::new`,
+        // which changes `config` for kt's partitioner: if that partitioner is not used, those changes are undone too.
         own_defaults::restore(&mut config);
         let buffer = replace_queue_limits(&mut config)?;
 
@@ -254,7 +259,7 @@ impl BulkProducer {
     pub fn send(&self, partition: Option<i32>, payloads: Payloads<'_>, tag: usize, mut rejected: impl FnMut(ApiError)) {
         let mut rejected = |_: &[Run], error: ApiError| rejected(error);
         let burst = Burst::new(tag as u64, payloads);
-        let mut messages = self.make_messages(&burst, &mut rejected);
+        let mut messages = self.admit_messages(&burst, &mut rejected);
 
         let copy_flag = copy_flag(payloads);
         if let Some(partition) = partition {
@@ -279,8 +284,9 @@ impl BulkProducer {
         }
     }
 
-    /// Returns the messages of the records that are not too large, once the buffer has room for them.
-    fn make_messages(&self, burst: &Burst<'_>, rejected: &mut dyn FnMut(&[Run], ApiError)) -> Vec<rd_kafka_message_t> {
+    /// Rejects the records that are too large, and converts the others to librdkafka's messages. Blocks until the
+    /// buffer has room for those, and counts them in it.
+    fn admit_messages(&self, burst: &Burst<'_>, rejected: &mut dyn FnMut(&[Run], ApiError)) -> Vec<rd_kafka_message_t> {
         let mut messages = Vec::with_capacity(burst.values.as_slice().len());
 
         for record in burst.records() {
@@ -413,6 +419,7 @@ impl BurstProducer for BulkProducer {
     fn send_burst(&self, burst: &Burst<'_>) {
         let mut rejected = |runs: &[Run], error: ApiError| self.sinks.reports.failed(runs, &error);
 
+        // kt's partitioner switches partitions when a batch is full, so it has to be told the sizes of the records.
         if let Some(partitioner) = self.inner.context().get_custom_partitioner() {
             let values = burst.values.as_slice();
             let bytes = values.iter().map(|value| value.len()).sum();
@@ -420,7 +427,7 @@ impl BurstProducer for BulkProducer {
         }
 
         if burst.headers.is_empty() {
-            let mut messages = self.make_messages(burst, &mut rejected);
+            let mut messages = self.admit_messages(burst, &mut rejected);
             return self.produce(ANY_PARTITION, &mut messages, copy_flag(burst.values), &mut rejected);
         }
 

@@ -86,6 +86,7 @@ struct Entra {
     environment: Environment,
 }
 
+/// Reads the settings, and returns a function that requests a new token each time it is called.
 pub(super) fn retriever(
     entry: &JaasEntry,
     props: &Properties,
@@ -98,6 +99,7 @@ pub(super) fn retriever(
         ));
     };
 
+    // An empty variable or setting counts as not set.
     let mut environment = environment.clone();
     environment.variables.retain(|_, value| !value.is_empty());
 
@@ -179,21 +181,23 @@ impl Entra {
 
         let mut reasons = Vec::new();
         for credential in chain {
-            let auth = match credential {
-                Credential::Environment => client_auth_in(|name| self.setting_or_variable(name)),
-                Credential::WorkloadIdentity | Credential::ManagedIdentity => self.workload_identity(),
-                Credential::AzureCli => None,
-            };
-            // A credential that is configured and fails must not fall back to another identity.
-            if let Some(auth) = auth {
-                return self.request_from_issuer(&auth);
-            }
-
-            // The other two need no configuration, so only a request shows whether they are available.
+            // A credential that is configured decides the result: if it fails, kt must not fall back to another
+            // identity. The metadata service and the CLI need no configuration, so only a request shows whether they
+            // are available.
             let response = match credential {
-                Credential::ManagedIdentity => self.request_from_managed_identity(),
+                Credential::Environment => match client_auth_in(|name| self.setting_or_variable(name)) {
+                    Some(auth) => return self.request_from_issuer(&auth),
+                    None => continue,
+                },
+                Credential::WorkloadIdentity => match self.workload_identity() {
+                    Some(auth) => return self.request_from_issuer(&auth),
+                    None => continue,
+                },
+                Credential::ManagedIdentity => match self.workload_identity() {
+                    Some(auth) => return self.request_from_issuer(&auth),
+                    None => self.request_from_managed_identity(),
+                },
                 Credential::AzureCli => self.request_from_cli(),
-                Credential::Environment | Credential::WorkloadIdentity => continue,
             };
             match response {
                 Ok(token) => return Ok(token),
@@ -238,6 +242,7 @@ impl Entra {
         }
     }
 
+    /// Requests a token from Entra ID's token endpoint.
     fn request_from_issuer(&self, auth: &ClientAuth<'_>) -> Result<Value, String> {
         let client = self.required("credential.client-id")?;
         let tenant = self.required("profile.tenant-id")?;

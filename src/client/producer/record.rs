@@ -74,10 +74,11 @@ impl Failure {
     }
 }
 
-/// Returns the size of a record as Java estimates it.
+/// Checks that a record can be sent, and returns its size as Java estimates it. The size includes `headers`.
 ///
 /// # Errors
-/// The record is too large, or has a timestamp that not all of kt's producers can write.
+/// The record is too large, or has the timestamp 0. librdkafka cannot write that timestamp, and kt's own producer
+/// rejects it too, so that both behave alike.
 #[inline(always)]
 pub(crate) fn checked_size(
     limits: &record_size::Limits,

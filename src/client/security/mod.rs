@@ -109,6 +109,7 @@ fn credentials(props: &Properties, environment: &Environment) -> Result<Credenti
             password: option("password"),
             token_auth: option("tokenauth").eq_ignore_ascii_case("true"),
         },
+        // Only PLAIN is left, because `modules::find` has rejected all unsupported mechanisms.
         (_, None) => Credentials::Plain {
             username: option("username"),
             password: option("password"),

@@ -11,7 +11,8 @@ use crate::props::Properties;
 
 const SECTION: &str = "KafkaClient";
 
-/// The login modules, without their packages, and the mechanisms that they give credentials to.
+/// The login modules, without their packages, and the mechanisms that they give credentials to. An error suggests the
+/// first one. The PLAIN and SCRAM modules can replace each other, because both have a user name and a password.
 const MODULES: [(&str, &[&str]); 5] = [
     ("PlainLoginModule", &["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]),
     ("ScramLoginModule", &["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"]),

@@ -52,6 +52,7 @@ impl Deadline {
         self.has_expired.load(Ordering::Acquire)
     }
 
+    /// Returns a handle that always refers to the current producer, even after a successor has replaced this one.
     pub fn backlog(&self) -> Backlog {
         let counted = self.backlog.clone();
         let discarded = self.backlog.clone();
@@ -97,6 +98,7 @@ impl Deadline {
         }
     }
 
+    /// Drops the oldest buckets if they are complete, and returns whether a pending record is older than `timeout`.
     fn is_overdue(&self, timeout: Duration) -> bool {
         let mut buckets = self.buckets.lock();
         while buckets.front().is_some_and(|oldest| oldest.pending == 0) {
@@ -115,6 +117,8 @@ impl Producer {
         Self::with_deadline_thread(props, Arc::default())
     }
 
+    /// Creates a producer, and starts the thread that enforces its deadline. Where that thread would be of no use, the
+    /// producer keeps librdkafka's own timeout.
     fn with_deadline_thread(props: &Properties, reports: Arc<Reports>) -> Result<Self, ApiError> {
         const TIMEOUT: &str = "delivery.timeout.ms";
 
@@ -186,6 +190,8 @@ impl Producer {
 /// Fails all pending records once the oldest is overdue. Runs until the producer is dropped.
 fn enforce_deadline(producer: &Weak<ThreadedProducer<Context, Partitioner>>, reports: &Reports, timeout: Duration) {
     let Some(deadline) = reports.deadline.get() else { return };
+
+    // This thread keeps its own flag, because a successor resets the shared one while this producer may still exist.
     let mut has_expired = false;
 
     loop {

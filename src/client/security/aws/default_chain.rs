@@ -1,4 +1,4 @@
-//! Offers MSK's credential chain to kt's clients for other AWS services.
+//! Finds AWS credentials for kt's clients of other AWS services, in the same sources as MSK's IAM authentication does.
 
 use reqsign_aws_v4::Credential;
 
@@ -27,8 +27,9 @@ impl AwsCredentials {
     pub fn current(&self) -> Result<Credential, ApiError> {
         let credential = self.0.current().map_err(ApiError::config)?;
 
+        // The chain has a remark only if a source has failed before the one that supplied the credentials.
         match self.0.remark() {
-            Some(remark) => Err(ApiError::config(remark)),
+            Some(fallback_remark) => Err(ApiError::config(fallback_remark)),
             None => Ok(credential),
         }
     }

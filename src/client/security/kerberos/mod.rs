@@ -57,6 +57,7 @@ enum TicketCache {
 
 impl Kerberos {
     pub fn new(entry: &JaasEntry, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
+        // A custom callback handler is a Java class, which kt cannot run. So only Kafka's default is accepted.
         let handlers = ["DefaultLoginCallbackHandler"];
         classes::known_class(
             props,
@@ -239,6 +240,7 @@ impl Mechanism for Kerberos {
                     };
                     return Ok((token, Box::new(exchange)));
                 }
+                // An unreachable KDC does not mean that the name is wrong, so no other name is tried.
                 Err(e) if e.is_kdc_unreachable => {
                     return Err(SaslError(format!(
                         "No Kerberos ticket for {principal}: {}",
@@ -249,9 +251,8 @@ impl Mechanism for Kerberos {
             }
         }
         Err(SaslError(format!(
-            "No Kerberos ticket for {principal}: {}. Check sasl.kerberos.service.name, and that the \
-             broker is called by \
-             the name in its principal",
+            "No Kerberos ticket for {principal}: {}. Check sasl.kerberos.service.name, and that the broker is called \
+             by the name in its principal",
             first_error.unwrap_or_default()
         )))
     }
