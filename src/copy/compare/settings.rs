@@ -69,6 +69,7 @@ async fn config_differences(
         effective_configs(topic, source),
         effective_configs(target_topic, target)
     )?;
+    // A backup has no defaults among its configs, but it may have recorded the topic's effective size limit.
     if let Some(bytes) = topic.max_message_bytes {
         in_source.insert(MAX_BYTES.to_owned(), bytes.to_string());
     }
@@ -79,10 +80,10 @@ async fn config_differences(
         .chain(&target_topic.configs)
         .flat_map(BTreeMap::keys);
     let overrides: BTreeSet<_> = overrides.filter(|key| !is_never_copied(key)).collect();
-    let common: BTreeSet<_> = in_source.keys().filter(|key| in_target.contains_key(*key)).collect();
+    let known_on_both_sides: BTreeSet<_> = in_source.keys().filter(|key| in_target.contains_key(*key)).collect();
 
     let mut differences = Vec::new();
-    for &key in overrides.union(&common) {
+    for &key in overrides.union(&known_on_both_sides) {
         let source_value = in_source.get(key);
         let target_value = in_target.get(key);
         if source_value == target_value {
@@ -154,8 +155,11 @@ pub(super) async fn differences(
         ));
     }
 
-    if topic.configs.is_some() && target_topic.configs.is_some() {
+    let has_configs_of_both = topic.configs.is_some() && target_topic.configs.is_some();
+    if has_configs_of_both {
         let mut settings = config_differences([topic, target_topic], [source, target]).await?;
+
+        // A backup has no replicas, so only two clusters can be compared.
         if let Some((source, target)) = source.admin().zip(target.admin()) {
             settings.extend(replication_difference([topic, target_topic], source, target).await?);
         }
@@ -170,13 +174,13 @@ pub(super) async fn differences(
     }
 
     if let (Some(source_acls), Some(target_acls)) = (&topic.acls, &target_topic.acls) {
-        for (has, lacks, side) in [
+        for (acls, other_acls, other_side) in [
             (source_acls, target_acls, "target"),
             (target_acls, source_acls, "source"),
         ] {
-            for acl in has.iter().filter(|acl| !lacks.contains(acl)) {
+            for acl in acls.iter().filter(|acl| !other_acls.contains(acl)) {
                 failures.push(format!(
-                    "the {side} lacks the ACL {:?} {:?} for {}",
+                    "the {other_side} lacks the ACL {:?} {:?} for {}",
                     acl.permission, acl.operation, acl.principal
                 ));
             }

@@ -38,6 +38,7 @@ use crate::Names;
 /// A position in a file, for messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
+    /// Empty for text that was pasted into a form of the web console.
     pub file: Arc<Path>,
     /// 0 for the file as a whole.
     pub line: u64,
@@ -73,7 +74,7 @@ impl Place {
         self.fault(format!("{what}, as with {example}"))
     }
 
-    /// Whether the text comes from a form, and so has no file's name.
+    /// Whether the text was pasted into a form of the web console, and so has no file name.
     fn is_pasted(&self) -> bool {
         self.file.as_os_str().is_empty()
     }

@@ -17,6 +17,8 @@ pub struct Readings {
 impl Readings {
     /// Reads the requested attributes, and skips the MBeans that do not exist.
     pub async fn read(client: &mut Client, requests: &[Request]) -> Result<Self, Error> {
+        // `distribute` splits the requests among this client and forks of it, each with its own socket. `forks` only
+        // keeps those clients alive.
         let mut forks = Vec::new();
         let mut reads = Vec::new();
         for (client, part) in client.distribute(requests, &mut forks) {
@@ -48,6 +50,7 @@ impl Readings {
         self.by_mbean.contains_key(mbean)
     }
 
+    /// The rate of a meter, averaged over about the last minute.
     pub fn rate(&self, meter: &str) -> Option<f64> {
         let recent = self.number(meter, "OneMinuteRate");
 

@@ -4,9 +4,11 @@
 //! comparison into a call, such as `.a < 0` into `_kt_lt(.a; 0)`. These functions give the same result as the
 //! operators, and record suspicious operands, which [`observe`] returns.
 //!
-//! Of jaq's names, a `Token` is a pair of its text and its kind, and a pair of brackets is one token with others
-//! inside. `Cv` is the context and the input of a call. Its arguments are popped off the context, the last one first.
-//! `bome` turns one result into the stream of results (`ValXs`) that every jq function returns.
+//! The code uses these names from jaq, the library that runs the expressions:
+//!
+//! - A `Token` is a pair of its text and its kind. A pair of brackets is one token with others inside.
+//! - `Cv` is the context and the input of a call. The call's arguments are popped off the context, the last one first.
+//! - `bome` turns one result into the stream of results (`ValXs`) that every jq function returns.
 
 use std::cell::RefCell;
 use std::cmp::Ordering;
@@ -139,9 +141,9 @@ pub(super) fn functions() -> impl Iterator<Item = Fun<JustLut<Val>>> {
 
 /// Records a mismatch. It replaces an earlier one only if that was merely a missed match.
 fn record_mismatch(left: &Val, right: &Val, is_missed_match: bool) {
-    MISMATCH.with_borrow_mut(|first| {
-        if first.as_ref().is_none_or(|first| first.is_missed_match) {
-            *first = Some(Mismatch {
+    MISMATCH.with_borrow_mut(|recorded| {
+        if recorded.as_ref().is_none_or(|earlier| earlier.is_missed_match) {
+            *recorded = Some(Mismatch {
                 left: left.to_string(),
                 right: right.to_string(),
                 is_missed_match,
@@ -173,7 +175,8 @@ fn equality(mut call: Cv<'_, JustLut<Val>>, tests_equality: bool) -> ValXs<'_, V
     let holds = (left == right) == tests_equality;
 
     if may_represent(&left, &right) || may_represent(&right, &left) {
-        record_mismatch(&left, &right, tests_equality);
+        let is_missed_match = tests_equality;
+        record_mismatch(&left, &right, is_missed_match);
     }
     bome(Ok(holds.into()))
 }

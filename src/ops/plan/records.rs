@@ -35,6 +35,7 @@ impl DeleteRecords {
 
         let mut changes = Vec::new();
         for ((partition, end), found) in partitions.iter().zip(ends).zip(found) {
+            // The broker returns a negative offset if it has no record at or after the time.
             changes.push(match (end, found) {
                 (Ok(end), Ok(found)) => Ok(Self {
                     partition: partition.clone(),
@@ -111,9 +112,9 @@ impl Change for DeleteRecords {
     fn edits(&self, present: Option<&Extent>) -> Vec<Edit> {
         let topic = self.partition.topic.to_string();
         let partition = Some(self.partition.partition);
-        let start = present.and_then(|present| self.new_start(present).ok());
+        let new_start = present.and_then(|present| self.new_start(present).ok());
         let before = present.map(|present| State::Is(present.start.into()));
-        let after = start.map_or(State::Unknown, |start| State::Is(start.into()));
+        let after = new_start.map_or(State::Unknown, |start| State::Is(start.into()));
         vec![Edit::new(Resource::Records { topic, partition }, before, after)]
     }
 }

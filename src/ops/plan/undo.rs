@@ -27,7 +27,7 @@ use crate::journal::{Journal, Recorded};
 
 #[derive(Debug, Default)]
 pub struct Undo {
-    /// The plans that revert the edits. Their present has been read.
+    /// The plans that revert the edits. They have already read the current state of their resources (their *present*).
     pub plans: Plans,
     /// The replicas that partitions move back to. Moves take time, so [`crate::reassign::mover`] runs them.
     pub moves: Assignment,
@@ -59,6 +59,7 @@ impl Undo {
     /// connectors are undone by [`crate::connect::undo`].
     #[boxed]
     pub async fn plan(admin: &Admin, edits: Vec<Edit>) -> Self {
+        // First, everything that cannot or must not be reverted is set aside, and is listed in `lost`.
         let (mut edits, irreversible): (Vec<_>, Vec<_>) =
             net(edits).into_iter().partition(|edit| edit.loss().is_none());
         let mut lost: Vec<_> = irreversible.iter().filter_map(Edit::loss).collect();
@@ -69,6 +70,7 @@ impl Undo {
             lost.extend(skip_shared_throttles(admin, &mut edits).await);
         }
 
+        // The remaining edits become changes back to their `before` states, ordered by topic, group or other owner.
         edits.sort_by_key(|edit| edit.thing.owner());
         let mut changes = ChangeSet::default();
         for edit in &edits {
@@ -88,19 +90,12 @@ impl Undo {
         let mut plans = changes.into_plans();
         plans.read(admin).await;
 
-        // The `before` states of the undo's own edits are the current states.
-        let undo_edits = plans.edits().into_iter().chain(move_edits.iter().cloned());
-        let current: HashMap<Resource, State> = undo_edits.map(|edit| (edit.thing, edit.before)).collect();
-
         // The throttle of a move may have been adjusted since. That is not a conflict.
         if has_moves {
             edits.retain(|edit| !is_throttle(edit));
         }
-        for edit in &edits {
-            if let Some(state) = current.get(&edit.thing) {
-                conflicts.extend(conflict(edit, state));
-            }
-        }
+        let undo_edits = plans.edits().into_iter().chain(move_edits.iter().cloned());
+        conflicts.extend(changed_since(&edits, undo_edits));
 
         move_edits.retain(Edit::is_change);
         Self {
@@ -111,6 +106,17 @@ impl Undo {
             conflicts,
         }
     }
+}
+
+/// Returns a conflict for each resource that somebody has changed since the `original_edits`. The `undo_edits` are the
+/// edits that would revert them, so their `before` states are the current states.
+fn changed_since(original_edits: &[Edit], undo_edits: impl Iterator<Item = Edit>) -> Vec<String> {
+    let current: HashMap<Resource, State> = undo_edits.map(|edit| (edit.thing, edit.before)).collect();
+
+    original_edits
+        .iter()
+        .filter_map(|edit| conflict(edit, current.get(&edit.thing)?))
+        .collect()
 }
 
 /// Removes the configs that would keep deleted topics from being created again, and describes them.
@@ -205,9 +211,11 @@ pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
             return true;
         };
 
-        // The edit is reverted in the topic's old definition, and is kept only if it deletes all of its records.
         revert_in_definition(&mut topic_edit.before, edit);
-        topic_edit.before != State::Absent && matches!(edit.thing, Resource::Records { partition: None, .. })
+
+        let topic_existed = topic_edit.before != State::Absent;
+        let deletes_all_records = matches!(edit.thing, Resource::Records { partition: None, .. });
+        topic_existed && deletes_all_records
     });
 
     topic_edits
@@ -218,6 +226,8 @@ pub fn net(edits: Vec<Edit>) -> Vec<Edit> {
 }
 
 /// Reverts an edit in the definition that its topic had when it was deleted, so that an undo recreates the original.
+///
+/// Example: a topic was grown from 3 to 6 partitions, and then deleted. The undo creates it with 3 partitions.
 fn revert_in_definition(topic: &mut State, edit: &Edit) {
     let Some(mut definition) = Definition::in_state(topic) else {
         return;
@@ -230,6 +240,7 @@ fn revert_in_definition(topic: &mut State, edit: &Edit) {
             definition.configs.insert(key.clone(), old.to_string());
         }
         (Resource::Partitions { .. }, old) => {
+            // `old` holds the earlier number of partitions. If that is unknown, the definition stays as it is.
             definition.replicas.truncate(value(old).unwrap_or(usize::MAX));
             definition.partitions = definition.partitions.map(|count| value(old).unwrap_or(count));
         }

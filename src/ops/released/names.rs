@@ -1,4 +1,5 @@
-//! The names that releases had for what has been renamed.
+//! The old names of renamed public items, so that code written for earlier releases still compiles. Each forwards to
+//! the current name.
 
 use kt_client::admin::Admin;
 use kt_formats::boxed;

@@ -12,6 +12,7 @@ use kt_formats::wire::ErrorCode;
 
 type Result<T = ()> = std::result::Result<T, ApiError>;
 
+/// A request takes no further batch once it has reached this size, or `REQUEST_BATCHES` batches.
 const REQUEST_BYTES: usize = 2 << 20;
 const REQUEST_BATCHES: usize = 500;
 
@@ -102,7 +103,7 @@ pub fn requests<T>(routed: impl IntoIterator<Item = (i32, T, Delivery)>) -> Vec<
             }
         };
 
-        let encoded_batch = &batch.2;
+        let (_partition, _topic_id, encoded_batch) = &batch;
         request.bytes += encoded_batch.len();
         request.batches += 1;
         last_request.insert(leader, request);

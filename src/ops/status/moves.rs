@@ -14,13 +14,13 @@ pub(super) async fn check_idle_throttles(admin: &Admin, status: &mut Status) {
         return;
     }
 
-    let (of_leaders, of_followers) = tokio::join!(
+    let (limits_leaders, limits_followers) = tokio::join!(
         may_limit_replicas(admin, status, LEADER_RATE, LEADERS),
         may_limit_replicas(admin, status, FOLLOWER_RATE, FOLLOWERS),
     );
 
     // Rates are harmless if they limit no replica, or if a move between log directories explains them.
-    let limits_replicas = of_leaders || of_followers;
+    let limits_replicas = limits_leaders || limits_followers;
     status.evidence.has_harmless_throttles = !limits_replicas || moves_between_dirs(admin, status).await;
 }
 
@@ -46,7 +46,8 @@ async fn moves_between_dirs(admin: &Admin, status: &Status) -> bool {
     dirs.flat_map(|dir| dir.replicas).any(|(_, replica)| replica.is_future)
 }
 
-/// Looks for a running move that its throttle keeps from finishing.
+/// Looks for a running move that its throttle keeps from finishing. An unhealthy cluster is not checked, because some
+/// of the requests may get no response.
 pub(super) async fn check_progress(admin: &Admin, status: &mut Status, watch_time: WatchTime) {
     if !status.throttles.is_empty() && !status.moving.is_empty() && !status.is_unhealthy() {
         status.evidence.stalled_move = stall::find(admin, watch_time).await;

@@ -15,10 +15,11 @@ use crate::health::{self, Quorum};
 /// Topics are described in chunks of this size, because all descriptions of a large cluster would take much memory.
 const TOPICS_AT_ONCE: usize = 1000;
 
-/// Returns the beginning of a status, and the partitions whose leaders respond. `cached_brokers` has the brokers of the
-/// cached metadata.
+/// Returns a status with the brokers, controller, disks and offline partitions, which later steps complete. Also
+/// returns the partitions whose leaders respond.
 ///
-/// `on_metadata` gets all partitions that have a leader, without waiting for the connections to those leaders.
+/// `cached_brokers` has the brokers of the cached metadata. They are pinged while the current metadata is fetched.
+/// `on_metadata` gets all partitions that have a leader as soon as that metadata arrives, before the pings have ended.
 pub(super) async fn check(
     admin: &Admin,
     cached_brokers: &[NodeInfo],
@@ -31,7 +32,6 @@ pub(super) async fn check(
     let ping_admin = admin.with_separate_connections().with_timeout(timeouts.ping);
     let quorum_admin = admin.with_separate_connections().with_timeout(timeouts.ping);
 
-    // `describe` returns the beginning of the status, and the leader of each partition.
     let describing = describe(admin).inspect_ok(|(_, leaders)| on_metadata(partitions(leaders)));
     let (described, mut silent_brokers, (mut quorum, mut voters)) = tokio::join!(
         describing,
@@ -55,13 +55,16 @@ pub(super) async fn check(
         status.unknown.extend(disk_error.map(|e| ("disks", e)));
     }
 
-    // The first request may have gone to a broker that does not respond.
+    // The quorum also looks lost if the request for it has gone to a broker that does not respond. So it is requested
+    // once more.
     if quorum == Quorum::Lost && !status.silent_brokers.is_empty() {
         (quorum, voters) = health::quorum_with_voters(&ping_admin).await;
     }
 
     status.quorum = quorum;
     status.evidence.controllers = voters;
+
+    // The quorum knows the active controller. If the quorum is unknown, the one that the metadata names is kept.
     match status.quorum {
         Quorum::Led { leader, .. } => status.controller = Some(leader),
         Quorum::Lost => status.controller = None,
@@ -97,7 +100,7 @@ pub async fn check_new_connections(admin: &Admin, status: &mut Status) {
     status.silent_brokers.extend(failures.into_iter().flatten());
 }
 
-/// Returns what the metadata says, and the leader of each partition.
+/// Returns a status with what the metadata says about brokers and topics, and the leader of each partition.
 async fn describe(admin: &Admin) -> Result<(Status, Vec<(TopicPartition, i32)>), ApiError> {
     let (cluster, topics) = tokio::try_join!(
         admin.describe_cluster(DescribeClusterOptions::default()),

@@ -33,6 +33,8 @@ const SCRAM_ITERATIONS: i32 = 4096;
 /// A password, or else advice on how to supply it. The advice matters only if the password has to be set.
 type PasswordOrAdvice = Result<String, String>;
 
+/// Adds a `KafkaTopic` or a `KafkaUser` to `desired`. `referenced` has the documents that it may name, such as the
+/// `Secret` with a user's password.
 pub fn read<'a>(
     document: Document<'a>,
     referenced: &ReferencedDocuments<'a>,
@@ -51,11 +53,16 @@ pub fn read<'a>(
         Some(kind) => kind.one_of(&[("KafkaTopic", true), ("KafkaUser", false)])?,
         None => document.kind == "KafkaTopic",
     };
-    if !is_topic {
-        return read_user(document, is_unmanaged, referenced, reading, desired);
+    if is_topic {
+        read_topic(document, is_unmanaged, desired)
+    } else {
+        read_user(document, is_unmanaged, referenced, reading, desired)
     }
+}
 
-    let spec = node
+fn read_topic(document: Document<'_>, is_unmanaged: bool, desired: &mut DesiredState) -> Result<(), Fault> {
+    let spec = document
+        .node
         .get("spec")
         .allow_only_keys(&["topicName", "partitions", "replicas", "config"])?;
     let name = spec.get("topicName").if_present().unwrap_or(document.name());
@@ -118,6 +125,7 @@ fn read_user<'a>(
     }
 
     // A `KafkaUser` is complete: the user should have no ACLs, quotas or password other than those that it lists.
+    // `reach` records that, because it decides whether what the files omit is removed or left alone.
     desired.reach.users_with_complete_acls.insert(user.clone());
     desired.reach.strimzi_users.insert(user.clone());
 
@@ -196,6 +204,7 @@ fn find_password<'a>(
         None => (user, "password"),
     };
 
+    // `in_files` is `None` if the files lack the secret or its key, and has advice if the value is a placeholder.
     let in_files = match referenced.get("Secret", secret)? {
         Some(found) => password_in_secret(found, key)?,
         None => None,
@@ -204,7 +213,7 @@ fn find_password<'a>(
         return Ok(Ok(password));
     }
 
-    // Neither name may lead out of the directory.
+    // The names of the secret and the key become parts of a path, so neither may lead out of the directory.
     let is_plain = |name: &str| !name.contains(['/', '\\']) && name != "..";
     if let Some(dir) = &reading.secrets
         && is_plain(secret)
@@ -213,6 +222,7 @@ fn find_password<'a>(
         return Ok(mounted_password(&dir.join(secret).join(key)));
     }
 
+    // There is no password. That is an error only if one has to be set, so the result is advice, not a `Fault`.
     let how = match in_files {
         Some(Err(advice)) => advice,
         _ => format!("add a Secret '{secret}' with the key '{key}'"),
@@ -244,8 +254,8 @@ fn password_in_secret<'a>(secret: Node<'a>, key: &'a str) -> Result<Option<Passw
     };
 
     // A placeholder may stand in place of the base64 text, or be encoded in it.
-    if let Err(what) = common::password(encoded.text()?, encoded.place(), ValueKind::Password) {
-        return Ok(Some(Err(what)));
+    if let Err(advice) = common::password(encoded.text()?, encoded.place(), ValueKind::Password) {
+        return Ok(Some(Err(advice)));
     }
 
     let bytes = base64::engine::general_purpose::STANDARD.decode(encoded.text()?.trim());

@@ -1,8 +1,11 @@
 //! Validates a snapshot against a goal, and converts both into the form that the planner's stages work on.
 //!
 //! Inside the planner, a broker is an index into [`Problem::ids`], not a broker id. Only *usable* brokers have an
-//! index: those that are running and are not being drained. A partition that may change becomes an [`Item`]. All other
-//! partitions are summed up as a fixed load on their brokers.
+//! index: those that are running and are not being drained. An *excluded* broker gets no new replicas, so it is usable
+//! only if it has some already.
+//!
+//! A partition that may change becomes an [`Item`]. All other partitions are summed up as a fixed load on their
+//! brokers.
 //!
 //! A broker's *fair share* is what it would hold if the load were as even as the racks allow.
 
@@ -18,7 +21,8 @@ use super::{Goal, Refusal};
 /// What a broker holds, indexed by [`BYTES`], [`REPLICAS`], [`SINGLE_REPLICA`] and [`DISK`].
 ///
 /// For a drain or a new replication factor, all topics *count for the balance*. For the other goals, only the topics
-/// that the user has chosen do.
+/// that the user has chosen do. For example, a drain of one topic looks for the brokers that hold least of all topics,
+/// but a balance of one topic evens out that topic alone.
 pub type Load = [i64; 4];
 /// The bytes of the replicas that count for the balance.
 pub const BYTES: usize = 0;
@@ -79,6 +83,18 @@ pub fn add_load(to: &mut Load, load: &Load, times: i64) {
     }
 }
 
+/// Returns the load that one replica of a partition adds to its broker.
+fn replica_load(partition: &Partition, counts_for_balance: bool) -> Load {
+    let mut load = Load::default();
+    load[DISK] = partition.size_bytes;
+    if counts_for_balance {
+        load[BYTES] = partition.size_bytes;
+        load[REPLICAS] = 1;
+        load[SINGLE_REPLICA] = i64::from(partition.replicas.len() == 1);
+    }
+    load
+}
+
 /// The partitions of one topic.
 struct Topic<'p, 'a> {
     partitions: &'p [&'a Partition],
@@ -120,6 +136,8 @@ impl<'a> Problem<'a> {
         let brokers = usable_brokers(snapshot, goal, &chosen, excluded)?;
         let is_added = |broker: &usize| matches!(goal, Goal::Add(ids) if ids.contains(&brokers[*broker].id));
         let (added, others): (Vec<usize>, Vec<usize>) = (0..brokers.len()).partition(is_added);
+
+        // A goal that adds brokers copies only to those. The other goals may copy to any usable broker.
         let targets = if added.is_empty() { others.clone() } else { added };
         let existing = ExistingBrokers {
             racks: Racks::new(others.iter().map(|broker| brokers[*broker].rack.as_deref())),
@@ -181,8 +199,16 @@ impl<'a> Problem<'a> {
                     self.leader_share.total += 1;
                 }
 
-                let item_factor = may_change.then_some(factor);
-                self.add_partition(partition, topic_index, old_brokers, item_factor, counts_for_balance);
+                let load = replica_load(partition, counts_for_balance);
+                for broker in &old_brokers {
+                    add_load(&mut self.initial_loads[*broker], &load, 1);
+                }
+
+                if may_change {
+                    self.add_item(partition, topic_index, old_brokers, load, factor);
+                } else {
+                    self.add_fixed(partition, topic_index, &old_brokers, &load, counts_for_balance);
+                }
             }
         }
 
@@ -214,8 +240,8 @@ impl<'a> Problem<'a> {
         }
     }
 
-    /// Adjusts the fair shares for the excluded brokers, which get no new replicas. Such a broker cannot grow to its
-    /// share, so the others divide what it lacks.
+    /// Removes the excluded brokers from the targets, and adjusts the fair shares. An excluded broker cannot grow to
+    /// its share, so the others divide what it lacks.
     ///
     /// For example, three brokers have shares of 7 replicas, and the excluded one has 1. The shares become 10, 10
     /// and 1.
@@ -228,13 +254,13 @@ impl<'a> Problem<'a> {
         self.targets.retain(|broker| other_brokers.contains(broker));
 
         for (part, shares) in [(BYTES, &mut self.byte_shares), (REPLICAS, &mut self.replica_shares)] {
-            // A share is the fraction `total / brokers`, so `lacking` is counted in thousandths to keep it precise.
-            let mut lacking = 0;
+            // A share is the fraction `total / brokers`, so shortfalls are counted in thousandths for precision.
+            let mut total_shortfall = 0;
             for &broker in &excluded_brokers {
                 let current = i128::from(self.initial_loads[broker][part]);
-                let missing = shares[broker].total * 1000 / shares[broker].brokers - current * 1000;
-                if missing > 0 {
-                    lacking += missing;
+                let shortfall = shares[broker].total * 1000 / shares[broker].brokers - current * 1000;
+                if shortfall > 0 {
+                    total_shortfall += shortfall;
                     shares[broker] = Share {
                         total: current,
                         brokers: 1,
@@ -242,54 +268,47 @@ impl<'a> Problem<'a> {
                 }
             }
 
-            // Each other share grows by `lacking / divisor`. The two fractions are added over their common denominator.
+            // Each other share grows by `total_shortfall / divisor`. The two fractions are added over their common
+            // denominator.
             let divisor = other_brokers.len() as i128 * 1000;
             for &broker in &other_brokers {
                 let Share { total, brokers } = shares[broker];
                 shares[broker] = Share {
-                    total: total * divisor + lacking * brokers,
+                    total: total * divisor + total_shortfall * brokers,
                     brokers: brokers * divisor,
                 };
             }
         }
     }
 
-    /// Adds a partition: as an item with `factor` replicas, or as a fixed load if `factor` is `None`.
-    fn add_partition(
+    /// Returns the partition's preferred leader, if that broker is usable.
+    fn usable_leader(&self, partition: &Partition, old_brokers: &[usize]) -> Option<usize> {
+        let first = old_brokers.first().copied();
+        first.filter(|first| self.ids[*first] == partition.replicas[0])
+    }
+
+    /// Adds a partition that does not change to the fixed load of its brokers. `load` is that of one replica.
+    fn add_fixed(
         &mut self,
-        partition: &'a Partition,
+        partition: &Partition,
         topic: usize,
-        old_brokers: Vec<usize>,
-        factor: Option<usize>,
+        old_brokers: &[usize],
+        load: &Load,
         counts_for_balance: bool,
     ) {
-        let mut load = Load::default();
-        load[DISK] = partition.size_bytes;
-        if counts_for_balance {
-            load[BYTES] = partition.size_bytes;
-            load[REPLICAS] = 1;
-            load[SINGLE_REPLICA] = i64::from(partition.replicas.len() == 1);
+        for &broker in old_brokers {
+            add_load(&mut self.fixed_loads[broker], load, 1);
+            *self.fixed_replicas_by_topic.entry((topic, broker)).or_default() += 1;
         }
 
-        for broker in &old_brokers {
-            add_load(&mut self.initial_loads[*broker], &load, 1);
+        if counts_for_balance && let Some(leader) = self.usable_leader(partition, old_brokers) {
+            self.fixed_leaders[leader] += 1;
         }
-        let old_leader = old_brokers
-            .first()
-            .copied()
-            .filter(|first| self.ids[*first] == partition.replicas[0]);
+    }
 
-        let Some(factor) = factor else {
-            for broker in old_brokers {
-                add_load(&mut self.fixed_loads[broker], &load, 1);
-                *self.fixed_replicas_by_topic.entry((topic, broker)).or_default() += 1;
-            }
-            if counts_for_balance && let Some(leader) = old_leader {
-                self.fixed_leaders[leader] += 1;
-            }
-            return;
-        };
-
+    /// Adds a partition that may change, and that will have `factor` replicas. `load` is that of one replica.
+    fn add_item(&mut self, partition: &'a Partition, topic: usize, old_brokers: Vec<usize>, load: Load, factor: usize) {
+        let old_leader = self.usable_leader(partition, &old_brokers);
         let first_slot = self.items.last().map_or(0, |item| item.slots.end);
         let min_per_rack = self.racks.min_per_rack(factor);
         self.items.push(Item {
@@ -319,7 +338,8 @@ impl<'a> Problem<'a> {
 
     /// Whether a broker may get new replicas.
     pub fn is_target(&self, broker: usize) -> bool {
-        self.targets.len() == self.ids.len() || self.targets.binary_search(&broker).is_ok()
+        let all_are_targets = self.targets.len() == self.ids.len();
+        all_are_targets || self.targets.binary_search(&broker).is_ok()
     }
 }
 
@@ -361,6 +381,8 @@ fn usable_brokers<'a>(
         .filter(|broker| !drained.contains(&broker.id))
         .filter(|broker| !excluded.contains(&broker.id) || has_replicas(&broker.id))
         .collect();
+
+    // If partitions are chosen, `check_enough_brokers` reports the lack of brokers instead.
     if usable.is_empty() && chosen.is_empty() && !excluded.is_empty() {
         return Err(Refusal("all brokers are drained, cordoned or excluded".to_owned()));
     }

@@ -7,7 +7,6 @@
 //! The *writer's schema* is the one that a framed record's id names in the registry. It may differ from the given one.
 
 use std::collections::HashMap;
-
 use std::sync::Arc;
 
 use kt_schemas::avro::Resolution;
@@ -24,7 +23,9 @@ const MAX_FAILED_LOOKUPS: usize = 100;
 /// Whether records begin with the id of a schema in a registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Framing {
+    /// All records are framed.
     Registry,
+    /// All records are bare.
     None,
 }
 
@@ -35,7 +36,8 @@ pub struct Given {
     pub(super) schema: Schema,
     /// The Protobuf message type of records without an id, as the indexes that lead to it in the schema.
     message: Vec<usize>,
-    /// The value of `--framing`. `None` if it was not given, so that the framing is detected for each record.
+    /// The value of `--framing`. Without that option, the framing is detected for each record. That differs from
+    /// `Some(Framing::None)`, with which all records are bare.
     framing: Option<Framing>,
     /// A cache of Avro's schema resolutions, which convert a writer's data to the given schema.
     resolutions: Mutex<HashMap<ResolutionKey, Arc<Resolution>>>,
@@ -104,7 +106,8 @@ impl Given {
 
         // An id in a header is certain, but the first bytes of bare Avro data can look like one.
         let may_be_bare = !framed.is_in_header() && matches!(self.schema, Schema::Avro(_));
-        if self.framing.is_none() && may_be_bare {
+        let detects_framing = self.framing.is_none();
+        if detects_framing && may_be_bare {
             return self.read_either_way(&framed, part);
         }
 
@@ -147,7 +150,11 @@ impl Given {
         let path = &self.path;
 
         let bare = self.read_bare(part);
-        let writer = if bare.is_ok() && part.lookup.failures() >= MAX_FAILED_LOOKUPS {
+
+        // The first bytes of bare records can yield ever new ids, and each would cost a request to the registry. So
+        // after many failed lookups, a record that reads as bare is handled as if there were no registry.
+        let skips_lookup = bare.is_ok() && part.lookup.failures() >= MAX_FAILED_LOOKUPS;
+        let writer = if skips_lookup {
             Err(Missing::NoRegistry)
         } else {
             part.lookup.schema(id, part.subject)
@@ -166,11 +173,12 @@ impl Given {
             (Err(_), _) => return self.read_framed(framed, &writer, part),
         };
 
-        // The bare reading is valid. It wins, unless the framed reading is valid too, which it cannot be with an id
-        // that the registry does not know.
+        // The bare reading is valid. If the registry does not know the id, the record cannot be framed.
         if matches!(writer, Err(Missing::Unknown)) {
             return Ok(bare);
         }
+
+        // Otherwise the record is ambiguous if the framed reading is valid too.
         let framed_schema = writer.as_deref().unwrap_or(&self.schema);
         if reject_flaws(framed.decode(framed_schema, Dialect::Exact)).is_ok() {
             return Err(format!(
@@ -214,7 +222,7 @@ impl Given {
             Err(missing) => missing,
         };
 
-        let why = || match missing {
+        let why_missing = || match missing {
             Missing::NoRegistry => "no registry is named with --schema-registry",
             Missing::Unknown => "the registry does not know it",
             Missing::Failed(why) => why.as_str(),
@@ -223,11 +231,16 @@ impl Given {
             let mismatch = self.mismatch_error(&mismatch);
             format!(
                 "{mismatch}; it begins like a record of schema {id}, which is unavailable: {}",
-                why()
+                why_missing()
             )
         })?;
 
-        let text = || format!("assuming that {path} is schema {id}, which records name: {}", why());
+        let text = || {
+            format!(
+                "assuming that {path} is schema {id}, which records name: {}",
+                why_missing()
+            )
+        };
         part.warnings.add_once("assumed", text);
         Ok(read)
     }

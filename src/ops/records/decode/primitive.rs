@@ -47,6 +47,7 @@ impl Primitive {
         matches!(self, Self::Short | Self::Int | Self::Long)
     }
 
+    /// Converts the bytes of a key or value to text.
     pub fn decode(self, data: &[u8]) -> Result<String, PrimitiveError> {
         Ok(match self {
             Self::Hex => HEXLOWER_PERMISSIVE.encode(data),
@@ -57,6 +58,7 @@ impl Primitive {
         })
     }
 
+    /// Converts text to the bytes of a key or value.
     pub fn encode(self, text: &str) -> Result<Vec<u8>, PrimitiveError> {
         let text = text.trim();
         let no_number = |_| PrimitiveError::Number(self.name());

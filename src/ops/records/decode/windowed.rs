@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 
 use kt_client::props::Properties;
-
 use kt_java::deserialize::Deserializer;
 
 const PACKAGE: &str = "org.apache.kafka.streams.kstream.";
@@ -25,6 +24,7 @@ enum Window {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Configured {
     inner: Deserializer,
+    /// `None` for a plain deserializer, where `inner` reads all of the data.
     window: Option<Window>,
 }
 
@@ -38,7 +38,7 @@ pub enum Unusable {
 
 impl Configured {
     /// Creates the deserializer that the property `name` names, if it is set. Its own settings start with `name` and a
-    /// dot.
+    /// dot, as `key.deserializer.window.size.ms` does for `key.deserializer`.
     ///
     /// # Errors
     /// See [`Unusable`].
@@ -102,11 +102,13 @@ impl Configured {
     }
 }
 
+/// Splits the timestamp in the last 8 bytes off the data.
 fn split_time(data: &[u8]) -> Result<(&[u8], i64), String> {
     let (rest, ms) = data.split_last_chunk().ok_or("The key is too short to have a window")?;
     Ok((rest, i64::from_be_bytes(*ms)))
 }
 
+/// Returns the deserializer of one of Kafka's serdes, such as `LongDeserializer` for `Serdes$LongSerde`.
 fn of_serde(class: &str) -> Option<Deserializer> {
     let (package, name) = class.strip_suffix("Serde")?.split_once("Serdes$")?;
     Deserializer::by_class(&format!("{package}{name}Deserializer"))

@@ -35,6 +35,7 @@ pub(super) fn condition(text: &str) -> Result<Condition, String> {
         .any(|start| text.trim_start().starts_with(start));
     let operator_start = find_operator(text, is_path).ok_or("expected =, !=, ~ or !~")?;
 
+    // In `key !~ a`, the `!` ends up before the split, so `head` becomes `key ` and `rest` is `~ a`.
     let (head, rest) = text.split_at(operator_start);
     let (head, has_not) = match head.strip_suffix('!') {
         Some(head) => (head, true),
@@ -48,8 +49,8 @@ pub(super) fn condition(text: &str) -> Result<Condition, String> {
 
     let name = head.trim();
     let field = field(name, is_path)?;
-    let is_spaced = head.ends_with(' ');
-    let test = test(rest, &field, has_not, is_spaced)?;
+    let has_blank_before = head.ends_with(' ');
+    let test = test(rest, &field, has_not, has_blank_before)?;
 
     // The operator `<>` is a negation by itself.
     let is_negated = if rest.starts_with("<>") { !has_not } else { has_not };
@@ -84,13 +85,14 @@ fn field(name: &str, is_path: bool) -> Result<Field, String> {
     }
 }
 
-/// Parses the operator and its operand. `has_not` and `is_spaced` say whether a `!` and a blank precede the operator.
-fn test(text: &str, field: &Field, has_not: bool, is_spaced: bool) -> Result<Test, String> {
+/// Parses the operator and its operand. `has_not` says whether a `!` precedes the operator, and `has_blank_before`
+/// whether a blank follows the field. The caller applies the negation, also that of `<>`.
+fn test(text: &str, field: &Field, has_not: bool, has_blank_before: bool) -> Result<Test, String> {
     if let Some(operand) = text.strip_prefix("<>") {
         return Ok(equality_test(operand));
     }
     if let Some(pattern) = text.strip_prefix("=~").or(text.strip_prefix('~')) {
-        return regex_test(pattern, is_spaced, field);
+        return regex_test(pattern, has_blank_before, field);
     }
 
     if let Some(operand) = text.strip_prefix('=') {
@@ -139,9 +141,10 @@ fn compile_condition(code: &str) -> Result<Jq, String> {
     Ok(instrumented.unwrap_or(plain))
 }
 
-/// Whether code has a lone `=` outside of its strings. The sign of a negative number can follow it directly, as in
-/// `.a=-1`, so `=-` counts too.
+/// Whether jq code has an assignment, that is, a lone `=` outside of its strings. In `.a=-1`, the `=` and the sign of
+/// the number look like one operator, so `=-` counts too.
 fn has_assignment(code: &str) -> bool {
+    // Escaped quotes are removed first, because `outside_quotes` would take them for the end of a string.
     let without_escapes = code.replace("\\\\", "").replace("\\\"", "");
     let is_in_operator = |c: char| "=!<>|+-*/%".contains(c);
 
@@ -211,7 +214,8 @@ fn unquoted(text: &str) -> String {
 }
 
 /// `typed` is the text after the first `=`, or after `<>`. Further `=` may belong to the operator, as in `key==a`, and
-/// blanks and quotes may or may not be meant literally. So the test accepts each of these readings.
+/// blanks and quotes may or may not be meant literally. So the test accepts each of these readings: `key=="a"` matches
+/// the keys `="a"`, `"a"` and `a`.
 fn equality_test(typed: &str) -> Test {
     let operand = typed.strip_prefix("==").or(typed.strip_prefix('=')).unwrap_or(typed);
     let mut texts = vec![typed.to_owned(), operand.trim().to_owned(), unquoted(operand)];
@@ -222,11 +226,13 @@ fn equality_test(typed: &str) -> Test {
     }
 }
 
-fn regex_test(typed: &str, is_spaced: bool, field: &Field) -> Result<Test, String> {
+fn regex_test(typed: &str, has_blank_before: bool, field: &Field) -> Result<Test, String> {
     // In `value ~ abc`, the blanks only surround the operator. In `value~ abc`, the blank is part of the pattern.
-    let pattern = if is_spaced { typed.trim() } else { typed };
-    // A whole key or value may be JSON, so quotes in the pattern may be part of what the user searches for.
-    let keeps_quotes = matches!(field, Field::Whole(_)) && !is_spaced;
+    let pattern = if has_blank_before { typed.trim() } else { typed };
+
+    // A whole key or value may be JSON, so `value~"id"` searches for the quotes too. In `value ~ "id"` and in
+    // `value.name~"id"`, the quotes only delimit the pattern.
+    let keeps_quotes = matches!(field, Field::Whole(_)) && !has_blank_before;
     let pattern = if keeps_quotes {
         pattern
     } else {
