@@ -71,14 +71,14 @@ struct Outage {
     /// Signals that slow requests have revealed an outage, although no connection has failed.
     suspected: Notify,
     /// When a probe last found the cluster unreachable.
-    last_seen: Mutex<Option<Instant>>,
+    last_unreachable: Mutex<Option<Instant>>,
 }
 
 impl Outage {
     /// Whether an outage is recent enough to explain slow requests. It may have lasted until just before the next
     /// probe, and requests take a moment to notice its end.
     fn explains_slow_calls(&self) -> bool {
-        self.last_seen
+        self.last_unreachable
             .lock()
             .is_some_and(|at| at.elapsed() < QUIET_PERIOD + SLOW_CALL)
     }
@@ -149,10 +149,12 @@ impl Watch {
                 return Err(give_up(&Finding::Down(vec![rejection]), &route, &reported, None));
             }
 
-            let probe_until = if reported.is_empty() {
-                report_at
-            } else {
+            // A probe that hangs must not delay the report, so until then each probe ends with the quiet period.
+            let has_reported = !reported.is_empty();
+            let probe_until = if has_reported {
                 Instant::now() + PROBE_TIMEOUT
+            } else {
+                report_at
             };
             let finding = tokio::select! {
                 () = self.wait_until_reached() => return Ok(()),
@@ -168,9 +170,9 @@ impl Watch {
 
             // The finding is reported once, when the quiet period ends, unless the deadline comes first.
             let retry_at = Instant::now() + RETRY_DELAY;
-            let is_last_probe_before_report = reported.is_empty() && retry_at >= report_at;
+            let is_last_probe_before_report = !has_reported && retry_at >= report_at;
             if is_last_probe_before_report && report_at < deadline {
-                if self.reach_before(report_at).await {
+                if self.is_reached_before(report_at).await {
                     return Ok(());
                 }
                 reported = finding.lines();
@@ -179,7 +181,7 @@ impl Watch {
                 notify(&[format!("trying for another {rest}")]);
             }
 
-            if self.reach_before(retry_at.min(deadline)).await {
+            if self.is_reached_before(retry_at.min(deadline)).await {
                 return Ok(());
             }
             if Instant::now() >= deadline {
@@ -189,7 +191,8 @@ impl Watch {
     }
 
     /// Waits until a connection fails or an outage is suspected, and reports the outage once. Returns when the cluster
-    /// responds again. Gives up only if the brokers have never been reachable, which suggests a wrong configuration.
+    /// has responded again and [`FAILURE_COOLDOWN`] has passed. Gives up only if the brokers have never been reachable,
+    /// which suggests a wrong configuration.
     async fn report_outage(
         &mut self,
         servers: &Servers,
@@ -217,7 +220,7 @@ impl Watch {
                 Finding::BrokersUnreachable { .. } => never_worked,
                 Finding::Down(_) => false,
             };
-            *outage.last_seen.lock() = Some(Instant::now());
+            *outage.last_unreachable.lock() = Some(Instant::now());
 
             if reported.is_empty() {
                 reported = finding.lines();
@@ -259,7 +262,7 @@ impl Watch {
     }
 
     /// Waits until a client reaches the cluster, but no longer than until `at`. Returns whether one did.
-    async fn reach_before(&mut self, at: Instant) -> bool {
+    async fn is_reached_before(&mut self, at: Instant) -> bool {
         timeout_at(at, self.wait_until_reached()).await.is_ok()
     }
 
@@ -299,7 +302,7 @@ async fn is_cluster_up(observer: &Observer, servers: &Servers) -> bool {
 /// Reports once what each slow request is waiting for. If the whole cluster is down, signals `outage` instead.
 async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, notify: Tell<'_>) -> Infallible {
     // For each broker, partition or coordinator that has been reported, this is when a request last waited for it.
-    let mut last_seen: HashMap<String, Instant> = HashMap::new();
+    let mut last_awaited: HashMap<String, Instant> = HashMap::new();
     loop {
         sleep(POLL_INTERVAL).await;
         if outage.explains_slow_calls() {
@@ -307,8 +310,8 @@ async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, n
         }
 
         let slow_call = SLOW_CALL + observer.time_to_connect();
-        last_seen.retain(|_, at| at.elapsed() < REPEAT_AFTER);
-        let is_new = |awaited: &Awaited| !last_seen.contains_key(&awaited.subject);
+        last_awaited.retain(|_, at| at.elapsed() < REPEAT_AFTER);
+        let is_new = |awaited: &Awaited| !last_awaited.contains_key(&awaited.subject);
         let has_new_wait = observer.waits_older_than(slow_call).iter().any(is_new);
 
         // If the whole cluster is down, `report_outage` says so once, and the single requests are not reported.
@@ -324,14 +327,15 @@ async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, n
 
         for Awaited { subject, why } in observer.waits_older_than(slow_call) {
             let line = format!("waiting for {subject}: {why}");
-            if last_seen.insert(subject, Instant::now()).is_none() {
+            if last_awaited.insert(subject, Instant::now()).is_none() {
                 notify(&[line]);
             }
         }
     }
 }
 
-/// Builds the final message: the lines of the finding that have not been `reported` yet, and advice.
+/// Builds the final message: the lines of the finding that have not been `reported` yet, and advice. `waited` is the
+/// limit that has run out, or `None` if waiting cannot help.
 fn give_up(finding: &Finding, route: &Route, reported: &[String], waited: Option<Duration>) -> GaveUp {
     let mut lines = finding.lines();
     lines.retain(|line| !reported.contains(line));

@@ -13,8 +13,10 @@ use crate::plan::Resource;
 use crate::plan::acls::all_acls;
 use crate::plan::quotas::all_quotas;
 
+/// One kind of settings, which is read from both clusters and compared by itself.
 pub struct Part {
     pub kind: Kind,
+    /// What messages call these settings.
     pub title: &'static str,
     pub read: fn(&Admin) -> BoxFuture<'_, Result<Settings, ApiError>>,
 }
@@ -72,13 +74,17 @@ const LOCAL_PREFIXES: &[&str] = &[
 ];
 
 /// Settings that can be given in several units. Each is compared once, in milliseconds.
+///
+/// An entry has the stem of the names, and each unit with its length in milliseconds, in order of precedence. The stem
+/// `log.roll` and the unit `hours` stand for `log.roll.hours`.
 const TIMES: [(&str, &[(&str, i64)]); 3] = [
     ("log.retention", &[("ms", 1), ("minutes", 60_000), ("hours", 3_600_000)]),
     ("log.roll", &[("ms", 1), ("hours", 3_600_000)]),
     ("log.roll.jitter", &[("ms", 1), ("hours", 3_600_000)]),
 ];
 
-fn is_compared(entry: &ConfigEntry) -> bool {
+/// Whether a config is compared under its own name. The [`TIMES`] are not, because they are converted first.
+fn is_compared_as_is(entry: &ConfigEntry) -> bool {
     let is_local = LOCAL_PREFIXES.iter().any(|prefix| entry.name.starts_with(prefix));
     let stem = entry.name.rsplit_once('.').map_or("", |(stem, _)| stem);
     let is_time = TIMES
@@ -97,7 +103,7 @@ async fn brokers(admin: &Admin) -> Result<Settings, ApiError> {
 
     let mut by_name = BTreeMap::<&str, Vec<&ConfigEntry>>::new();
     for entry in brokers.iter().flatten() {
-        if is_compared(entry) {
+        if is_compared_as_is(entry) {
             by_name.entry(&entry.name).or_default().push(entry);
         }
     }
@@ -105,7 +111,8 @@ async fn brokers(admin: &Admin) -> Result<Settings, ApiError> {
     let mut settings = Settings::default();
     for (name, entries) in by_name {
         let values = distinct(entries.iter().map(|entry| entry.value.as_deref().unwrap_or_default()));
-        settings.add(Kind::Broker, "cluster", name, values).is_default = entries.iter().all(|entry| entry.is_default());
+        let added = settings.add(Kind::Broker, "cluster", name, values);
+        added.is_default = entries.iter().all(|entry| entry.is_default());
     }
 
     for (stem, units) in TIMES {
@@ -166,6 +173,7 @@ async fn quotas(admin: &Admin) -> Result<Settings, ApiError> {
     let mut settings = Settings::default();
 
     for (mut entity, values) in all_quotas(admin).await? {
+        // An entity such as "user a with client-id b" must get the same name in both clusters.
         entity.0.sort();
         for (key, value) in values {
             let resource = Resource::Quota {

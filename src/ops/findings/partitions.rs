@@ -23,7 +23,7 @@ pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<Finding> {
     findings.extend(offsets_topic(status));
     findings.extend(write_failures(status, ignored));
     findings.extend(under_replicated(status, ignored));
-    findings.extend(hanging(status, ignored));
+    findings.extend(hanging_transactions(status, ignored));
     findings
 }
 
@@ -58,6 +58,7 @@ pub(crate) fn coordinator_fault(status: &Status, group: &str) -> Option<Cause> {
         .iter()
         .find(|degraded| degraded.partition == partition);
     let in_sync = match degraded {
+        // The partition has no leader, or too few replicas in sync, or too few replicas even if all are in sync.
         Some(degraded) if !degraded.has_leader => return Some(Cause::CoordinatorOffline { partition }),
         Some(degraded) if evidence.is_below_min_isr(degraded) => degraded.in_sync,
         _ if evidence.has_too_few_replicas(topic) => topic.replicas,
@@ -113,7 +114,8 @@ fn without_ignored(partitions: &[TopicPartition], ignored: &Ignored) -> Vec<Topi
     checked
 }
 
-/// A finding about partitions, which the brokers of their lagging replicas may explain.
+/// A finding about partitions, which the brokers of their lagging replicas may explain. `state` continues the number of
+/// partitions, as in "3 partitions without a leader". Returns `None` if there are no partitions.
 fn partition_finding(status: &Status, id: Id, state: &str, partitions: Vec<TopicPartition>) -> Option<Finding> {
     if partitions.is_empty() {
         return None;
@@ -179,7 +181,10 @@ fn below_min_isr(status: &Status, ignored: &Ignored) -> Option<Finding> {
 fn min_isr_above_replicas(status: &Status, ignored: &Ignored) -> Option<Finding> {
     let mut topics: Vec<(&String, &TopicFacts)> = status.evidence.topics.iter().collect();
     topics.retain(|(name, topic)| status.evidence.has_too_few_replicas(topic) && !ignored.has_topic(name));
-    let (name, first) = *topics.first()?;
+    let (first_name, first) = *topics.first()?;
+
+    // The command is for the first topic. Its new minimum lets one replica fail, if it has more than one.
+    let min_isr = first.replicas.saturating_sub(1).max(1);
 
     let what = format!(
         "{} with fewer replicas than min.insync.replicas",
@@ -188,7 +193,7 @@ fn min_isr_above_replicas(status: &Status, ignored: &Ignored) -> Option<Finding>
     let names = topics.iter().map(|(name, _)| (*name).clone()).collect();
     let finding = Finding::new(Id::MinIsrAboveReplicas, what, Subjects::Topics(names))
         .with_advice("Add replicas, or lower the setting:")
-        .with_command(set_min_isr(name, first.replicas.saturating_sub(1).max(1)));
+        .with_command(set_min_isr(first_name, min_isr));
     Some(finding)
 }
 
@@ -209,7 +214,7 @@ fn under_replicated(status: &Status, ignored: &Ignored) -> Option<Finding> {
     Some(finding.with_command("topics --describe --under-replicated-partitions"))
 }
 
-fn hanging(status: &Status, ignored: &Ignored) -> Option<Finding> {
+fn hanging_transactions(status: &Status, ignored: &Ignored) -> Option<Finding> {
     // `status.hanging` names a transaction by its transactional id. An orphan is a transaction that no coordinator
     // knows. It is named by its producer and partition instead, and must be aborted in that partition.
     let orphans = &status.evidence.orphaned_transactions;
@@ -219,7 +224,7 @@ fn hanging(status: &Status, ignored: &Ignored) -> Option<Finding> {
     names.retain(|name| !orphan_named(name).is_some_and(|orphan| ignored.has_topic(&orphan.partition.topic)));
 
     let first = names.first()?;
-    let command = match orphan_named(first) {
+    let abort_command = match orphan_named(first) {
         Some(orphan) => format!(
             "transactions abort {} --partition {} --start-offset {}",
             argument("topic", &orphan.partition.topic),
@@ -244,5 +249,5 @@ fn hanging(status: &Status, ignored: &Ignored) -> Option<Finding> {
     }
 
     let advice = "Unless its producer is still at work, this aborts the first, and discards its records:";
-    Some(finding.with_advice(advice).with_command(command))
+    Some(finding.with_advice(advice).with_command(abort_command))
 }

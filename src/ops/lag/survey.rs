@@ -52,11 +52,14 @@ pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report
 
 /// The brokers, and those of these topics that exist. `None` stands for all topics. The [`Identity`] has the
 /// cluster id and the topic ids.
+///
+/// If one of the names is an internal topic and the cluster has no topic ids, the report has all topics.
 pub(super) async fn with_topics(
     admin: &Admin,
     names: Option<&BTreeSet<String>>,
 ) -> Result<(Report, Identity), ApiError> {
-    // Brokers without topic ids create an internal topic when a Metadata request names it.
+    // Brokers without topic ids create an internal topic when a Metadata request names it. A request for all
+    // topics avoids that.
     let has_internal = names.into_iter().flatten().any(|name| topic_name::is_internal(name));
     let must_list_all = has_internal && admin.lacks_topic_ids().await;
     let names = if must_list_all { None } else { names };
@@ -171,7 +174,7 @@ pub async fn add_offsets(admin: &Admin, selected: Option<&HashSet<TopicPartition
 
     let responses = join_all(by_leader.values().map(|partitions| bounds(admin, partitions))).await;
     let mut failed = Vec::new();
-    let mut cause = None;
+    let mut first_error = None;
     for (tp, bounds) in by_leader.values().flatten().zip(responses.into_iter().flatten()) {
         match (bounds, report.partition_mut(tp)) {
             (Ok(bounds), Some(partition)) => {
@@ -181,13 +184,13 @@ pub async fn add_offsets(admin: &Admin, selected: Option<&HashSet<TopicPartition
             (Ok(_), None) => {}
             (Err(e), _) => {
                 failed.push(tp);
-                cause.get_or_insert(e);
+                first_error.get_or_insert(e);
             }
         }
     }
 
     failed.sort();
-    if let Some(e) = cause {
+    if let Some(e) = first_error {
         report.add_gap(
             format!("the end offset of {} is not known: {}", brief(&failed), why(&e)),
             &e,

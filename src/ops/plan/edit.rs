@@ -116,7 +116,8 @@ impl Resource {
         }
     }
 
-    /// The name of what the resource belongs to, such as `topic orders`.
+    /// The name of what the resource belongs to, such as `topic orders`. A resource that belongs to nothing else, such
+    /// as a whole topic or connector, returns its own bare name: `orders`.
     pub fn owner(&self) -> String {
         let words = |name: &str| name.to_lowercase().replace('_', " ");
         match self {
@@ -290,7 +291,8 @@ impl Edit {
         }
     }
 
-    /// Describes the data that the edit destroys permanently, if any, such as `the deleted records of orders-0`.
+    /// Describes what the edit destroys permanently, if anything: records, a secret, or a topic's earlier number of
+    /// partitions. An example is `the deleted records of orders-0`.
     pub fn destroys(&self) -> Option<String> {
         let owner = self.thing.owner();
         if !self.is_change() {

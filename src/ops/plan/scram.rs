@@ -50,6 +50,7 @@ impl Change for AlterCredentials {
             match results(admin.describe_user_scram_credentials(users).await?).pop() {
                 Some(Err(e)) if e.code != ErrorCode::RESOURCE_NOT_FOUND => Err(e),
                 Some(Ok(found)) => Ok(found.into_iter().map(|(mechanism, _)| mechanism).collect()),
+                // Kafka reports a user without credentials as not found.
                 _ => Ok(Vec::new()),
             }
         })
@@ -77,9 +78,10 @@ impl Change for AlterCredentials {
         })
     }
 
+    /// If a single deletion finds no credential, an earlier attempt has deleted it.
     async fn made_already(&self, _: &Admin, error: &ApiError) -> Option<()> {
-        let only_deletes = matches!(self.alterations[..], [ScramAlteration::Delete { .. }]);
-        (only_deletes && error.code == ErrorCode::RESOURCE_NOT_FOUND).then_some(())
+        let is_single_deletion = matches!(self.alterations[..], [ScramAlteration::Delete { .. }]);
+        (is_single_deletion && error.code == ErrorCode::RESOURCE_NOT_FOUND).then_some(())
     }
 
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {

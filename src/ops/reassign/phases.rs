@@ -48,9 +48,12 @@ pub fn split(mut moves: Vec<Move>, pace: &Pace) -> Vec<Vec<Move>> {
     moves.sort_by_key(|planned| Reverse(planned.bytes_to_copy()));
 
     let mut phases: Vec<Vec<Move>> = Vec::new();
+    // The key is a side and the index of a phase.
     let mut usage: HashMap<(Side, usize), Usage> = HashMap::new();
+
     // The search for a phase starts at these indexes: the first phase in which each side had room, and the first phase
-    // with fewer than `MAX_PARTITIONS` moves. They only advance, so that full phases are not scanned again.
+    // that is *open*, which means that it has fewer than `MAX_PARTITIONS` moves. They only advance, so that full phases
+    // are not scanned again.
     let mut first_with_room: HashMap<Side, usize> = HashMap::new();
     let mut first_open = 0;
 
@@ -62,6 +65,7 @@ pub fn split(mut moves: Vec<Move>, pace: &Pace) -> Vec<Vec<Move>> {
         };
         let is_open = |phase: usize| phases.get(phase).is_none_or(|moves| moves.len() < MAX_PARTITIONS);
 
+        // Skip the phases that are full, as a whole or for one of the sides.
         while !is_open(first_open) {
             first_open += 1;
         }
@@ -74,7 +78,7 @@ pub fn split(mut moves: Vec<Move>, pace: &Pace) -> Vec<Vec<Move>> {
             phase = phase.max(*first);
         }
 
-        // The phase must have room for all sides at once.
+        // Each side has room in this phase or an earlier one, but the move needs room for all sides in the same phase.
         while !(is_open(phase) && sides(&planned).all(|(side, bytes)| has_room(side, bytes, phase))) {
             phase += 1;
         }

@@ -8,7 +8,10 @@ pub fn passing(text: impl Into<String>) -> ApiError {
     ApiError::with_text(ErrorCode::NETWORK_EXCEPTION, text)
 }
 
-/// Whether starting again, with a new producer, may help.
+/// Whether an error is temporary, so that starting again with a new producer may help.
+///
+/// Kafka counts `CORRUPT_MESSAGE` as retriable, but older brokers also return it for a record that they never accept,
+/// such as one without a key in a compacted topic.
 pub fn passes(e: &ApiError) -> bool {
     kt_client::producer::is_about_the_producer(e) || (e.is_retriable() && e.code != ErrorCode::CORRUPT_MESSAGE)
 }

@@ -63,8 +63,9 @@ pub async fn offsets(
 pub async fn describe_new(admin: &Admin, names: &[String]) -> Result<Vec<TopicDescription>> {
     let deadline = Instant::now() + admin.timeout();
     let mut backoff = admin.backoff().for_polling();
+    let with_authorized_operations = true;
     loop {
-        let described = admin.describe_topics(names, true).await;
+        let described = admin.describe_topics(names, with_authorized_operations).await;
         match described.into_iter().map(|(_, topic)| topic).collect::<Result<_>>() {
             Err(e) if e.is_retriable() && Instant::now() < deadline => backoff.wait_after(&e).await,
             described => return described,
@@ -83,6 +84,7 @@ pub async fn settled_extents(admin: &Admin, partitions: &[TopicPartition]) -> Re
     let deadline = Instant::now() + admin.timeout();
     let mut backoff = admin.backoff().for_polling();
     loop {
+        // The last stable offset stays at the start of the oldest open transaction.
         let stable = list_offsets_of(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
         match partitions
             .iter()

@@ -76,17 +76,20 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
     Some(Cause::NoMembers { oldest_unread })
 }
 
-/// Whether a partition's unread records justify reporting that the group has no members. Without an observation, the
-/// records must have been waiting for a while.
+/// Whether a partition's unread records justify reporting that the group has no members.
 fn needs_a_consumer(group: &lag::Group, progress: &Progress<'_>) -> bool {
-    if progress.was_observed() {
-        if progress.stands_still() {
-            // If the lookup of the next record has failed, the lag may be only a transaction marker.
-            return progress.next.is_some();
-        }
-        return progress.has_lag();
+    if !progress.was_observed() {
+        return has_waited_too_long(group, progress);
     }
+    if progress.stands_still() {
+        // If the lookup of the next record has failed, the lag may be only a transaction marker.
+        return progress.next.is_some();
+    }
+    progress.has_lag()
+}
 
+/// Whether the history of commits shows that a partition's records have been waiting for longer than a consumer pauses.
+fn has_waited_too_long(group: &lag::Group, progress: &Progress<'_>) -> bool {
     // An application that has been committing steadily gets only the time to restart. A group has a protocol type if
     // members have joined it.
     let was_steady_application = !group.protocol_type.is_empty() && progress.row.commits.len() >= STEADY_COMMITS;
@@ -107,6 +110,7 @@ fn needs_a_consumer(group: &lag::Group, progress: &Progress<'_>) -> bool {
 /// Turns repeated rebalances into a crash loop if there is an unread record to blame. Consumers that come and go
 /// without getting past a record may be crashing on it.
 fn with_blocking_record(evidence: &Evidence<'_>, cause: Cause) -> Cause {
+    // Skipping loses the record, so it is an option only if no outside cause is left and a slow batch is ruled out.
     let can_skip = evidence.observation.other_causes.is_empty() && do_members_leave_early(evidence.group);
 
     match (cause, oldest_unread(evidence)) {

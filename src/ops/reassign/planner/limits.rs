@@ -51,18 +51,18 @@ impl Limits {
 
     /// The limits of one broker, in the order [`BYTES`], [`REPLICAS`], [`SINGLE_REPLICA`], [`DISK`].
     fn of_broker(problem: &Problem<'_>, broker: usize, percent: i64) -> [Band; 4] {
-        let now = problem.initial_loads[broker];
+        let initial = problem.initial_loads[broker];
         let bytes = problem.byte_shares[broker].band(percent);
         let replicas = problem.replica_shares[broker].band(percent);
         // A broker that already holds more than its capacity may keep that much.
-        let capacity = problem.capacities[broker].map_or(i64::MAX, |bytes| bytes.max(now[DISK]));
+        let capacity = problem.capacities[broker].map_or(i64::MAX, |bytes| bytes.max(initial[DISK]));
         let disk = Band { low: 0, high: capacity };
 
         match problem.goal {
             Goal::BalanceCount => [UNLIMITED, problem.replica_shares[broker].band(0), UNLIMITED, disk],
             Goal::BalanceSize => [bytes, UNLIMITED, UNLIMITED, disk],
             Goal::BalanceLeaders => [UNLIMITED; 4],
-            _ if problem.is_added(broker) => {
+            Goal::Add(_) if problem.is_added(broker) => {
                 // The broker must not be forced to lead more than its share of the partitions.
                 let single_replica = Band {
                     low: 0,
@@ -71,9 +71,9 @@ impl Limits {
                 [bytes, replicas, single_replica, disk]
             }
             // Any other broker may stay outside its band, but must not be pushed out of it or further away.
-            _ => [
-                widen(bytes, now[BYTES]),
-                widen(replicas, now[REPLICAS]),
+            Goal::Add(_) | Goal::Drain(_) | Goal::ReplicationFactor(_) => [
+                widen(bytes, initial[BYTES]),
+                widen(replicas, initial[REPLICAS]),
                 UNLIMITED,
                 disk,
             ],

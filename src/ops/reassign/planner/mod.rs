@@ -181,8 +181,10 @@ fn balance(layout: &mut Layout<'_>, limits: &mut Limits) {
         flow::balance_replicas(layout, limits);
     }
 
-    // The flow considers only the counts of replicas, so it may have missed another limit, such as a full disk.
-    if *problem.goal != Goal::BalanceCount || !limits.are_met_by(layout) {
+    // The other goals always need the search. After the flow, it is needed only if a limit is still missed, such as a
+    // full disk, because the flow considers only the counts of replicas.
+    let has_flow_sufficed = *problem.goal == Goal::BalanceCount && limits.are_met_by(layout);
+    if !has_flow_sufficed {
         let steps = if problem.may_copy_for_balance() {
             search::STEPS
         } else {
@@ -203,23 +205,23 @@ fn narrowest_reachable_limits(layout: &mut Layout<'_>) -> Limits {
     const MAX_PERCENT: i64 = 1000;
 
     let problem = layout.problem;
-    let mut missed = BAND_PERCENT;
-    let mut reached = (BAND_PERCENT..MAX_PERCENT)
+    let mut missed_percent = BAND_PERCENT;
+    let mut reached_percent = (BAND_PERCENT..MAX_PERCENT)
         .find(|percent| Limits::new(problem, *percent).are_met_by(layout))
         .unwrap_or(MAX_PERCENT);
 
-    while reached - missed > 1 {
-        let percent = missed.midpoint(reached);
+    while reached_percent - missed_percent > 1 {
+        let percent = missed_percent.midpoint(reached_percent);
         let limits = Limits::new(problem, percent);
         let mut candidate = layout.clone();
         search::improve(&mut candidate, &limits, search::STEPS / 8);
 
         if limits.are_met_by(&candidate) {
-            reached = percent;
+            reached_percent = percent;
             *layout = candidate;
         } else {
-            missed = percent;
+            missed_percent = percent;
         }
     }
-    Limits::new(problem, reached)
+    Limits::new(problem, reached_percent)
 }

@@ -8,13 +8,13 @@ use crate::words::argument;
 /// An ACL problem that may stop a consumer. The variants are ordered by likelihood, the most likely first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum AclFault {
-    #[error("an ACL denies {}; see {}", denial_text(.0), list_matches(&.0.pattern))]
+    #[error("an ACL denies {}; see {}", denial_text(.0), list_command_for(&.0.pattern))]
     ReadDenied(AclBinding),
 
     #[error(
         "an ACL may be missing: {}; see {}",
         missing_text(principal, topic, host.as_deref()),
-        list("topic", topic)
+        list_command("topic", topic)
     )]
     ReadMissing {
         principal: String,
@@ -25,21 +25,21 @@ pub enum AclFault {
 
     #[error(
         "an ACL may be missing: no user with Read on the topic {topic} has it on the group; see {}",
-        list("group", group)
+        list_command("group", group)
     )]
     GroupMissing { topic: String, group: String },
 
     #[error(
         "an ACL may be missing: the group has none, and allow.everyone.if.no.acl.found does not apply to the topic \
          {topic}, which has some; see {}",
-        list("topic", topic)
+        list_command("topic", topic)
     )]
     NoLongerOpen { topic: String },
 
     #[error(
         "the application may be unable to write its results: an ACL denies {}; see {}",
         denial_text(.0),
-        list_matches(&.0.pattern)
+        list_command_for(&.0.pattern)
     )]
     WriteDenied(AclBinding),
 
@@ -47,7 +47,7 @@ pub enum AclFault {
         "the application may be unable to write its results: {principal} has ACLs on {}, but none that allows Write \
          from the consumers' hosts; see {}",
         resource_text(pattern),
-        list_matches(pattern)
+        list_command_for(pattern)
     )]
     WriteMissing {
         principal: String,
@@ -56,10 +56,11 @@ pub enum AclFault {
 }
 
 impl AclFault {
-    pub(super) fn write_missing(remaining: &AclBinding) -> Self {
+    /// The fault that a grant such as Create or Describe suggests, if its user has no Write on the same resource.
+    pub(super) fn write_missing(grant: &AclBinding) -> Self {
         Self::WriteMissing {
-            principal: remaining.entry.principal.clone(),
-            pattern: remaining.pattern.clone(),
+            principal: grant.entry.principal.clone(),
+            pattern: grant.pattern.clone(),
         }
     }
 
@@ -141,10 +142,11 @@ fn option_for(pattern: &ResourcePattern) -> String {
     pattern.resource_type.name().to_lowercase().replace('_', "-")
 }
 
-fn list_matches(pattern: &ResourcePattern) -> String {
-    list(&option_for(pattern), &pattern.name)
+fn list_command_for(pattern: &ResourcePattern) -> String {
+    list_command(&option_for(pattern), &pattern.name)
 }
 
-fn list(option: &str, name: &str) -> String {
+/// The command that lists all ACLs that apply to a resource, including those for a prefix or the wildcard.
+fn list_command(option: &str, name: &str) -> String {
     format!("kt acls list {} --resource-pattern-type match", argument(option, name))
 }

@@ -95,6 +95,7 @@ fn stalled_accesses<'a>(evidence: &'a Evidence<'_>) -> Vec<Access<'a>> {
         let members = match progress.row.member {
             Some(index) => std::slice::from_ref(&group.members[index]),
             None if progress.is_no_longer_read => continue,
+            // No member is known to have the partition, so any of them may be the one that should read it.
             None => &group.members,
         };
 
@@ -130,7 +131,12 @@ impl<'a> Access<'a> {
         }
     }
 
-    /// Returns a cause only if every user that the group's ACLs name is certainly kept from reading.
+    fn group_has_members(&self) -> bool {
+        self.host.is_some()
+    }
+
+    /// Returns the cause of the first user that the group's ACLs name, but only if all of these users are certainly
+    /// kept from reading.
     fn cause(&self) -> Option<Cause> {
         let users = self.authorizer.users(self.host);
         let named = users.named_readers(self.group);
@@ -147,7 +153,7 @@ impl<'a> Access<'a> {
     fn certain_cause(&self, user: User<'_>) -> Option<Cause> {
         match self.read_fault(user)? {
             // Without members, a rule for one host may be meant for another application.
-            AclFault::ReadDenied(acl) if self.host.is_some() || acl.entry.host == ANY_HOST => {
+            AclFault::ReadDenied(acl) if self.group_has_members() || acl.entry.host == ANY_HOST => {
                 Some(Cause::AclDenied { acl })
             }
             AclFault::ReadMissing { principal, topic, host } if self.authorizer.protects(self.topic) => {
@@ -160,9 +166,20 @@ impl<'a> Access<'a> {
     /// Every fault that could stop this consumer, whichever user it is.
     fn faults(&self) -> Vec<AclFault> {
         let users = self.authorizer.users(self.host);
+        let mut faults = self.faults_of_likely_users(&users);
+        faults.extend(self.denials_of_possible_users(&users));
+
+        // `everyone` stands for a user that no ACL names, to whom only the rules for `User:*` apply.
+        faults.extend(self.read_denial(users.everyone()));
+        faults.extend(self.fault_of_unnamed_user(&users));
+        faults
+    }
+
+    /// The deny rules and the missing grants of the users that the consumers most likely are.
+    fn faults_of_likely_users(&self, users: &Users<'_>) -> Vec<AclFault> {
         let mut faults = Vec::new();
 
-        for user in self.likely_users(&users) {
+        for user in self.likely_users(users) {
             faults.extend(self.read_fault(user));
             faults.extend(user.write_denials().cloned().map(AclFault::WriteDenied));
 
@@ -170,9 +187,14 @@ impl<'a> Access<'a> {
             let outputs = user.grants_without_write().filter(|acl| !self.is_input(acl));
             faults.extend(outputs.map(AclFault::write_missing));
         }
+        faults
+    }
 
-        // Any other user who may use the group could be the consumer, too. But tools and other teams are often allowed
-        // to use every group, so for these users only a deny rule is suspicious, and a missing grant is not.
+    /// Any user who may use the group could be the consumer. But tools and other teams are often allowed to use every
+    /// group, so for these users only a deny rule is suspicious, and a missing grant is not.
+    fn denials_of_possible_users(&self, users: &Users<'_>) -> Vec<AclFault> {
+        let mut faults = Vec::new();
+
         let is_unprotected = !self.authorizer.protects(self.group);
         for user in users.all().filter(|user| is_unprotected || user.may_read(self.group)) {
             faults.extend(user.read_denial(self.topic).cloned().map(AclFault::ReadDenied));
@@ -184,10 +206,6 @@ impl<'a> Access<'a> {
                 faults.extend(user.write_denials().cloned().map(AclFault::WriteDenied));
             }
         }
-
-        // `everyone` stands for a user that no ACL names, to whom only the rules for `User:*` apply.
-        faults.extend(self.read_denial(users.everyone()));
-        faults.extend(self.fault_of_unnamed_user(&users));
         faults
     }
 
@@ -242,6 +260,7 @@ impl<'a> Access<'a> {
         let readers = users.readers(self.topic);
         let topic = self.topic.name.to_owned();
 
+        // No particular user has Read on the topic either, so the consumers depend on what everyone may do.
         if readers.is_empty() && everyone.may_read(self.group) {
             return self.read_fault(everyone);
         }
@@ -249,7 +268,7 @@ impl<'a> Access<'a> {
         // A super user needs no ACL on the group, so a missing ACL is reported only if no member has joined.
         let may_any_join = readers.iter().any(|user| user.may_read(self.group));
         let is_acl_expected = !readers.is_empty() || self.authorizer.protects(self.group);
-        if self.host.is_none() && is_acl_expected && !may_any_join {
+        if !self.group_has_members() && is_acl_expected && !may_any_join {
             let group = self.group.name.to_owned();
             return Some(AclFault::GroupMissing { topic, group });
         }
