@@ -13,6 +13,7 @@ impl Ranges {
     pub fn of_offsets(mut offsets: Vec<i64>) -> Self {
         offsets.sort_unstable();
 
+        // A run continues while the next offset is one higher, or a duplicate.
         let consecutive = offsets.chunk_by(|a, b| a + 1 >= *b);
         Self(consecutive.map(|run| run[0]..run[run.len() - 1] + 1).collect())
     }

@@ -118,6 +118,7 @@ impl Backup {
         Some(&self.manifest.topics.get(name)?.source.name)
     }
 
+    /// The details that the manifest has stored about a topic, or the defaults if the backup lacks the topic.
     pub(crate) fn facts(&self, name: &str) -> TopicDetails {
         self.manifest
             .topics
@@ -182,6 +183,7 @@ impl Backup {
         let view = self.manifest.view(partition)?;
         let segments = view.partition.segments.iter();
 
+        // The timestamps of a file in format version 1 are unknown (`contents` is `None`), so the search ends there.
         let last_older_file = segments
             .map_while(|segment| segment.contents)
             .take_while(|contents| contents.newest_ms < timestamp_ms)
@@ -201,7 +203,7 @@ impl Backup {
             let queue = queue.clone();
             let sender = sender.clone();
 
-            // The thread keeps running although its future is dropped.
+            // Nothing waits for the thread. Dropping its future does not stop it.
             drop(run_blocking(move || {
                 if let Err(e) = backup.read_queued_spans(&queue, &sender) {
                     // Sending only fails if the reader is gone.
@@ -250,6 +252,7 @@ impl Backup {
             }
 
             let end = offsets.end;
+            // A failure of the store ends the read. A flaw in the file is only reported.
             match segment.open(&*self.store, partition)? {
                 Ok(file) => file.visit(&self.keys, |header, bytes| {
                     collector.add(bytes, header.next_offset().min(end));

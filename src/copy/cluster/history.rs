@@ -50,7 +50,8 @@ enum ResumeState {
     Resumed(PairNumber),
     /// Earlier runs wrote to another topic with the same name, and the present topic has had records.
     TargetReplaced,
-    /// This run starts over, so everything that was copied before is outdated.
+    /// This run starts over, so everything that was copied before is outdated. The pair is that of the earlier runs, if
+    /// any have written to this topic of the target.
     Restarted(Option<PairNumber>),
 }
 
@@ -178,7 +179,8 @@ impl History {
             }
         }
 
-        // `handover` is set if this job takes over from another job, which has already shown these notes.
+        // `handover` is set if this job takes over from another job, which has already shown the notes of
+        // `check_contents`.
         let notify = if job.handover.is_none() { notify } else { &|_: &str| {} };
         history.check_contents(source_topics, notify)?;
         Ok(history)
@@ -216,7 +218,8 @@ impl History {
         }
     }
 
-    /// Refuses a target that has lost what was copied, and finds the last batches of a run that was killed.
+    /// Refuses a target that has lost what was copied. Then finds out which in-flight batches of a run that was
+    /// killed have reached the target.
     async fn check_target(&mut self, target: &Cluster, notify: &dyn Fn(&str)) -> Result {
         let resumed: Vec<_> = SourcePartition::all(&self.target_topics)
             .filter_map(|partition| Some((partition, self.position(partition)?)))
@@ -290,6 +293,7 @@ impl History {
         } = self.target_contents(source_topics)?;
 
         for (index, target_topic) in self.target_topics.iter().enumerate() {
+            // A topic that has never had a record has nothing unexpected, and cannot have deleted anything.
             if target_topic.is_unused() {
                 continue;
             }
@@ -307,7 +311,8 @@ impl History {
             }
 
             // The remaining checks are for a topic whose records no ledger explains.
-            if matches!(self.resume_states[index], ResumeState::Resumed(_)) || with_related_copy.contains(&index) {
+            let is_resumed = matches!(self.resume_states[index], ResumeState::Resumed(_));
+            if is_resumed || with_related_copy.contains(&index) {
                 continue;
             }
             if self.resume_states[index] == ResumeState::TargetReplaced {
@@ -433,7 +438,7 @@ impl History {
     ///
     /// The start of such a mapping no longer holds where its target offsets are in `outdated`, or where the target has
     /// deleted the records. If 100..150 became 20..70, and the target's log now starts at 30, then 100..110 is passed
-    /// on as outdated, and 110..150 as valid.
+    /// on as outdated, and 110..150 as valid. In a topic that this run restarts, the whole mapping is outdated.
     fn replay_related_copies(
         &mut self,
         outdated: &HashMap<SourcePartition, Ranges>,
@@ -445,6 +450,8 @@ impl History {
                     Some(outdated) => outdated.first_absent(mapping.target),
                     None => mapping.target,
                 };
+                // Records that were copied in the opposite direction came from the target. They must not be copied back
+                // even if the target has deleted them since.
                 if direction == Direction::Same {
                     first_valid_in_target = first_valid_in_target.max(partition.offsets(&self.target_topics).start);
                 }

@@ -66,6 +66,7 @@ impl ReadPlan {
         Ok(())
     }
 
+    /// Reads the newest records of each range. A partition without a record that is too new has no horizon.
     async fn find_horizons(&self, until: i64) -> Result<HashMap<SourcePartition, Horizon>> {
         // A lookup by timestamp saves reading the records that are certainly older than the end time.
         let selection = &self.job.options.selection;
@@ -82,11 +83,13 @@ impl ReadPlan {
         loop {
             let fetched = match scan.next().await? {
                 Step::FetchedBatches(fetched) => fetched,
+                // Deleted and damaged records cannot be copied, so they cannot be a horizon either.
                 Step::Missing(Gap::Offsets {
                     cause: Cause::Deleted, ..
                 })
                 | Step::Damaged(_)
                 | Step::Changed(_) => continue,
+                // Any other gap may hide a record that is too new.
                 Step::Missing(gap) => return Err(refused(format!("cannot determine which records are due: {gap}"))),
                 Step::End => return Ok(horizons),
             };

@@ -121,6 +121,8 @@ fn read_profile(name: &str) -> Result<Profile> {
     Ok(profile)
 }
 
+/// Returns a builder with the region, the endpoint, the CA bundle and the credentials.
+///
 /// The environment wins over the profile, as in the AWS command line.
 pub(super) fn builder() -> Result<AmazonS3Builder> {
     let mut builder = AmazonS3Builder::from_env();
@@ -143,6 +145,7 @@ pub(super) fn builder() -> Result<AmazonS3Builder> {
         return Ok(builder);
     }
 
+    // The credentials are looked up once here, so that a lack of them gets a clear message before the first request.
     let chain = AwsCredentials::of_process();
     chain
         .current()
