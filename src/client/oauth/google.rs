@@ -48,7 +48,7 @@ fn get_access_token(environment: &Environment) -> Result<Token, String> {
     token_from_file(&path, &text, environment).map_err(|why| format!("{path}: {why}"))
 }
 
-/// Retrieves the access token wrapped for Kafka. It takes the place of the signature in a JWT.
+/// Retrieves the token that the brokers expect. It looks like a JWT, with the access token in place of the signature.
 pub(super) fn retriever(environment: &Environment) -> Retriever {
     let access_token = access_token_retriever(environment);
     let given_principal = environment
@@ -106,6 +106,7 @@ fn token_from_file(path: &str, text: &str, environment: &Environment) -> Result<
         .with_http_send(WorkforceHttp { user_project });
 
     match file["type"].as_str() {
+        // kt refreshes the tokens of users itself, and leaves all other types to reqsign.
         Some("external_account_authorized_user") => token_for_workforce_user(&file),
         Some("authorized_user") => token_for_user(&file, issuer),
         Some("service_account") => {

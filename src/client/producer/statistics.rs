@@ -40,7 +40,9 @@ pub struct Statistics {
     /// By node id. Bootstrap servers have the id -1.
     pub nodes: BTreeMap<i32, NodeStatistics>,
     pub topics: BTreeMap<String, TopicStatistics>,
+    /// How much of the producer's buffer is in use.
     pub buffered_bytes: u64,
+    /// The capacity of the buffer (`buffer.memory`).
     pub buffer_bytes: u64,
 }
 

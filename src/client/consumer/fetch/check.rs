@@ -44,18 +44,19 @@ impl BrokerFetcher {
 
     /// Checks all unverified cursors. Those whose logs were replaced go back to the task that looks up leaders.
     pub async fn check_logs(&mut self) -> Result<(), ApiError> {
-        let mut previous_count = usize::MAX;
+        // A response may have no room for some partitions, so the request is repeated for those that remain.
+        let mut previous_count = None;
         loop {
             let request = self.check_request();
             let partition_count: usize = request.topics.iter().map(|topic| topic.partitions.len()).sum();
 
             let is_done = partition_count == 0;
-            let made_no_progress = partition_count == previous_count;
+            let made_no_progress = previous_count == Some(partition_count);
             if is_done || made_no_progress {
                 self.assume_remaining_logs_unchanged();
                 return Ok(());
             }
-            previous_count = partition_count;
+            previous_count = Some(partition_count);
 
             // `None` is a retriable failure, after which `send_fetch` has handed all cursors back for a new lookup.
             let Some(responses) = self.send_fetch(request).await? else {
@@ -137,10 +138,11 @@ impl BrokerFetcher {
                 catalog.note_fetch(&cursor.partition, cursor.incarnation, first);
                 CheckResult::Checked(Verdict::Inconclusive)
             }
-            // No batch has arrived. Either the offset is not readable, or other partitions have filled the response.
+            // No batch has arrived, because the fingerprint's offset is not below the high watermark.
             (ErrorCode::NONE, Some(fingerprint)) if data.high_watermark <= fingerprint.offset => {
                 self.compare_with_log_end(cursor, fingerprint).await
             }
+            // No batch has arrived, usually because other partitions have filled the response.
             (ErrorCode::NONE, _) => CheckResult::NotInResponse,
             (ErrorCode::OFFSET_OUT_OF_RANGE, Some(fingerprint)) => self.compare_with_log_end(cursor, fingerprint).await,
             (code, _) if code.is_retriable() && code != ErrorCode::CORRUPT_MESSAGE => CheckResult::NeedsLookup,

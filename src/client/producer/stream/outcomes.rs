@@ -130,9 +130,11 @@ impl Stream {
             outcome.may_be_written,
             |index, key, line| {
                 let error = match invalid_records.get(&index) {
+                    // The broker has named this record, and has said what is wrong with it.
                     Some(Some(message)) => ApiError::with_text(error.code, message),
                     // The broker has named other records, so this record is valid.
                     None if !invalid_records.is_empty() => return None,
+                    // The broker has named this record without a message, or the part has failed as a whole.
                     Some(None) | None => error.clone(),
                 };
 
@@ -166,7 +168,7 @@ impl Stream {
     }
 
     /// Passes the unchecked batches to the producer, without the records that are held back. Stops after a batch in
-    /// which records have failed.
+    /// which records have failed, so that the caller can take the failures.
     pub(super) fn push_unchecked(&mut self) {
         while let Some((partition, bytes)) = self.unchecked.pop_front() {
             let filtered = self.remove_held(partition, bytes);
@@ -180,7 +182,8 @@ impl Stream {
             }
 
             if filtered.failed_records > 0 {
-                return self.release(partition, filtered.failed_records);
+                self.release(partition, filtered.failed_records);
+                return;
             }
         }
     }
@@ -194,6 +197,7 @@ impl Stream {
             };
         };
 
+        // With another number of partitions, a key may belong to another partition than before.
         if let Some(connected) = &self.connected {
             holds.have_keys_moved |= connected.destination.partitions() != connected.first_partition_count;
         }
