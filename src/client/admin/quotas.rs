@@ -68,6 +68,7 @@ impl Admin {
         strict: bool,
     ) -> Result<Vec<(QuotaEntity, Vec<(String, f64)>)>, AdminError> {
         let component = |filter: &QuotaFilter| {
+            // The numbers are the protocol's values for `MatchType`.
             let (match_type, name) = match &filter.matches {
                 QuotaMatch::Exact(name) => (0, Some(text(name))),
                 QuotaMatch::Default => (1, None),

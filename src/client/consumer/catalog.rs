@@ -308,6 +308,7 @@ impl Catalog {
         entry.fetched.get(&partition.partition).copied().flatten()
     }
 
+    /// Drops a partition's fingerprint, and marks the partition as fetched. Called when its log was truncated.
     pub(super) fn forget_fingerprint(&mut self, partition: &TopicPartition) {
         if let Some(entry) = self.topics.get_mut(&partition.topic) {
             entry.fetched.entry(partition.partition).insert_entry(None);

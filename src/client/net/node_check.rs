@@ -69,6 +69,8 @@ impl NodeCheck<'_> {
             return Ok(None);
         }
 
+        // A broker that supports KIP-1242 checks both ids itself. With an older one, the node id is checked only on a
+        // forwarded connection. In all other cases, the cluster id has to be enough.
         let supports_check = self.conn.version_of::<ApiVersionsRequest>().unwrap_or(0) >= FIRST_WITH_NODE_ID;
         let mismatch = match self.expected.node_id {
             Some(node_id) if supports_check => self.check_by_api_versions(node_id).await?,
@@ -179,8 +181,8 @@ impl Mismatches {
         );
 
         let mut histories = self.histories.lock();
-        let first = History::NeverMatched { since: Instant::now() };
-        match histories.entry((node.id, expected)).or_insert(first) {
+        let new_history = History::NeverMatched { since: Instant::now() };
+        match histories.entry((node.id, expected)).or_insert(new_history) {
             History::NeverMatched { since } if since.elapsed() >= STALE_METADATA_TIME => ApiError::config(text),
             History::NeverMatched { .. } | History::Matched => ApiError::disconnected(text),
         }

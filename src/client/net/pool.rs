@@ -52,7 +52,16 @@ impl Entry {
     /// Whether a request is in flight whose caller has given up. A new request would queue behind it for an unknown
     /// time.
     fn is_abandoned(&self) -> bool {
-        !self.is_borrowed() && self.conn.idle_time().is_none()
+        !self.is_borrowed() && self.has_request_in_flight()
+    }
+
+    fn has_request_in_flight(&self) -> bool {
+        self.conn.idle_time().is_none()
+    }
+
+    /// Whether the connection is still worth keeping, judged by the idle limit of the client that used it last.
+    fn is_usable(&self) -> bool {
+        self.borrower.can_use(&self.conn)
     }
 
     fn is_available_to(&self, borrower: Borrower) -> bool {
@@ -86,7 +95,7 @@ impl Pool {
     pub fn borrow(&self, address: &Address, borrower: Borrower) -> Option<Arc<Conn>> {
         let mut by_address = self.entries.lock();
         let entries = by_address.get_mut(address)?;
-        entries.retain(|entry| entry.borrower.can_use(&entry.conn));
+        entries.retain(Entry::is_usable);
 
         let available = entries.iter_mut().filter(|entry| entry.is_available_to(borrower));
         // `false` sorts first, so the minimum is the connection that this client used last, or else a verified one.
@@ -126,7 +135,7 @@ impl Pool {
     pub fn add(&self, address: &Address, conn: Conn, borrower: Borrower) -> Arc<Conn> {
         let mut by_address = self.entries.lock();
         by_address.retain(|_, entries| {
-            entries.retain(|entry| entry.borrower.can_use(&entry.conn) && !entry.is_abandoned());
+            entries.retain(|entry| entry.is_usable() && !entry.is_abandoned());
             !entries.is_empty()
         });
 
@@ -147,6 +156,7 @@ impl Pool {
         let opened = (&mut task.0).await;
         let mut conn = opened.map_err(|e| ApiError::kafka(format!("The network thread has failed: {e}")))??;
 
+        // The connection keeps the thread alive, because it may outlive the pool.
         conn.thread = Some(thread);
         Ok(conn)
     }

@@ -70,6 +70,7 @@ impl<'a> Options<'a> {
     }
 }
 
+/// A token or an assertion, given either directly or as the path of a file.
 enum Secret {
     Text(String),
     File(String),
@@ -91,7 +92,7 @@ enum Grant {
         username: String,
         password: String,
     },
-    Secret {
+    ClientSecret {
         grant_type: String,
     },
     Assertion {
@@ -101,6 +102,7 @@ enum Grant {
     },
 }
 
+/// Returns the function that gets a token, as the options of the login module `entry` say.
 pub(super) fn retriever(entry: &JaasEntry, environment: &Environment) -> Result<Retriever, ApiError> {
     let options = Options { entry, environment };
     let expiry = ExpiryRules {
@@ -176,7 +178,7 @@ impl Request {
             let password = password.ok_or_else(|| missing("oauth.password.grant.password"))?;
             Grant::Password { username, password }
         } else if secret.is_some() {
-            Grant::Secret { grant_type }
+            Grant::ClientSecret { grant_type }
         } else if let Some(assertion) = options.secret("client.assertion") {
             let kind = options
                 .get("client.assertion.type")
@@ -214,7 +216,7 @@ impl Request {
                 secret.get_or_insert_default();
                 grant("password").with("username", username).with("password", password)
             }
-            Grant::Secret { grant_type } => grant(grant_type),
+            Grant::ClientSecret { grant_type } => grant(grant_type),
             Grant::Assertion {
                 grant_type,
                 assertion,

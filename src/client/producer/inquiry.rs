@@ -109,7 +109,7 @@ impl Query {
 
     /// Whether `sequence_number` is that of the first batch in doubt, or a later one. Sequence numbers wrap around, so
     /// "later" means less than half of their range ahead.
-    fn starts_at_or_before(&self, sequence_number: i32) -> bool {
+    fn is_first_in_doubt_or_later(&self, sequence_number: i32) -> bool {
         decrement_sequence(sequence_number, self.first_sequence.number) < i32::MAX / 2
     }
 }
@@ -175,7 +175,7 @@ fn decide_by_producer_state(
 
     if query.can_retry {
         ProducerCheck::Decided(Finding::RetryIsSafe)
-    } else if query.starts_at_or_before(our_state.last_sequence) {
+    } else if query.is_first_in_doubt_or_later(our_state.last_sequence) {
         ProducerCheck::NeedsSearch(LeaderState::HasFirstBatch)
     } else {
         // The last record that the leader has from this producer comes before the first batch in doubt.
@@ -244,7 +244,8 @@ impl<'a> Search<'a> {
         self.unread.is_empty() || self.stored.last().is_some_and(has_last)
     }
 
-    /// Advances the search to `offset`, past offsets that hold no batch of records.
+    /// Advances the search to `offset`, past offsets that hold no batch of records. Sets `read_error` if the first
+    /// batch in doubt may once have been at those offsets.
     fn skip_to(&mut self, offset: i64) {
         // A hole that is as large as the first batch may be that batch, removed by compaction. Transaction markers also
         // leave holes, but only of one offset each.
@@ -267,7 +268,8 @@ impl<'a> Search<'a> {
         let is_ours = self
             .query
             .is_same_producer(header.producer_id, header.producer_epoch.into());
-        let is_in_doubt_or_later = header.base_sequence >= 0 && self.query.starts_at_or_before(header.base_sequence);
+        let is_in_doubt_or_later =
+            header.base_sequence >= 0 && self.query.is_first_in_doubt_or_later(header.base_sequence);
         if !is_ours || !is_in_doubt_or_later {
             return;
         }
@@ -347,6 +349,7 @@ async fn search_logs(admin: &Admin, undecided: &[(&Query, LeaderState)]) -> Vec<
         }
     }
 
+    // A timeout needs no handling here. It leaves unread offsets, which `Search::finish` reports.
     let read = tokio::time::timeout(admin.request_timeout(), read_logs(admin, &mut searches)).await;
     if let Ok(Err(cause)) = read {
         for search in searches.values_mut().filter(|search| !search.is_done()) {
@@ -363,6 +366,7 @@ async fn search_logs(admin: &Admin, undecided: &[(&Query, LeaderState)]) -> Vec<
 /// Returns a ListOffsets query for an offset that is not after the first batch in doubt.
 fn spec_of_first_record(query: &Query) -> OffsetSpec {
     if query.timestamp_ms < 0 {
+        // A batch without a timestamp cannot be looked up by time.
         OffsetSpec::Earliest
     } else if query.timestamp_ms > now_ms() {
         // The batch's timestamp is in the future. With LogAppendTime, the broker has replaced it with an earlier one.

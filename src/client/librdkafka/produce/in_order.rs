@@ -53,7 +53,7 @@ impl Amount {
 #[derive(Debug, Default)]
 pub(super) struct Round {
     topic: String,
-    /// How many partitions the topic has, or 0 if each record names its own.
+    /// How many partitions the topic has. It is 0 in a round that resends records, because each has its partition.
     partition_count: i32,
     /// What is queued for each partition. The key `None` counts the records whose partition is not known yet.
     queued: HashMap<Option<i32>, Amount>,
@@ -127,6 +127,7 @@ impl Producer {
     pub fn keep_order(&self, topic: &str, destination: Destination) {
         self.fit_batches(destination);
         if destination.max_batch_bytes.is_some() {
+            // The limit is known, so the batches fit it and no rounds are needed.
             return;
         }
 
