@@ -35,7 +35,7 @@ pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Ev
 
     let stable_ends = admin.list_offsets(&latest, IsolationLevel::ReadCommitted).await;
     let fetches = admin.look_ahead(&positions, IsolationLevel::ReadCommitted).await;
-    evidence.observation.other_causes.extend(unread_batches(&fetches));
+    evidence.observation.other_causes.extend(fetch_failures(&fetches));
 
     // Both results are in the order of `standing`.
     let results = stable_ends.into_iter().zip(fetches);
@@ -126,10 +126,10 @@ async fn describe_transactions(admin: &Admin, partitions: &mut [Progress<'_>]) {
 }
 
 /// One cause for each reason why batches could not be fetched.
-fn unread_batches(ahead: &Items<TopicPartition, Ahead>) -> Vec<OtherCause> {
+fn fetch_failures(fetches: &Items<TopicPartition, Ahead>) -> Vec<OtherCause> {
     let mut by_reason = BTreeMap::<String, Vec<TopicPartition>>::new();
 
-    for (partition, outcome) in ahead {
+    for (partition, outcome) in fetches {
         match outcome {
             // These errors are reported as findings of their own.
             Err(e) if is_corrupt(e) || e.code == ErrorCode::OFFSET_OUT_OF_RANGE => {}

@@ -40,10 +40,10 @@ pub fn is_plausible(time_ms: i64, now_ms: i64) -> bool {
 /// whose lookup fails, that have no such record, or whose record has no time or one in the future.
 pub async fn record_ages(
     admin: &Admin,
-    unread: impl IntoIterator<Item = (TopicPartition, i64)>,
+    positions: impl IntoIterator<Item = (TopicPartition, i64)>,
 ) -> HashMap<(TopicPartition, i64), i64> {
     let mut fetched_bytes = 0;
-    let found = look_ahead(admin, unread, IsolationLevel::ReadUncommitted, &mut fetched_bytes).await;
+    let found = look_ahead(admin, positions, IsolationLevel::ReadUncommitted, &mut fetched_bytes).await;
     let now_ms = chrono::Utc::now().timestamp_millis();
 
     let mut ages = HashMap::new();
@@ -55,15 +55,20 @@ pub async fn record_ages(
     ages
 }
 
-/// Finds the first record at or after each offset. The value is `None` if the partition cannot be read. A lookup that
-/// ends with a retriable error, such as a timeout, has no entry. The downloaded bytes are added to `fetched_bytes`.
+/// Finds the first record at or after each offset, and adds the downloaded bytes to `fetched_bytes`.
+///
+/// For each partition and offset, the result has:
+///
+/// - `Some`, if the lookup has succeeded, even if it has found no record.
+/// - `None`, if the partition cannot be read, for example for lack of permission.
+/// - No entry, after a retriable error such as a timeout.
 pub async fn look_ahead(
     admin: &Admin,
-    unread: impl IntoIterator<Item = (TopicPartition, i64)>,
+    positions: impl IntoIterator<Item = (TopicPartition, i64)>,
     isolation: IsolationLevel,
     fetched_bytes: &mut usize,
 ) -> HashMap<(TopicPartition, i64), Option<Unread>> {
-    let lookups: Vec<_> = unread.into_iter().collect();
+    let lookups: Vec<_> = positions.into_iter().collect();
     let found = admin.look_ahead_counting(&lookups, isolation, fetched_bytes).await;
     let now_ms = chrono::Utc::now().timestamp_millis();
 

@@ -126,7 +126,8 @@ impl Cause {
     }
 }
 
-/// For a cause in a partition, the caller appends the partition, as in `in orders-3`.
+/// For a cause in a partition, the caller appends the partition, as in `in orders-3`. That is why some texts end with
+/// a comma.
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

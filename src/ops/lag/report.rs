@@ -124,7 +124,7 @@ impl Report {
     /// Whether no group is missing from the report, and every group was described.
     #[doc(hidden)]
     pub fn knows_all_groups(&self) -> bool {
-        !self.visibility.lacks_groups && self.failure.is_none() && self.groups.iter().all(|group| group.state.is_some())
+        !self.visibility.lacks_groups && self.failure.is_none() && self.groups.iter().all(Group::was_described)
     }
 
     pub(super) fn partition_mut(&mut self, tp: &TopicPartition) -> Option<&mut Partition> {
@@ -204,20 +204,29 @@ impl Topic {
 }
 
 impl Group {
+    /// The verdict of the whole group. It follows from its rows, unless the total lag is above the user's limit, or the
+    /// offsets are not visible.
     pub fn verdict(&self) -> Verdict {
-        let of_partitions = Verdict::of_all(self.partitions.iter().map(|row| row.verdict));
-        match self.findings.of_group {
-            Some(Cause::TooMany { .. }) => Verdict::Err,
-            _ if !self.has_visible_offsets() => Verdict::Unknown,
-            _ => of_partitions,
+        let is_over_limit = matches!(self.findings.of_group, Some(Cause::TooMany { .. }));
+
+        if is_over_limit {
+            Verdict::Err
+        } else if self.has_visible_offsets() {
+            Verdict::of_all(self.partitions.iter().map(|row| row.verdict))
+        } else {
+            Verdict::Unknown
         }
     }
 
+    /// Whether the coordinator has described the group.
+    fn was_described(&self) -> bool {
+        self.state.is_some()
+    }
+
     fn has_visible_offsets(&self) -> bool {
-        let was_described = self.state.is_some();
         let is_lag_hidden = self.findings.of_group.as_ref().is_some_and(Cause::hides_lag);
 
-        was_described && !is_lag_hidden
+        self.was_described() && !is_lag_hidden
     }
 
     /// Whether it has members, and none of the topics that they subscribe to exists.
@@ -248,8 +257,9 @@ impl Group {
         self.partitions.iter().map(|row| self.lost_in(row)).sum()
     }
 
-    /// Like [`Self::lost`], but also if a part of the lag is unknown, and without doubtful cases: a single offset may
-    /// have been the marker of a transaction, and the group may have left a topic on purpose.
+    /// How many unread records have certainly been deleted. Unlike [`Self::lost`], this has a value even if a part of
+    /// the lag is unknown. It does not count two doubtful cases: a single offset that may have been a transaction
+    /// marker, and a topic that the group may have left on purpose.
     #[doc(hidden)]
     pub fn certainly_lost(&self) -> i64 {
         let records = |cause: &Cause| match cause {
@@ -267,14 +277,18 @@ impl Group {
     /// Whether the group passes a health check. A warning passes, unless records were certainly lost.
     #[doc(hidden)]
     pub fn is_healthy(&self) -> Truth {
+        if self.certainly_lost() > 0 {
+            return Truth::No;
+        }
+
         match self.verdict() {
-            _ if self.certainly_lost() > 0 => Truth::No,
             Verdict::Ok | Verdict::Warn => Truth::Yes,
             Verdict::Unknown => Truth::Unknown(self.reason().unwrap_or_default()),
             Verdict::Err | Verdict::Stop | Verdict::Stall | Verdict::Rewind => Truth::No,
         }
     }
 
+    /// How many unread offsets of one row have been deleted. `None` unless the row's lag is known.
     #[doc(hidden)]
     pub fn lost_in(&self, row: &PartitionLag) -> Option<i64> {
         row.lag?;
@@ -318,16 +332,26 @@ impl Group {
             .try_fold(0, |longest, row| Some(row.catch_up_ms(now_ms)?.max(longest)))
     }
 
-    /// What is wrong with a group's worst partition.
+    /// What is wrong with the group as a whole, or with its worst partition.
     pub fn reason(&self) -> Option<String> {
-        let of_worst = self.worst().and_then(|worst| self.reason_in(worst));
-        let is_error = self.worst().is_some_and(|worst| worst.verdict >= Verdict::Err);
-        match &self.findings.of_group {
-            Some(cause @ Cause::NotDescribed(_)) => Some(cause.to_string()),
-            Some(cause) if !is_error => Some(format!("{}: {cause}", self.verdict().name())),
-            _ if self.state.is_none() => Some("its coordinator did not describe it".to_owned()),
-            _ => of_worst,
+        let worst = self.worst();
+
+        if let Some(cause) = &self.findings.of_group {
+            if matches!(cause, Cause::NotDescribed(_)) {
+                return Some(cause.to_string());
+            }
+
+            // An error in a partition is more urgent than a cause that applies to the whole group.
+            let has_partition_error = worst.is_some_and(|row| row.verdict >= Verdict::Err);
+            if !has_partition_error {
+                return Some(format!("{}: {cause}", self.verdict().name()));
+            }
         }
+
+        if !self.was_described() {
+            return Some("its coordinator did not describe it".to_owned());
+        }
+        self.reason_in(worst?)
     }
 
     /// What is wrong with one of its partitions.
@@ -396,7 +420,7 @@ impl PartitionLag {
             return None;
         }
 
-        // The time since the last commit counts only once the next one is overdue.
+        // Once the group has been silent for longer than its commits span, the rate falls with the silence.
         let elapsed_ms = span.max(silence);
         Some((last.offset - first.offset) as f64 * 1000.0 / elapsed_ms as f64)
     }
@@ -416,6 +440,7 @@ impl PartitionLag {
             return None;
         }
 
+        // As in `rate`, a long silence since the last commit slows the estimated pace.
         let span_ms = (last_ms - first_ms).max(now_ms - last_ms);
         Some((lag as f64 * span_ms as f64 / (first_lag - last_lag) as f64) as i64)
     }

@@ -48,9 +48,13 @@ fn explains_pace(evidence: &Evidence<'_>, quota: &Quota, consumed_bytes: f64) ->
         return false;
     }
 
+    // The rate fits. What remains is whether the quota is this group's, which the ACLs may show.
     if let Some(applies) = is_of_groups_user(evidence, quota) {
         return applies;
     }
+
+    // The observation omits the consumer quotas of other client ids, so a named client is one of the members. A quota
+    // without a user does not depend on who they are.
     if names_a_client || quota.user.is_none() {
         return true;
     }
@@ -64,11 +68,13 @@ fn explains_pace(evidence: &Evidence<'_>, quota: &Quota, consumed_bytes: f64) ->
 /// The size of the application's output is unknown, so the size of its input is used for producer quotas too.
 pub fn possible_quotas(evidence: &Evidence<'_>) -> Vec<OtherCause> {
     let observation = &evidence.observation;
-    let mut causes = Vec::new();
+
+    // Suspects are of no interest once a quota is known to be the cause.
     if throttled(evidence).is_some() {
-        return causes;
+        return Vec::new();
     }
 
+    let mut causes = Vec::new();
     for (key, quotas) in [
         (CONSUMER_RATE, &observation.quotas),
         (PRODUCER_RATE, &observation.producer_quotas),
@@ -104,12 +110,12 @@ fn owner(quota: &Quota) -> String {
     names.collect::<Vec<_>>().join(" with ")
 }
 
-/// Whether a quota could stop a client with a backlog.
+/// Whether one full fetch exceeds the quota, so that it could stop any client with a backlog.
 pub fn is_low(quota: &Quota, observed_ms: i64) -> bool {
     bytes_in_window(quota, observed_ms) < FETCH_BYTES
 }
 
-/// Whether the next fetch can exceed the quota.
+/// Like [`is_low`], but for this group: its next fetch is no larger than what it has left to read.
 fn can_block_next_fetch(evidence: &Evidence<'_>, quota: &Quota) -> bool {
     bytes_in_window(quota, evidence.observation.duration_ms) < FETCH_BYTES.min(unread_bytes(evidence))
 }

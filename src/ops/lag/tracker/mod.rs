@@ -226,6 +226,8 @@ impl Tracker {
     /// Whether another sample of a group's offsets would show if it is stuck.
     fn lags_and_may_advance(&self, group: &Group) -> bool {
         let allowed_lag = self.allowed_lag(group);
+        // A share group without members cannot advance, but a consumer group can: its consumers may assign partitions
+        // to themselves, and commit without joining.
         let may_advance = !group.is_share() || !group.members.is_empty();
 
         may_advance && group.partitions.iter().any(|row| row.lag > Some(allowed_lag))
@@ -296,11 +298,17 @@ impl Tracker {
                 sampled.push(group.name.clone());
             }
         }
-        groups.retain_mut(|group| self.belongs_in_report(group, report));
 
-        let earlier_ends = match self.connect {
-            Some(_) => self.earlier_ends(&groups, report).await,
-            None => EarlierEnds::new(),
+        groups.retain(|group| self.belongs_in_report(group));
+        for group in groups.iter_mut().filter(|group| is_known_to_have_no_rows(group)) {
+            self.explain_missing_rows(group, report);
+        }
+
+        let needs_history = self.connect.is_some();
+        let earlier_ends = if needs_history {
+            self.earlier_ends(&groups, report).await
+        } else {
+            EarlierEnds::new()
         };
         History {
             groups,
@@ -384,9 +392,9 @@ impl Tracker {
     }
 
     /// Whether a group belongs in the report. A group without rows is left out if they were removed by `forget`, or if
-    /// a topic filter is set and the user has not named the group. For a group without rows, this also sets the cause.
-    fn belongs_in_report(&self, group: &mut Group, report: &Report) -> bool {
-        if !group.partitions.is_empty() || group.state.is_none() {
+    /// a topic filter is set and the user has not named the group.
+    fn belongs_in_report(&self, group: &Group) -> bool {
+        if !is_known_to_have_no_rows(group) {
             return true;
         }
 
@@ -395,6 +403,13 @@ impl Tracker {
             .values()
             .any(|window| window.is_forgotten);
         let is_filtered_out = self.policy.topics.is_some() && self.options.groups.is_none();
+
+        !is_forgotten && !is_filtered_out
+    }
+
+    /// Sets the cause of a group without rows, if ACLs may hide its rows, or if the user has named the group and it
+    /// subscribes to no tracked topic.
+    fn explain_missing_rows(&self, group: &mut Group, report: &Report) {
         if report.visibility.lacks_topics {
             group.findings.of_group = Some(Cause::MayBeHidden);
         } else if self.options.groups.is_some() {
@@ -408,6 +423,13 @@ impl Tracker {
                 group.findings.of_group = Some(Cause::NeverCommitted);
             }
         }
-        !is_forgotten && !is_filtered_out
     }
+}
+
+/// Whether a group has no rows although its coordinator has described it. A group that was not described has no rows
+/// either, but nothing follows from that.
+fn is_known_to_have_no_rows(group: &Group) -> bool {
+    let was_described = group.state.is_some();
+
+    was_described && group.partitions.is_empty()
 }
