@@ -51,8 +51,8 @@ struct OpenBatch {
 }
 
 impl Rewritten {
-    /// Transforms the fetched records, which go to `remote` unless a transform chooses another topic. Returns at least
-    /// one part, even if all records are dropped.
+    /// Transforms the fetched records. They go to `remote`, the partition's counterpart in the target cluster, unless a
+    /// transform chooses another topic. Returns at least one part, even if all records are dropped.
     pub(super) fn of(
         hooks: &dyn Hooks,
         remote: &TopicPartition,

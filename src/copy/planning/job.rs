@@ -28,17 +28,19 @@ use crate::transfer::sink::{ResumePoint, Sink, SourcePartition};
 use crate::transfer::source::{Cluster, Kind, Source};
 use crate::{backup, cluster};
 
-/// Where a job copies to. It extends [`Target`], whose fields are released, by the settings of a backup.
+/// Where a job copies to, as [`Job::prepare`] takes it. Unlike [`Target`], it has all the settings of a backup.
 #[derive(Debug)]
 pub enum Destination {
     Cluster {
         cluster: Box<Cluster>,
+        /// The directory for the ledgers. With `None`, the copy cannot be resumed.
         state: Option<PathBuf>,
     },
     Backup(backup::BackupOptions),
 }
 
-/// Where a job copies to.
+/// Where a job copies to, in the released API. Its fields cannot change, so it is converted to a `Destination`, which
+/// has more settings.
 #[derive(Debug)]
 #[allow(clippy::large_enum_variant, reason = "a copy has one, and its fields are released")]
 pub enum Target {
@@ -103,7 +105,7 @@ async fn check_no_collisions(source: &Source, target: &Destination, inventory: &
             for topic in &inventory.topics {
                 let name = &topic.name;
                 let is_also_written = sources_by_target.contains_key(name);
-                if is_also_written && has_same_topic(to, topic).await {
+                if is_also_written && may_have_same_topic(to, topic).await {
                     return Err(refused(format!(
                         "topic {name} would be both read and written; choose another target, or --rename"
                     )));
@@ -120,12 +122,13 @@ async fn check_no_collisions(source: &Source, target: &Destination, inventory: &
 
 /// Whether the target may have this very topic of the source. Clusters that were set up from the same example share a
 /// cluster id, so only the topic ids can tell their topics apart.
-async fn has_same_topic(target: &Cluster, topic: &Topic) -> bool {
+async fn may_have_same_topic(target: &Cluster, topic: &Topic) -> bool {
     let names = std::slice::from_ref(&topic.name);
     let described = target.admin.describe_topics(names, false).await;
 
     match &described[..] {
         [(_name, Ok(in_target))] => !topic.differs_from(in_target.topic_id),
+        // The target lacks the topic, or cannot describe it.
         _ => false,
     }
 }
@@ -140,10 +143,10 @@ impl Job {
         source: Source,
         inventory: Inventory,
         target: Destination,
-        job: JobOptions,
+        job_options: JobOptions,
         tell: &dyn Fn(&str),
     ) -> LocalBoxFuture<'_, Result<Self>> {
-        Self::plan_and_check(source, inventory, target, job, tell).boxed_local()
+        Self::plan_and_check(source, inventory, target, job_options, tell).boxed_local()
     }
 
     async fn plan_and_check(

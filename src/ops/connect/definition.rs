@@ -81,6 +81,8 @@ pub(super) fn config_of(given: BTreeMap<String, Option<String>>) -> Config {
 }
 
 impl Workers {
+    /// The names of all connectors, sorted.
+    ///
     /// # Errors
     /// The workers do not respond.
     pub fn names(&self) -> Result<Vec<String>, Error> {
@@ -89,7 +91,7 @@ impl Workers {
         Ok(names)
     }
 
-    /// `None` if there is no such connector.
+    /// Reads a connector's config and target state. `None` if there is no such connector.
     ///
     /// # Errors
     /// The workers do not respond.
@@ -104,11 +106,11 @@ impl Workers {
 
         // Workers report only the actual state, so the target is inferred. The tasks of a failed connector still
         // follow the target.
-        let is_paused = status.tasks.iter().any(|task| task.state == State::Paused);
+        let has_paused_task = status.tasks.iter().any(|task| task.state == State::Paused);
         let target = match status.connector.state {
             State::Paused => Target::Paused,
             State::Stopped => Target::Stopped,
-            State::Failed if is_paused => Target::Paused,
+            State::Failed if has_paused_task => Target::Paused,
             _ => Target::Running,
         };
         Ok(Some(Definition {
@@ -117,6 +119,8 @@ impl Workers {
         }))
     }
 
+    /// Like [`Workers::definition`], but a missing connector is an error.
+    ///
     /// # Errors
     /// There is no such connector, or the workers do not respond.
     pub fn existing(&self, name: &str) -> Result<Definition, Error> {

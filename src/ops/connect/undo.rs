@@ -25,7 +25,7 @@ pub struct Undo {
     pub objections: Vec<String>,
 }
 
-/// Returns the workers' URLs of each Connect cluster that the edits were made in.
+/// Returns the Connect clusters that the edits were made in. A *place* is such a cluster, named by its workers' URLs.
 pub fn places(edits: &[Edit]) -> Vec<&str> {
     let urls = edits.iter().filter_map(|edit| match &edit.thing {
         Resource::Connector { workers, .. } => Some(workers.as_str()),
@@ -48,11 +48,11 @@ impl Undo {
         let mut by_name: IndexMap<&str, PartEdits<'_>> = IndexMap::new();
         for edit in edits.iter().rev() {
             if let Resource::Connector {
-                workers,
+                workers: urls,
                 connector,
                 part,
             } = &edit.thing
-                && workers == place
+                && urls == place
             {
                 by_name.entry(connector).or_default().push((part, edit));
             }
@@ -80,6 +80,7 @@ impl Undo {
         let now = workers.definition(name)?;
         let (restored, old_offsets) = revert_edits(now.clone(), parts);
 
+        // The offsets of a connector that no longer exists can be neither read nor set.
         let restores_offsets = !old_offsets.is_empty() && now.is_some();
         let current_offsets = if restores_offsets {
             workers.offsets(name)?
@@ -116,7 +117,7 @@ fn revert_edits(mut definition: Option<Definition>, parts: &PartEdits<'_>) -> (O
     let mut offsets = Vec::new();
 
     for (part, edit) in parts {
-        let before = value(&edit.before);
+        let before = known_value(&edit.before);
         match (part, &mut definition) {
             (ConnectorPart::Whole, _) => {
                 let config = before.and_then(|config| Config::deserialize(config).ok());
@@ -142,13 +143,15 @@ fn revert_edits(mut definition: Option<Definition>, parts: &PartEdits<'_>) -> (O
                     offsets.push(Offset { partition, offset });
                 }
             }
+            // Either the connector does not exist, or the edit is a `Run`, which is no part of a definition.
             _ => {}
         }
     }
     (definition, offsets)
 }
 
-fn value(state: &State) -> Option<&Value> {
+/// The value in a state, or `None` if it is absent, secret or unknown.
+fn known_value(state: &State) -> Option<&Value> {
     match state {
         State::Is(value) => Some(value),
         _ => None,
@@ -179,6 +182,7 @@ fn conflicts(
                 conflicts.extend(whole_conflict(edit, now, &secrets, parts));
                 continue;
             }
+            // If the edits have created or deleted the connector, only its config and offsets are compared.
             ConnectorPart::Target if has_whole_edit => continue,
             ConnectorPart::Target => State::Is(now.target.name().into()),
             ConnectorPart::Config(key) => config_state(&secrets, key, now.config.get(key)),
@@ -200,7 +204,7 @@ fn conflicts(
 /// Checks an edit that has created or deleted a connector against the connector that exists `now`.
 fn whole_conflict(edit: &Edit, now: &Definition, secrets: &Secrets, parts: &PartEdits<'_>) -> Option<String> {
     let thing = &edit.thing;
-    let Some(created_config) = value(&edit.after).and_then(|config| Config::deserialize(config).ok()) else {
+    let Some(created_config) = known_value(&edit.after).and_then(|config| Config::deserialize(config).ok()) else {
         // The edit has deleted the connector.
         let is_as_before = edit.before == State::Is(json!(now.config));
         return (!is_as_before).then(|| format!("{thing} was created again"));

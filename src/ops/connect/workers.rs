@@ -75,6 +75,16 @@ struct FailedAttempts {
     may_have_executed: bool,
 }
 
+impl FailedAttempts {
+    /// Forgets everything but whether the request may have been executed.
+    fn start_next_round(&mut self) {
+        *self = Self {
+            may_have_executed: self.may_have_executed,
+            ..Self::default()
+        };
+    }
+}
+
 /// What an HTTP response means for a request. All kinds but `Final` are retried.
 enum ResponseKind {
     Final,
@@ -203,14 +213,15 @@ impl Workers {
 
                 let time_left = self.timeout(method).saturating_sub(started.elapsed());
                 let response = send(method, path, body.as_deref(), time_left.max(MIN_ATTEMPT_TIMEOUT));
-                if let Some((status, text)) = self.final_response(response, &mut failures) {
+                if let Some((status, text)) = self.accept_or_note_failure(response, &mut failures) {
                     self.current.store(index, Ordering::Relaxed);
                     self.has_responded.store(true, Ordering::Relaxed);
                     return self.parse_response(status, &text, secrets);
                 }
             }
 
-            let what = self.describe_round(&mut failures, secrets);
+            failures.causes.dedup();
+            let what = self.describe_round(&failures, secrets);
             let is_out_of_time = started.elapsed() + backoff >= self.timeout(method);
             if !failures.is_retriable || is_out_of_time {
                 let is_change = method != "GET" && !path.ends_with("/validate");
@@ -228,11 +239,7 @@ impl Workers {
             }
             std::thread::sleep(backoff);
             backoff = (backoff * 2).min(MAX_BACKOFF);
-
-            failures = FailedAttempts {
-                may_have_executed: failures.may_have_executed,
-                ..FailedAttempts::default()
-            };
+            failures.start_next_round();
         }
     }
 
@@ -248,8 +255,7 @@ impl Workers {
     }
 
     /// Describes why no worker has served a request in the current round.
-    fn describe_round(&self, failures: &mut FailedAttempts, secrets: &Secrets) -> String {
-        failures.causes.dedup();
+    fn describe_round(&self, failures: &FailedAttempts, secrets: &Secrets) -> String {
         let cause = secrets.hide_in(&failures.causes.join("; "));
         let urls = self.urls();
 
@@ -261,7 +267,7 @@ impl Workers {
     }
 
     /// Returns the status and body of a response that ends the request. Otherwise adds the attempt to `failures`.
-    fn final_response(
+    fn accept_or_note_failure(
         &self,
         response: Result<(u16, String), NoAnswer>,
         failures: &mut FailedAttempts,
@@ -269,15 +275,7 @@ impl Workers {
         let (status, text) = match response {
             Ok(response) => response,
             Err(no_response) => {
-                // A worker that is down is waited for only on request, or if the cluster has responded before.
-                let is_awaited = self.explicit_timeout.is_some() || self.has_responded.load(Ordering::Relaxed);
-                // `Away` means that the request was not sent, `Lost` that it may have arrived, and `Final` that another
-                // attempt would fail in the same way.
-                failures.is_retriable |= is_awaited && !matches!(no_response, NoAnswer::Final(_));
-                failures.may_have_executed |= matches!(no_response, NoAnswer::Lost(_));
-
-                let (NoAnswer::Final(cause) | NoAnswer::Away(cause) | NoAnswer::Lost(cause)) = no_response;
-                failures.causes.push(cause);
+                self.note_no_response(no_response, failures);
                 return None;
             }
         };
@@ -297,6 +295,19 @@ impl Workers {
             .causes
             .push(message.unwrap_or_else(|| format!("HTTP {status}")));
         None
+    }
+
+    /// Adds an attempt that has got no HTTP response to `failures`.
+    fn note_no_response(&self, no_response: NoAnswer, failures: &mut FailedAttempts) {
+        // A worker that is down is waited for only on request, or if the cluster has responded before.
+        let is_awaited = self.explicit_timeout.is_some() || self.has_responded.load(Ordering::Relaxed);
+        // `Away` means that the request was not sent, `Lost` that it may have arrived, and `Final` that another
+        // attempt would fail in the same way.
+        failures.is_retriable |= is_awaited && !matches!(no_response, NoAnswer::Final(_));
+        failures.may_have_executed |= matches!(no_response, NoAnswer::Lost(_));
+
+        let (NoAnswer::Final(cause) | NoAnswer::Away(cause) | NoAnswer::Lost(cause)) = no_response;
+        failures.causes.push(cause);
     }
 
     /// Decides whether a response ends the request. `message` is that of the worker's error, if the body is one.

@@ -178,11 +178,15 @@ impl AlterConfigs {
     }
 
     /// Guesses whether a key that the broker has not described is sensitive. A broker's plugins may have secrets under
-    /// any key, so a broker key counts as sensitive unless it is a `log.` config or a throttle.
+    /// any key, so a broker key counts as sensitive unless it is a `log.` config or a throttle. `log.` configs and the
+    /// keys of other resources are judged by their names.
     fn may_be_secret(&self, key: &str) -> bool {
-        match self.resource.resource_type {
-            ResourceType::Broker if !key.starts_with("log.") => !throttles::is_rate(key),
-            _ => ["password", "secret", "jaas"].iter().any(|word| key.contains(word)),
+        let may_belong_to_plugin = self.resource.resource_type == ResourceType::Broker && !key.starts_with("log.");
+
+        if may_belong_to_plugin {
+            !throttles::is_rate(key)
+        } else {
+            ["password", "secret", "jaas"].iter().any(|word| key.contains(word))
         }
     }
 
@@ -201,13 +205,14 @@ impl AlterConfigs {
     }
 }
 
-/// Reads the configs of these edits again, and returns the edits without those whose value is already in effect. See
-/// [`AlterConfigs::unmet`].
+/// Drops the edits that set a config to the value that is already in effect, as judged by [`AlterConfigs::unmet`] after
+/// reading the config again. All other edits are returned.
 pub(super) async fn not_in_effect(admin: &Admin, edits: Vec<Edit>) -> Result<Vec<Edit>, ApiError> {
     let mut unmet = Vec::new();
 
     for edit in edits {
         let (Resource::Config { resource, key }, State::Is(Value::String(value))) = (&edit.thing, &edit.after) else {
+            // The edit does not set a config to a known value, so there is nothing to compare.
             unmet.push(edit);
             continue;
         };

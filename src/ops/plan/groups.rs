@@ -102,16 +102,23 @@ fn failed_offsets(kind: Kind, group: &str, done: &Items<TopicPartition, ()>) -> 
     failed
 }
 
-/// Checks that a group has no members, and returns whether it exists.
+/// The two ways in which a group can have no members.
+#[derive(Clone, Copy, Debug)]
+enum InactiveGroup {
+    Empty,
+    Missing,
+}
+
+/// Checks that a group has no members.
 ///
 /// # Errors
 /// The group has members, or its state cannot be read.
-async fn ensure_no_members(admin: &Admin, kind: Kind, group: &str) -> Result<bool, ApiError> {
+async fn ensure_no_members(admin: &Admin, kind: Kind, group: &str) -> Result<InactiveGroup, ApiError> {
     let described = states(admin, kind, &[group.to_owned()]).await?.pop();
 
     match described.and_then(|(_, state)| state) {
-        None | Some(GroupState::Dead) => Ok(false),
-        Some(GroupState::Empty) => Ok(true),
+        None | Some(GroupState::Dead) => Ok(InactiveGroup::Missing),
+        Some(GroupState::Empty) => Ok(InactiveGroup::Empty),
         Some(_) => {
             let text = format!("group '{group}' is active; stop its members first");
             Err(ApiError::with_text(ErrorCode::NON_EMPTY_GROUP, text))
@@ -323,11 +330,9 @@ impl Change for DeleteGroup {
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<()> {
         concurrently(changes, |change| async {
-            let exists = ensure_no_members(admin, change.kind, &change.group).await?;
-            if exists {
-                Ok(())
-            } else {
-                Err(ErrorCode::GROUP_ID_NOT_FOUND.into())
+            match ensure_no_members(admin, change.kind, &change.group).await? {
+                InactiveGroup::Empty => Ok(()),
+                InactiveGroup::Missing => Err(ErrorCode::GROUP_ID_NOT_FOUND.into()),
             }
         })
         .await
@@ -353,8 +358,8 @@ impl Change for DeleteGroup {
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
         let mut edits = deletion_edits(self.kind, &self.group, present, |_| true);
         if edits.is_empty() {
-            let there = Some(State::there_if(true));
-            edits.push(Edit::new(Resource::other("group", &self.group), there, State::Absent));
+            let before = Some(State::there_if(true));
+            edits.push(Edit::new(Resource::other("group", &self.group), before, State::Absent));
         }
         edits
     }

@@ -13,6 +13,7 @@ use super::planner::Move;
 use crate::identity::Identity;
 use crate::plan::{Edit, Plan, stale};
 
+/// Planned moves, with the ids of the cluster and the topics that they were planned for.
 #[derive(Debug, Default)]
 pub struct Course {
     moves: Vec<Move>,
@@ -76,13 +77,14 @@ impl Course {
             return Ok(Vec::new());
         }
 
-        let now = self.identity.read_again(admin).await?;
-        let replaced = self.identity.differences(&now, &self.topics());
+        // If the cluster or a topic was replaced, its replicas cannot be compared with the planned ones.
+        let current_identity = self.identity.read_again(admin).await?;
+        let replaced = self.identity.differences(&current_identity, &self.topics());
         if !replaced.is_empty() {
             return Ok(replaced);
         }
 
-        let now = Plan::of(self.moves.iter().map(Move::change)).with_present(admin).await;
-        Ok(stale::differences(&self.edits(), &now.edits()))
+        let current_plan = Plan::of(self.moves.iter().map(Move::change)).with_present(admin).await;
+        Ok(stale::differences(&self.edits(), &current_plan.edits()))
     }
 }

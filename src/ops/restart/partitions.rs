@@ -24,11 +24,15 @@ impl Nodes<'_> {
     /// Whether the partition would lose an in-sync replica. A replica that is out of sync may always restart, because
     /// that makes nothing worse, and may be the cure.
     fn would_shrink_isr(&self, partition: &MetadataResponsePartition) -> bool {
-        partition.leader_id.0 >= 0 && partition.isr_nodes.iter().any(|id| self.stopping.contains(&id.0))
+        let has_leader = partition.leader_id.0 >= 0;
+
+        has_leader && partition.isr_nodes.iter().any(|id| self.stopping.contains(&id.0))
     }
 
+    /// Returns what would go wrong in the partition, or `None` if enough replicas would stay in sync.
     fn obstacle(&self, topic: &str, partition: &MetadataResponsePartition, min_isr: usize) -> Option<Obstacle> {
         let is_in_isr = |id: &i32| partition.isr_nodes.iter().any(|member| member.0 == *id);
+        // The ISR lists a dead broker until the controller notices, so a replica also has to respond.
         let is_in_sync = |id: &i32| is_in_isr(id) && self.responding.contains(id);
 
         let others = partition

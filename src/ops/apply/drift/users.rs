@@ -28,8 +28,8 @@ use crate::plan::scram::{AlterCredentials, all_credentials};
 type StoredCredentials = BTreeMap<String, Vec<(ScramMechanism, i32)>>;
 
 impl Finder<'_> {
-    /// Whether a user's credentials, quotas and ACLs that the files lack are deleted. Records a user whom a guard
-    /// spares.
+    /// Whether a user's credentials, quotas and ACLs that the files lack are deleted. If the user is selected for
+    /// pruning, but spared because `kt` connects as that user, it is added to `spared_users` for a later note.
     fn prunes_user(&mut self, user: &str) -> bool {
         let is_in_scope = self.options.prune.has_user(user) && !self.desired.unmanaged_users.contains(user);
         if is_in_scope && self.guards.spares_user(user) {
@@ -57,9 +57,12 @@ impl Finder<'_> {
         need: Need,
         read: impl Future<Output = Result<T, ApiError>>,
     ) -> Result<T, ApiError> {
+        let is_pruning = self.options.prune.users.is_some();
+
         match need {
             Need::Defined => read.await,
-            _ if self.options.prune.users.is_some() => empty_if_unsupported(read.await),
+            // Pruning has to know what exists, so a missing permission is an error.
+            Need::Implied | Need::Nothing if is_pruning => empty_if_unsupported(read.await),
             Need::Implied => match empty_if_unsupported(read.await) {
                 Err(e) if e.is_authorization() => {
                     self.drift.remains.push(format!(
@@ -102,6 +105,7 @@ impl Finder<'_> {
         let is_lacking =
             |entity: &QuotaEntity| !desired.quotas.contains_key(entity) && !reach.unmanaged_quotas.contains(entity);
         for (entity, mut quotas) in in_cluster.into_iter().filter(|(entity, _)| is_lacking(entity)) {
+            // Pruning selects users by name, so the quotas of client ids, IP addresses and the default user stay.
             let Some(user) = entity.name("user").flatten() else {
                 continue;
             };
@@ -147,9 +151,14 @@ impl Finder<'_> {
             let has_password = in_cluster
                 .get(user)
                 .is_some_and(|stored| stored.iter().any(|(existing, _)| *existing == mechanism));
+
+            // Brokers never reveal a password, so an existing one is assumed to be right.
+            if has_password && !self.options.resets_passwords {
+                continue;
+            }
+
+            // An `Err` means that the password is not available, and holds advice on how to supply it.
             match credential.password.clone() {
-                // Brokers never reveal a password, so an existing one is assumed to be right.
-                _ if has_password && !self.options.resets_passwords => {}
                 Ok(password) if password.is_empty() => {
                     self.drift
                         .faults

@@ -25,8 +25,8 @@ struct Syntax {
     /// The pattern applies to this kind of value, and to all kinds that are declared after it.
     applies_from: ValueKind,
     remedy: Remedy,
-    /// Whether a message may quote the match. It does so only for a name, because other values may be secret.
-    may_quote: bool,
+    /// Whether a message quotes the match if the value is a name. Other values may be secret, and are never quoted.
+    is_quoted_in_names: bool,
 }
 
 /// What a kind of placeholder is, and a command that replaces it.
@@ -78,7 +78,7 @@ static SYNTAXES: LazyLock<Vec<Syntax>> = LazyLock::new(|| {
     // `<password>`, `__PASSWORD__` or `%PASSWORD%`.
     let dummy_password = r"^<[\w .|-]+>$|^__[A-Z][A-Z0-9_]*__$|^%[A-Z_]+%$";
 
-    // Each row has the fields of a `Syntax`: pattern, applies_from, remedy, may_quote.
+    // Each row has the fields of a `Syntax`: pattern, applies_from, remedy, is_quoted_in_names.
     let rows = [
         (ciphertext, ValueKind::MountedSecret, ENCRYPTED, false),
         (vault_reference, ValueKind::MountedSecret, VAULT, false),
@@ -88,13 +88,13 @@ static SYNTAXES: LazyLock<Vec<Syntax>> = LazyLock::new(|| {
     ];
 
     let mut syntaxes = Vec::new();
-    for (pattern, applies_from, remedy, may_quote) in rows {
+    for (pattern, applies_from, remedy, is_quoted_in_names) in rows {
         if let Ok(pattern) = Regex::new(pattern) {
             syntaxes.push(Syntax {
                 pattern,
                 applies_from,
                 remedy,
-                may_quote,
+                is_quoted_in_names,
             });
         }
     }
@@ -109,7 +109,7 @@ pub fn find(text: &str, kind: ValueKind) -> Option<Placeholder> {
         };
         let Remedy { what, example } = syntax.remedy;
 
-        let what = if syntax.may_quote && kind == ValueKind::Name {
+        let what = if syntax.is_quoted_in_names && kind == ValueKind::Name {
             format!("{}, {what}", found.as_str().escape_debug())
         } else {
             what.to_owned()
