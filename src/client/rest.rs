@@ -54,17 +54,17 @@ impl Server {
     /// The URL or a setting is invalid, or a store cannot be read.
     pub fn new(url: &str, props: &Properties, prefix: &str) -> Result<Self, String> {
         let setting = |name: &str| props.get(&format!("{prefix}{name}"));
-        let (url, login) = split_login(url);
+        let (url, login_in_url) = split_login(url);
         // The error does not quote the URL, because it may be a piece of a password that was split at a comma.
         if location_of(&url).is_none() {
             return Err("a URL is invalid; write http[s]://[USER:PASSWORD@]HOST:PORT, with %2C for a comma".to_owned());
         }
 
-        let [user, token] = LOGINS.map(|name| setting(name).filter(|value| !value.is_empty()));
-        if user.is_some_and(|user| !user.contains(':')) {
+        let [user_info, token] = LOGINS.map(|name| setting(name).filter(|value| !value.is_empty()));
+        if user_info.is_some_and(|user_info| !user_info.contains(':')) {
             return Err(format!("{prefix}{} must be USER:PASSWORD", LOGINS[0]));
         }
-        let authorization = match (login.as_deref().or(user), token) {
+        let authorization = match (login_in_url.as_deref().or(user_info), token) {
             (Some(login), _) => Some(format!("Basic {}", STANDARD.encode(login))),
             (None, Some(token)) => Some(format!("Bearer {token}")),
             (None, None) => None,
@@ -120,7 +120,7 @@ impl Server {
                 .read_to_vec()?;
             Ok((response.status().as_u16(), String::from_utf8_lossy(&bytes).into_owned()))
         };
-        exchange().map_err(|e| explain(e, limit))
+        exchange().map_err(|e| classify_failure(e, limit))
     }
 
     fn run(
@@ -138,9 +138,10 @@ impl Server {
 }
 
 /// Classifies a failure by whether the request may have reached the server, and words it for the user.
-fn explain(e: Error, limit: Duration) -> NoAnswer {
+fn classify_failure(e: Error, limit: Duration) -> NoAnswer {
     match e {
         Error::Io(e) => match e.kind() {
+            // An error that names a proxy goes to the last arm, which keeps its text.
             ErrorKind::ConnectionRefused if !e.to_string().contains("proxy") => {
                 NoAnswer::Away("connection refused".to_owned())
             }

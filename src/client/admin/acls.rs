@@ -292,7 +292,7 @@ impl Admin {
 
         let missing = "The broker reported no deletion result for the given filter.";
         let outcome = |index: usize| match response.filter_results.get(index) {
-            Some(result) => deleted(result),
+            Some(result) => deleted_acls(result),
             None => Err(ApiError::with_text(ErrorCode::UNKNOWN_SERVER_ERROR, missing)),
         };
         Ok((0..filters.len()).map(outcome).collect())
@@ -329,7 +329,8 @@ fn filter_fields(AclBindingFilter { pattern, entry }: &AclBindingFilter) -> Dele
         .with_permission_type(entry.map_or(AclPermission::Any, |entry| entry.permission) as i8)
 }
 
-fn deleted(result: &DeleteAclsFilterResult) -> Result<Items<AclBinding, ()>, ApiError> {
+/// The ACLs that one filter has matched, each with the outcome of its deletion.
+fn deleted_acls(result: &DeleteAclsFilterResult) -> Result<Items<AclBinding, ()>, ApiError> {
     ApiError::check(result.error_code, result.error_message.as_deref())?;
     let item = |acl: &DeleteAclsMatchingAcl| {
         let binding = AclBinding {

@@ -127,6 +127,14 @@ struct RetriableFailure<K> {
 }
 
 impl<K> RetriableFailure<K> {
+    /// The name of the call that has failed: the request to the node, or the lookup before it.
+    fn call_name(&self, names: CallNames) -> &'static str {
+        match self.node {
+            Some(_) => names.request,
+            None => names.lookup,
+        }
+    }
+
     /// Describes the failure for the user.
     fn reason(&self) -> String {
         let reason = wording::obstacle(&self.error);
@@ -240,7 +248,7 @@ impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
         }
     }
 
-    /// Stops retrying the keys whose topic or partition is unknown.
+    /// Ends the keys whose topic or partition is unknown with a final error, so that they are not retried.
     fn give_up_on_unknown_topics(&mut self) {
         let is_unknown =
             |failure: &mut RetriableFailure<K>| failure.error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
@@ -355,13 +363,14 @@ impl Admin {
             }
 
             // Step 3: decide whether to retry. Cached nodes may be out of date, so their errors do not count as an
-            // attempt and need no backoff.
+            // attempt and need no backoff, unless the round has already taken as long as a request may.
             let has_timed_out = started.elapsed() >= self.request_timeout() || Instant::now() >= request_spec.deadline;
             if used_cache && !progress.failures.is_empty() && !has_timed_out {
                 progress.forget_nodes();
                 continue;
             }
 
+            // An unknown topic is retried because it may be new, but the caller may have set a shorter limit for that.
             let is_past_unknown_topic_limit = self.unknown_topic_limit.is_some_and(|limit| started.elapsed() >= limit);
             if is_past_unknown_topic_limit {
                 progress.give_up_on_unknown_topics();
@@ -374,12 +383,10 @@ impl Admin {
                 || names.describe_wait(&progress.keys_failed_like(last)),
                 || last.reason(),
             );
-            attempts.rename(match last.node {
-                Some(_) => names.request,
-                None => names.lookup,
-            });
+            attempts.rename(last.call_name(names));
 
             if let Err(timeout) = attempts.wait_to_retry(last.error.clone()).await {
+                // A client that never retries has not run out of time, so each key keeps its own error.
                 if self.router.tries_once() {
                     progress.fail_with_last_errors();
                 } else {

@@ -53,6 +53,7 @@ impl ProducerContext<Partitioner> for Context {
 /// A producer that preserves the order of its records.
 pub struct AckedProducer {
     inner: Arc<ThreadedProducer<Context, Partitioner>>,
+    /// Reports the records that cannot be queued, for which librdkafka never calls `delivery`.
     report_sender: mpsc::UnboundedSender<Report>,
 }
 

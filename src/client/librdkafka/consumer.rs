@@ -22,6 +22,7 @@ pub fn consumer(props: &Properties) -> Result<DataConfig, ApiError> {
     let group = props.get("group.id").unwrap_or("null");
     let instance = props.get("group.instance.id").unwrap_or("1");
     let mut config = common_config(props, Client::CONSUMER, &format!("consumer-{group}-{instance}"))?;
+    // Only a group id that is set and empty is an error. A missing one is allowed.
     if group.is_empty() {
         let why = "The configured group.id should not be an empty string or whitespace.";
         return Err(ApiError::with_text(ErrorCode::INVALID_GROUP_ID, why));
@@ -175,7 +176,9 @@ fn assignors(props: &Properties) -> Result<String, ApiError> {
 /// 1000. `receive.message.max.bytes` must be 512 bytes larger, to leave room for the rest of the response. That is why
 /// `fetch.max.bytes` ends at `i32::MAX - 512`.
 fn set_fetch_sizes(map: &mut Mapper<'_>) {
-    let fetch_max = map.number("fetch.max.bytes", 52_428_800).clamp(1, 2_147_483_135);
+    let fetch_max = map
+        .number("fetch.max.bytes", 52_428_800)
+        .clamp(1, i64::from(i32::MAX) - 512);
     map.copy_clamped("fetch.min.bytes", 1, 1..=100_000_000);
     map.copy_clamped_to("fetch.max.wait.ms", 500, "fetch.wait.max.ms", 0..=300_000);
     map.copy_clamped("max.partition.fetch.bytes", 1_048_576, 1..=1_000_000_000);

@@ -60,12 +60,12 @@ impl<'a> Burst<'a> {
 
     pub(crate) fn records(&self) -> impl Iterator<Item = Record<'a>> {
         let values = self.values.as_slice();
-        let header_count = self.headers.len() / values.len().max(1);
+        let headers_per_record = self.headers.len() / values.len().max(1);
 
         values.iter().enumerate().map(move |(index, value)| Record {
             key: self.keys.get(index).copied(),
             value,
-            headers: &self.headers[index * header_count..][..header_count],
+            headers: &self.headers[index * headers_per_record..][..headers_per_record],
         })
     }
 }

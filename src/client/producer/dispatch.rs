@@ -90,12 +90,13 @@ impl Producer {
             match self.next_step(&partition) {
                 Ok(Step::Send { index, connection }) => {
                     self.add_to_request(&partition, index, connection, requests.entry(connection).or_default());
+                    // The partition stays ready, because it may have another batch to send.
                     self.ready.insert(partition);
                 }
                 Ok(Step::Wait) => {}
                 // A partition with batches in flight waits for their responses before it fails or requests anything
-                // else.
-                _ if self.queue(&partition).has_in_flight() => {}
+                // else. Only a partition without such batches reaches the two arms below.
+                Ok(Step::Get(_)) | Err(_) if self.queue(&partition).has_in_flight() => {}
                 Ok(Step::Get(need)) => {
                     let queue = self.queue(&partition);
                     queue.start_delivery_timer();
@@ -112,7 +113,7 @@ impl Producer {
 
         for (connection, requests) in requests {
             for builder in requests {
-                self.send(connection, builder);
+                self.send_request(connection, builder);
             }
         }
     }
@@ -180,7 +181,8 @@ impl Producer {
         Ok(Step::Send { index, connection })
     }
 
-    /// Checks that a partition without batches in flight can be written to, and gives it a sequence if it has none.
+    /// Brings the queue of a partition without batches in flight up to date with the cluster, the topic and the leader,
+    /// and gives it a sequence if it has none. Returns the leader, or the first thing that is still missing.
     fn prepare(&mut self, partition: &TopicPartition) -> Result<Readiness, Error> {
         self.check_cluster(&partition.topic)?;
         self.reset_after_cluster_change(partition);
@@ -230,7 +232,7 @@ impl Producer {
         Ok(Readiness::Ready { leader: leader.broker })
     }
 
-    /// Checks that the bootstrap servers still lead to the same cluster.
+    /// Checks that the bootstrap servers still lead to the same cluster. If not, switches to the new one or fails.
     ///
     /// Another cluster gives the same producer ids to other clients, and would discard this producer's batches as
     /// duplicates. A producer that may write to a recreated topic (`follows_recreated`) continues there under a new id.
@@ -347,6 +349,7 @@ impl Producer {
 
             let parts = bytes / too_large_bytes + 1;
             let was_split = queue.split_evenly(index, parts)?;
+            // A batch that cannot be split any further stays too large.
             if !was_split {
                 return Ok(());
             }
@@ -434,7 +437,8 @@ impl Producer {
         });
         requests.push(builder);
 
-        // A batch whose header did not have to change has been sent before.
+        // `stamp` has changed the batch's header if its numbers are new. Otherwise the batch has been sent with the
+        // same numbers before, and this is a retry.
         if is_renumbered {
             self.numbered.push(Numbered { part, sequence });
         } else {
@@ -442,7 +446,7 @@ impl Producer {
         }
     }
 
-    fn send(&mut self, connection: LeaderConnection, builder: RequestBuilder) {
+    fn send_request(&mut self, connection: LeaderConnection, builder: RequestBuilder) {
         self.traffic.count_request(connection.leader, builder.bytes);
 
         let flow = self.flow_control(connection.leader);

@@ -25,7 +25,7 @@ impl Producer {
     /// Schedules a retry for each partition, or fails the partition if its delivery timeout has passed. The partitions
     /// share one backoff timer, and then look up their leaders again.
     pub(super) fn retry(&mut self, failures: Vec<(TopicPartition, ApiError)>) {
-        let timeout = self.settings.timeout;
+        let delivery_timeout = self.settings.timeout;
         let request_timeout = self.settings.request_timeout;
         let mut waiting = Vec::new();
         let mut slow = Vec::new();
@@ -46,7 +46,7 @@ impl Producer {
             }
 
             let state = queue.retry_state();
-            if state.started_at.elapsed() >= timeout {
+            if state.started_at.elapsed() >= delivery_timeout {
                 self.fail(&partition.clone(), Error::TimedOut { partition, cause });
                 continue;
             }
@@ -63,6 +63,7 @@ impl Producer {
             first_cause.get_or_insert(cause);
         }
 
+        // Without a cause, no partition is waiting for a retry, because all of them have timed out.
         let Some(cause) = first_cause else { return };
 
         // After persistent failures, metadata is requested from another broker.
@@ -95,15 +96,18 @@ impl Producer {
         queue.last_accepted_at = None;
         queue.batches.iter_mut().for_each(Batch::forget_numbers);
 
-        // Without an id, the producer requests a new one before it sends this partition's next batch.
-        if queue.sequence.take().is_some() {
+        // A partition that had a sequence may have used the current producer id. Dropping that id makes the producer
+        // request a new one before it sends this partition's next batch.
+        let had_sequence = queue.sequence.take().is_some();
+        if had_sequence {
             self.id = None;
         }
     }
 
     /// Fails only the first batch of a queue if one of its records is at fault, and otherwise all batches.
     pub(super) fn fail(&mut self, partition: &TopicPartition, error: Error) {
-        // The batches behind a failed batch get new sequence numbers. That is not allowed for a batch in doubt.
+        // If only the first batch fails, those behind it get new sequence numbers. A batch in doubt must keep its
+        // numbers, so a queue with such a batch fails as a whole.
         if error.is_about_the_record() && !self.queue(partition).has_doubt() {
             self.fail_first(partition, error, Vec::new());
         } else {

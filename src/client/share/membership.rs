@@ -180,8 +180,11 @@ impl Membership {
 
     /// Leaves the group. If this fails, the session timeout removes the member.
     pub async fn leave(mut self) {
-        // A cancelled heartbeat may still have reached the coordinator.
-        if self.epoch > JOINING || self.coordinator.is_some() {
+        let has_joined = self.epoch > JOINING;
+        // Once the coordinator is known, a heartbeat may have reached it, even if that heartbeat was cancelled.
+        let may_have_joined = self.coordinator.is_some();
+
+        if has_joined || may_have_joined {
             self.epoch = LEAVING;
             let _ = tokio::time::timeout(LEAVE_TIMEOUT, self.try_heartbeat()).await;
         }

@@ -40,6 +40,7 @@ impl Presigned {
         if let Some(token) = &credential.session_token {
             parameters.push(("X-Amz-Security-Token", token.clone()));
         }
+        // The signature covers the canonical query, whose parameters are sorted by name.
         parameters.sort();
 
         let credential_ends = credential.expires_in.map_or(i64::MAX, Timestamp::as_second);
@@ -48,6 +49,8 @@ impl Presigned {
             expires_seconds: credential_ends.min(now.as_second() + LIFETIME_SECONDS),
         };
 
+        // The lines are the method, the path, the query, the headers followed by an empty line, the names of the signed
+        // headers, and the hash of the body.
         let canonical = format!(
             "GET\n/\n{}\nhost:{host}\n\nhost\n{EMPTY_STRING_SHA256}",
             request.query()
