@@ -77,6 +77,7 @@ pub(crate) struct Digests<'a> {
     ready: VecDeque<Digest>,
     /// A message for each damaged file of a backup that was skipped.
     pub damage: Vec<String>,
+    /// Whether records that retention deletes during the scan are skipped. Otherwise they are an error.
     skips_deleted: bool,
 }
 
@@ -122,6 +123,7 @@ impl Digests<'_> {
                     cause: Cause::Deleted, ..
                 }) if self.skips_deleted => {}
                 Step::Missing(gap) => return Err(refused(format!("cannot compare all records: {gap}"))),
+                // Changes of topics are reported only while a source is followed.
                 Step::Changed(_) => {}
                 Step::End => break,
             }

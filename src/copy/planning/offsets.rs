@@ -47,7 +47,8 @@ impl Job {
         self.read_plan.to_read.is_resumed = !resume_points.is_empty();
 
         // A job that takes over from another job in the same process would only repeat that job's reports.
-        if self.read_plan.job.handover.is_none() {
+        let takes_over = self.read_plan.job.handover.is_some();
+        if !takes_over {
             self.read_plan.report_earlier_runs(&resume_points, tell);
         }
         Ok(())
@@ -86,7 +87,7 @@ impl Job {
                 may_be_recreated.push(name);
             }
 
-            self.check_log(partition, resume_point, lineage)?;
+            self.rewind_or_refuse(partition, resume_point, lineage)?;
         }
 
         if !may_be_truncated.is_empty() {
@@ -107,7 +108,12 @@ impl Job {
     }
 
     /// Rewinds a partition whose log was truncated at a known offset. Fails if the log has changed in any other way.
-    fn check_log(&mut self, partition: SourcePartition, resume_point: &mut ResumePoint, lineage: Lineage) -> Result {
+    fn rewind_or_refuse(
+        &mut self,
+        partition: SourcePartition,
+        resume_point: &mut ResumePoint,
+        lineage: Lineage,
+    ) -> Result {
         let name = partition.named(&self.read_plan.topics);
         let cause = if resume_point.topic_id.is_nil() {
             "truncated, or deleted and created again"
@@ -125,9 +131,13 @@ impl Job {
             Lineage::SameBefore(_) | Lineage::Unknown => {}
         }
 
-        let end = partition.offsets(&self.read_plan.topics).end;
-        if end < resume_point.next {
-            let why = format!("{what}: it ends at {end}, but was copied up to {}", resume_point.next);
+        // Whatever the lineage says, a log that ends before the resume point has lost records.
+        let log_end = partition.offsets(&self.read_plan.topics).end;
+        if log_end < resume_point.next {
+            let why = format!(
+                "{what}: it ends at {log_end}, but was copied up to {}",
+                resume_point.next
+            );
             return Err(self.cannot_resume(partition, &why));
         }
         Ok(())
@@ -175,15 +185,16 @@ impl Job {
         Ok(())
     }
 
-    /// Moves a resume point back to `end`, where the source was truncated. A backup keeps the source's offsets, so it
-    /// cannot take other records at offsets that it already has.
-    fn rewind(&mut self, partition: SourcePartition, resume_point: &mut ResumePoint, mut end: i64) -> Result {
+    /// Moves a resume point back to where the source was truncated, and reports the records that the source has lost.
+    /// Fails if the target is a backup that has those records: a backup keeps the source's offsets, so it cannot take
+    /// other records at offsets that it already has.
+    fn rewind(&mut self, partition: SourcePartition, resume_point: &mut ResumePoint, truncated_at: i64) -> Result {
         // `read_end` is the offset after the last record that earlier runs have read.
-        if let Some(read_end) = resume_point.account.end()
-            && end < read_end
+        let resume_at = if let Some(read_end) = resume_point.account.end()
+            && truncated_at < read_end
         {
             let name = partition.named(&self.read_plan.topics);
-            let lost = end..read_end;
+            let lost = truncated_at..read_end;
 
             if matches!(self.target, Prepared::Backup(_)) {
                 let what = format!(
@@ -196,16 +207,17 @@ impl Job {
                 partition: name,
                 offsets: lost,
             });
+            truncated_at
         } else {
-            // Earlier runs found no record from `end` on, so reading those offsets again cannot cause a duplicate.
+            // Earlier runs found no record from `truncated_at` on, so reading from there cannot cause a duplicate.
             let log_start = partition.offsets(&self.read_plan.topics).start;
-            end = end.max(log_start).min(resume_point.next);
-        }
+            truncated_at.max(log_start).min(resume_point.next)
+        };
 
-        resume_point.next = end;
-        resume_point.account.rewind(end);
+        resume_point.next = resume_at;
+        resume_point.account.rewind(resume_at);
         match &mut self.target {
-            Prepared::Cluster(target) => target.history.rewind(partition, end),
+            Prepared::Cluster(target) => target.history.rewind(partition, resume_at),
             Prepared::Backup(_) => Ok(()),
         }
     }
@@ -239,6 +251,7 @@ impl ReadPlan {
 
     /// Decides where each partition starts, and adds its range to the plan.
     async fn add_ranges(&mut self, partitions: Vec<SourcePartition>, resume_points: &ResumePoints) -> Result {
+        // For each topic that an earlier run has copied, this has the account of one of its partitions.
         let resumed_topics: HashMap<usize, &Account> = resume_points
             .iter()
             .map(|(partition, resume_point)| (partition.topic, &resume_point.account))
