@@ -89,12 +89,14 @@ impl Step {
 
     /// Describes how the subject has changed since the step was planned, if it has.
     fn difference(&self, registry: &Client) -> Result<Option<String>, ClientError> {
-        let before = match self.action {
+        let present_state = match self.action {
             Action::SetLevel(_) => current_level(registry, &self.subject)?,
             Action::Register { .. } | Action::Delete => version_state(latest_version(registry, &self.subject)?),
         };
+
+        // This is the edit as it would be planned now. It differs from the planned one if its starting point has moved.
         let now = Edit {
-            before,
+            before: present_state,
             ..self.edit.clone()
         };
         Ok(stale::differences(std::slice::from_ref(&self.edit), &[now]).pop())
@@ -200,7 +202,8 @@ pub fn find(
         *remaining -= 1;
         let is_last_version = *remaining == 0;
 
-        if started_subjects.insert(name) {
+        let is_first_version = started_subjects.insert(name);
+        if is_first_version {
             // If the files have several versions of a new subject, they are registered without compatibility checks,
             // and the level is set after the last one. The checks could fail, because an export omits versions: it may
             // have 1 and 3, which are each compatible only with 2.
@@ -213,6 +216,8 @@ pub fn find(
             planner.set_level(name, initial_level)?;
         }
         planner.register(schema)?;
+
+        // This adds a step only if the checks were turned off above. Otherwise the subject has its level already.
         if is_last_version {
             planner.set_level(name, level)?;
         }
@@ -409,6 +414,7 @@ impl StepPlanner<'_> {
     }
 
     /// Adds a step that sets a subject's compatibility level, unless it has that level after the steps so far.
+    /// `desired` is `None` if the files name no level, and the level then stays as it is.
     fn set_level(&mut self, name: &str, desired: Option<&str>) -> Result<(), ClientError> {
         let Some(desired) = desired else { return Ok(()) };
         let before = match self.last_step(&Resource::other("compatibility", name)) {
@@ -457,17 +463,7 @@ impl StepPlanner<'_> {
         }
 
         if let Some(number) = number {
-            // The registry never reuses a number, not even that of a deleted version.
-            let highest = registry.highest_version(name)?;
-            let planned_versions = self.steps.iter().filter(|step| step.edit.thing == edit.thing).count() as i64;
-            self.registry_versions
-                .insert((name.to_owned(), number), highest + planned_versions + 1);
-
-            // The edit describes the registry as it is now, but earlier steps will have added versions.
-            if planned_versions > 0 {
-                edit.before = version_state(Some(highest + planned_versions));
-                edit.after = State::Is("a new version".into());
-            }
+            self.predict_version(name, number, &mut edit)?;
         }
 
         let Subject {
@@ -490,6 +486,22 @@ impl StepPlanner<'_> {
         Ok(())
     }
 
+    /// Records which version the registry will give to the schema that has `number` in the files. If earlier steps add
+    /// versions to the subject, this also makes `edit` start from the last of those.
+    fn predict_version(&mut self, name: &str, number: i64, edit: &mut Edit) -> Result<(), ClientError> {
+        // The registry never reuses a number, not even that of a deleted version.
+        let highest = self.registry.highest_version(name)?;
+        let planned_versions = self.steps.iter().filter(|step| step.edit.thing == edit.thing).count() as i64;
+        self.registry_versions
+            .insert((name.to_owned(), number), highest + planned_versions + 1);
+
+        if planned_versions > 0 {
+            edit.before = version_state(Some(highest + planned_versions));
+            edit.after = State::Is("a new version".into());
+        }
+        Ok(())
+    }
+
     /// Returns why the registry would reject a schema. What depends on an earlier step cannot be checked yet.
     fn predict_rejection(&self, name: &str, schema: &SchemaText, edit: &Edit) -> Result<Option<String>, ClientError> {
         let has_step = |subject: &str| self.steps.iter().any(|step| step.subject == subject);
@@ -500,6 +512,8 @@ impl StepPlanner<'_> {
         if let Err(e) = self.registry.parse(name, schema) {
             return Ok(Some(e.to_string()));
         }
+
+        // A new subject has nothing to be compatible with, and an earlier step changes its level or its versions.
         if edit.before == State::Absent || has_step(name) {
             return Ok(None);
         }

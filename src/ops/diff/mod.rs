@@ -85,11 +85,12 @@ pub struct Setting {
     pub is_default: bool,
 }
 
-/// A part of one cluster's settings.
+/// Some of one cluster's settings, such as its ACLs or the settings of one topic.
 #[derive(Default)]
 struct Settings(BTreeMap<Subject, Setting>);
 
 impl Settings {
+    /// Adds a setting that is not a default, and returns it. If the subject has a setting already, that one stays.
     fn add(&mut self, kind: Kind, resource: &str, name: &str, value: impl ToString) -> &mut Setting {
         let subject = Subject {
             kind,
@@ -118,6 +119,7 @@ pub struct Comparison {
     pub topics_compared: usize,
     /// The names to skip that match no setting in either cluster.
     pub unmatched: BTreeSet<String>,
+    /// What the user wants to ignore: kinds, and names of configs, quotas and features.
     skipped: Vec<String>,
 }
 
@@ -146,6 +148,7 @@ impl Comparison {
     /// Compares one part of the settings of both clusters, and records the differences.
     fn add(&mut self, [a, b]: [Settings; 2]) {
         for subject in a.0.keys().chain(b.0.keys()) {
+            // If this name is one of those to skip, it has now matched a setting.
             self.unmatched.remove(&subject.name);
 
             let values = [a.0.get(subject), b.0.get(subject)];
@@ -165,6 +168,7 @@ impl Comparison {
     }
 }
 
+/// Splits a `cleanup.policy` into a set, so that `compact,delete` equals `delete,compact`.
 fn policies(setting: &Setting) -> BTreeSet<&str> {
     setting.value.split(',').map(str::trim).collect()
 }
@@ -178,11 +182,12 @@ fn distinct(values: impl IntoIterator<Item = impl ToString>) -> String {
 /// Compares two clusters. `skipped` lists what to ignore: kinds, and names of configs, quotas and features.
 #[boxed]
 pub async fn compare(clusters: &[Cluster; 2], topics: &Topics, skipped: Vec<String>) -> Comparison {
-    let names = skipped
+    // Each skipped word that is not a kind is a name. It counts as unmatched until a setting with that name is found.
+    let skipped_names = skipped
         .iter()
         .filter(|word| !Kind::ALL.iter().any(|kind| kind.is_named(word)));
     let mut comparison = Comparison {
-        unmatched: names.cloned().collect(),
+        unmatched: skipped_names.cloned().collect(),
         skipped,
         ..Comparison::default()
     };

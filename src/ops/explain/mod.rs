@@ -46,12 +46,13 @@ pub struct Explanation {
 impl Explanation {
     fn of(evidence: &Evidence<'_>, ignored: &Ignored) -> Self {
         let diagnosis = diagnose(evidence, ignored);
+        let has_ignored_cause = !diagnosis.ignored.is_empty();
+        let has_ignored_partition = evidence.unignored_partitions().count() < evidence.partitions.len();
 
         Self {
             summary: summary(evidence, &diagnosis.causes),
             unknown: doubts(evidence, &diagnosis),
-            is_partial: !diagnosis.ignored.is_empty()
-                || evidence.unignored_partitions().count() < evidence.partitions.len(),
+            is_partial: has_ignored_cause || has_ignored_partition,
             causes: diagnosis.causes,
         }
     }

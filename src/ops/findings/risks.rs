@@ -67,6 +67,7 @@ fn dead_bootstrap_servers(status: &Status) -> Option<Finding> {
     (!dead.is_empty()).then_some(finding)
 }
 
+/// Finds that the cluster has too few brokers to create `__transaction_state` when the first transaction needs it.
 fn transactions_topic(status: &Status) -> Option<Finding> {
     let needed = status.evidence.replicas_to_create(TRANSACTION_STATE)?;
     let live = status.brokers.len();
@@ -83,8 +84,13 @@ fn transactions_topic(status: &Status) -> Option<Finding> {
 
 fn unreplicated_internal_topics(status: &Status, topics: &Topics<'_>) -> Option<Finding> {
     let brokers = status.brokers.len() + status.missing_brokers.len();
+    // A single broker has no room for a second replica.
+    if brokers < 2 {
+        return None;
+    }
+
     let mut topics = topics.clone();
-    topics.retain(|(name, topic)| topic_name::is_internal(name) && topic.replicas == 1 && brokers > 1);
+    topics.retain(|(name, topic)| topic_name::is_internal(name) && topic.replicas == 1);
 
     let (first, _) = topics.first()?;
     let finding = topic_finding(
@@ -123,9 +129,13 @@ fn single_rack(status: &Status, topics: &Topics<'_>) -> Option<Finding> {
         .iter()
         .filter_map(|broker| broker.rack.as_ref())
         .any(|rack| rack != first_rack);
+    // With all brokers in one rack, the replicas cannot be spread.
+    if !has_other_rack {
+        return None;
+    }
 
     let mut topics = topics.clone();
-    topics.retain(|(_, topic)| topic.has_partition_in_one_rack && has_other_rack);
+    topics.retain(|(_, topic)| topic.has_partition_in_one_rack);
 
     let (first, _) = topics.first()?;
     let finding = topic_finding(Id::SingleRack, "with all replicas of a partition in one rack", &topics)

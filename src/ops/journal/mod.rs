@@ -308,6 +308,7 @@ fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
             Ok(Line::Start { version, .. }) => return Err(format!("it has format {version}; use a later kt")),
             Ok(Line::Step { edits: step, seen }) => {
                 update_identity(seen);
+                // If the previous step has no `Answer`, its edits are still pending, and count as made.
                 edits.append(&mut pending);
                 pending = step;
             }
@@ -336,6 +337,7 @@ fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
     // Several edits of one resource become one, from its first state to its last.
     let edits = undo::net(edits);
 
+    // The file has no `Start` if its command has only just created it, or was killed right then.
     let Some((time_ms, origin, user)) = start else {
         return Ok(None);
     };

@@ -102,9 +102,10 @@ impl Journal {
     /// Compares the ids in an entry with a cluster. `now` has at least the topics of [`Recorded::read_identity`].
     #[doc(hidden)]
     pub fn compare(&self, recorded: &Recorded, now: &Identity) -> Comparison {
-        // Only the topics that the undo would modify matter. A topic that the entry deleted is created anew.
-        let is_restored = |edit: &&Edit| edit.loss().is_none();
-        let mut topics = stale::topics_of(recorded.entry.edits.iter().filter(is_restored));
+        // Only the existing topics that the undo would modify are compared. That excludes the edits that an undo cannot
+        // fully restore, and the topics that the entry has deleted, which the undo creates anew.
+        let is_restorable = |edit: &&Edit| edit.loss().is_none();
+        let mut topics = stale::topics_of(recorded.entry.edits.iter().filter(is_restorable));
         for deleted in recorded.deleted_topics() {
             topics.remove(deleted);
         }
@@ -112,7 +113,7 @@ impl Journal {
         let Some(mut seen) = recorded.identity.clone() else {
             return Comparison::without_identity(topics);
         };
-        let deleted = self.follow_topics(recorded, &mut seen);
+        let deleted_by_kt = self.follow_topics(recorded, &mut seen);
         let mut conflicts = seen.differences(now, &topics);
 
         let without_id: Vec<_> = topics
@@ -127,8 +128,9 @@ impl Journal {
             ));
         }
 
-        // Topics that were deleted from this machine are expected to be gone, so they say nothing about the cluster.
-        seen.topics.retain(|name, _| !deleted.contains(name));
+        // Without a specific conflict, it may still be doubtful that this is the same cluster. The topics whose
+        // deletion is in the journal are expected to be gone, so they are no evidence of another cluster.
+        seen.topics.retain(|name, _| !deleted_by_kt.contains(name));
         if conflicts.is_empty() {
             conflicts.extend(seen.kinship(now).doubt().map(str::to_owned));
         }
@@ -148,10 +150,12 @@ impl Journal {
 
         // For each deleted topic, the entry that has deleted it.
         let mut deleted_by: BTreeMap<String, u64> = BTreeMap::new();
+        // The entry itself comes first, because it may be the one that has deleted a topic.
         for change in std::iter::once(recorded.clone()).chain(later) {
             for topic in change.deleted_topics() {
                 let deleted_id = change.topic_id(topic);
-                if deleted_id.is_some() && deleted_id == seen.topics.get(topic) {
+                let is_same_topic = deleted_id.is_some() && deleted_id == seen.topics.get(topic);
+                if is_same_topic {
                     deleted_by.insert(topic.clone(), change.entry.id);
                 }
             }

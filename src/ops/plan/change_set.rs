@@ -50,7 +50,7 @@ pub(crate) struct ChangeSet {
 
 impl ChangeSet {
     /// Adds the change that brings `resource` into `state`. A SCRAM credential is always deleted, because edits never
-    /// contain passwords.
+    /// contain passwords. Partition counts, records, connectors and `Other` resources are skipped.
     pub fn add(&mut self, resource: &Resource, state: &State) {
         let is_removal = *state == State::Absent;
         match resource.clone() {

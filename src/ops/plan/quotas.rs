@@ -14,7 +14,7 @@ use super::{
     Change, Each, Edit, MANY, Resource, State, one_by_one, pick_from_listing, results_of_request, split_into_requests,
 };
 
-fn filters(entity: &QuotaEntity) -> Vec<QuotaFilter> {
+fn filters_matching(entity: &QuotaEntity) -> Vec<QuotaFilter> {
     let filter = |(entity_type, name): &(String, Option<String>)| QuotaFilter {
         entity_type: entity_type.clone(),
         matches: name.clone().map_or(QuotaMatch::Default, QuotaMatch::Exact),
@@ -66,6 +66,7 @@ impl Change for QuotaAlteration {
     type Done = ();
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Self::Present> {
+        // For many entities, one request that lists all quotas is faster than a request for each.
         if changes.len() >= MANY {
             return pick_from_listing(changes, &all_quotas(admin).await, |change, quotas| {
                 quotas.get(&sorted(change.entity.clone())).cloned().unwrap_or_default()
@@ -73,18 +74,22 @@ impl Change for QuotaAlteration {
         }
         one_by_one(changes, |change| async {
             let strict = true;
-            let mut found = admin.describe_client_quotas(&filters(&change.entity), strict).await?;
+            let mut found = admin
+                .describe_client_quotas(&filters_matching(&change.entity), strict)
+                .await?;
             Ok(found.pop().map(|(_, quotas)| quotas).unwrap_or_default())
         })
         .await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
-        alter(admin, changes, false).await
+        let validate_only = false;
+        alter(admin, changes, validate_only).await
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Self::Present, ApiError>]) -> Each<()> {
-        alter(admin, changes, true).await
+        let validate_only = true;
+        alter(admin, changes, validate_only).await
     }
 
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {

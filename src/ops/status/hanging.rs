@@ -98,7 +98,7 @@ pub(super) async fn read(
     partitions: oneshot::Receiver<Vec<TopicPartition>>,
     reachable_if_unhealthy: oneshot::Receiver<Vec<TopicPartition>>,
 ) -> Blocked {
-    // Without metadata, the whole status fails.
+    // The sender is dropped if there is no metadata. The whole status then fails, so there is nothing to search.
     let partitions = partitions.await.unwrap_or_default();
     let first_attempt = Box::pin(find(admin, &partitions));
 
@@ -138,7 +138,10 @@ async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
     // has just described its transaction, it needs no further check.
     suspects.retain(|open| !blocked.is_coordinated(open));
     if !suspects.is_empty() {
-        match confirm_orphans(admin, partitions, suspects).await {
+        let has_transaction_log = partitions
+            .iter()
+            .any(|partition| *partition.topic == *TRANSACTION_STATE);
+        match confirm_orphans(admin, has_transaction_log, suspects).await {
             Ok(orphans) => blocked.orphans = orphans,
             Err(e) => blocked.note_error(e),
         }
@@ -146,24 +149,22 @@ async fn find(admin: &Admin, partitions: &[TopicPartition]) -> Blocked {
     blocked
 }
 
-/// Returns the suspects that no coordinator knows. Fails if ACLs may hide their transactional ids.
+/// Returns the orphans among the suspects. If there are any, but ACLs may hide transactional ids from this user, they
+/// only look like orphans, and this fails instead.
 async fn confirm_orphans(
     admin: &Admin,
-    partitions: &[TopicPartition],
+    has_transaction_log: bool,
     suspects: Vec<OpenTransaction>,
 ) -> Result<Vec<OpenTransaction>, ApiError> {
     let visibility = async {
         // The check needs a transaction coordinator, and looking for one would create `__transaction_state`. If that
         // topic does not exist, there is no transactional id that ACLs could hide.
-        if partitions
-            .iter()
-            .any(|partition| *partition.topic == *TRANSACTION_STATE)
-        {
+        if has_transaction_log {
             ensure_ids_are_visible(admin).await?;
         }
         Ok::<_, ApiError>(())
     };
-    let (orphans, visibility) = tokio::join!(uncoordinated(admin, suspects), visibility);
+    let (orphans, visibility) = tokio::join!(without_coordinator_and_still_open(admin, suspects), visibility);
     let orphans = orphans?;
 
     match visibility {
@@ -176,7 +177,10 @@ async fn confirm_orphans(
 }
 
 /// Returns the suspects that no coordinator lists, and that are still open afterwards.
-async fn uncoordinated(admin: &Admin, mut suspects: Vec<OpenTransaction>) -> Result<Vec<OpenTransaction>, ApiError> {
+async fn without_coordinator_and_still_open(
+    admin: &Admin,
+    mut suspects: Vec<OpenTransaction>,
+) -> Result<Vec<OpenTransaction>, ApiError> {
     let coordinated = known_to_coordinators(admin, &suspects).await?;
     suspects.retain(|open| !coordinated.contains(&(open.producer_id, open.partition.clone())));
 
@@ -244,6 +248,7 @@ async fn find_blocked_partitions(admin: &Admin, partitions: &[TopicPartition]) -
                     blocked.stable_ends.insert(partition, stable_end.offset);
                 }
                 (Err(e), _) | (_, Err(e)) if e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => blocked.note_error(e),
+                // The partition has no open transaction, or has been deleted in the meantime.
                 _ => {}
             }
         }

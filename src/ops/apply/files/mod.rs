@@ -57,7 +57,7 @@ pub struct Reading {
 struct Document<'a> {
     /// The API group, such as `kafka.strimzi.io`. Empty for Kubernetes' own kinds and for topicctl.
     group: &'a str,
-    /// Empty for topicctl.
+    /// The declared kind, or a stand-in if the document declares none, such as `TOPICCTL` or `UNKNOWN`.
     kind: &'a str,
     node: Node<'a>,
     /// The annotations of the Jikkou list that contains this document.
@@ -116,6 +116,7 @@ impl<'a> Document<'a> {
         }
     }
 
+    /// The label `strimzi.io/cluster`. It names a Connect cluster on a connector, and a Kafka cluster otherwise.
     fn strimzi_cluster(self) -> Option<&'a str> {
         self.node
             .get("metadata")
@@ -125,6 +126,7 @@ impl<'a> Document<'a> {
             .ok()
     }
 
+    /// The name of the Connect cluster that the document is for, if it is a Strimzi connector that names one.
     fn connect_cluster(self) -> Option<&'a str> {
         if self.kind == connectors::STRIMZI {
             self.strimzi_cluster()
@@ -206,6 +208,7 @@ pub fn read(paths: &[PathBuf], reading: &Reading) -> Result<DesiredState, Vec<Fa
         return Err(faults);
     }
 
+    // The first call selects the Connect cluster, and the second the Kafka cluster.
     faults.extend(connectors::choose_cluster(&mut documents, reading).err());
     faults.extend(choose_cluster(&mut documents, reading.cluster.as_deref()).err());
 
@@ -288,6 +291,8 @@ enum Format {
 }
 
 impl Format {
+    /// Returns `None` if no reader takes the document. The first arm that matches decides, so `OtherTool` gets only
+    /// what is left of Strimzi's kinds.
     fn of(document: Document<'_>) -> Option<Self> {
         match (document.group, document.kind) {
             (_, TOPICCTL) => Some(Self::Topicctl),
@@ -317,7 +322,8 @@ fn flatten<'a>(node: Node<'a>, list: Option<Document<'a>>, documents: &mut Vec<D
     let is_topicctl = meta.is_map() && (node.get("spec").is_map() || meta.get("cluster").is_present());
     let looks_like_topic = node.get("spec").get("partitions").is_present();
 
-    // The first three formats need no `apiVersion` and `kind`, and are recognized by their file name or their keys.
+    // Kustomizations, topicctl's documents and connectors in the REST format need no `apiVersion` and `kind`. They are
+    // recognized first, by their file name or their keys.
     let (group, kind) = match (group, kind) {
         _ if kustomize::is_file(&node.place().file) => ("", KUSTOMIZATION),
         _ if list.is_none() && is_topicctl => ("", TOPICCTL),

@@ -26,6 +26,7 @@ pub fn doubts(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Vec<String> {
     doubts.extend(evidence.group.findings.of_group.iter().map(ToString::to_string));
     doubts.extend(doubts_about_partitions(evidence, diagnosis));
 
+    // A group whose state is unknown must not count as healthy, so it gets a doubt if nothing else is reported.
     if evidence.group.state.is_none() && doubts.is_empty() && diagnosis.causes.is_empty() {
         doubts.push("the coordinator does not respond".to_owned());
     }
@@ -49,7 +50,7 @@ fn doubts_about_partitions(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Ve
         }
     }
 
-    // A stuck record is in doubt while a healthy consumer could still look the same.
+    // Even a partition with the cause `StuckRecord` is in doubt while a healthy consumer could still look the same.
     for cause in &diagnosis.causes {
         if let Cause::StuckRecord { partition, .. } = cause
             && evidence.observation.other_causes.is_empty()
@@ -77,7 +78,8 @@ fn may_explain(evidence: &Evidence<'_>, other: &OtherCause, cause: &Cause) -> bo
         return other.hides_transaction_log();
     }
 
-    // The other causes about transactions, such as a young one or one that holds offsets, share this id.
+    // Unlike the variant above, this id also covers the remaining causes about transactions, such as a young
+    // transaction or one that holds offsets.
     if cause.id() == Id::OpenTransaction {
         return evidence.observation.cluster_may_block_transactions && other.is_cluster_fault();
     }
@@ -91,7 +93,9 @@ fn unexplained_partitions<'e>(evidence: &'e Evidence<'e>, diagnosis: &Diagnosis)
     let is_all_explained = causes
         .clone()
         .any(|cause| cause.id() == Id::NoMembers || cause.stops_whole_group());
-    if is_all_explained || evidence.schedule.is_some() {
+    // A job that runs at regular times is expected to have lag between its runs.
+    let runs_on_schedule = evidence.schedule.is_some();
+    if is_all_explained || runs_on_schedule {
         return Vec::new();
     }
 
@@ -103,7 +107,7 @@ fn unexplained_partitions<'e>(evidence: &'e Evidence<'e>, diagnosis: &Diagnosis)
         .collect()
 }
 
-/// Why a partition without a cause cannot be called healthy.
+/// Why a partition without a cause cannot be called healthy. `None` if it can, or if the group was not observed.
 fn why_not_known_healthy(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<String> {
     let row = progress.row;
     let observed = progress.observed?;
@@ -127,6 +131,7 @@ fn why_not_known_healthy(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Op
         return Some("the offset went back, as after a reset or in a retry loop; try a longer --for".to_owned());
     }
 
+    // With the same offset, a partition still counts as healthy if it had no lag at first, or if its lag has shrunk.
     let has_same_offset = row.committed() == observed.first_offset;
     let may_have_kept_its_lag = observed
         .first_lag
@@ -134,10 +139,12 @@ fn why_not_known_healthy(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Op
     (has_same_offset && may_have_kept_its_lag).then(|| "no progress was seen".to_owned())
 }
 
-/// How much longer to watch a group that may only be waiting for its next commit: until the last commit that is
-/// expected within `LONGEST_EXTENSION`. `None` if watching longer would not help.
+/// How much longer to watch a group that may only be waiting for its next commit. `None` if that would not help.
+///
+/// The result is the longest wait that does not exceed `LONGEST_EXTENSION`. For example, if commits are expected in 10,
+/// 40 and 90 seconds, it is 40 seconds.
 pub fn extra_observation_time(evidence: &Evidence<'_>, diagnosis: &Diagnosis) -> Option<Duration> {
-    let mut times = Vec::new();
+    let mut waits = Vec::new();
 
     for cause in &diagnosis.causes {
         match cause {
@@ -147,12 +154,12 @@ pub fn extra_observation_time(evidence: &Evidence<'_>, diagnosis: &Diagnosis) ->
                 ..
             } => {
                 if let Some(progress) = evidence.progress_in(partition) {
-                    times.extend(rest_of_default_interval(progress.standstill_while_running_ms()));
-                    times.extend(progress.next_commit_in());
+                    waits.extend(rest_of_default_interval(progress.standstill_while_running_ms()));
+                    waits.extend(progress.next_commit_in());
                 }
             }
-            Cause::NeverCommitted { .. } => times.extend(rest_of_default_interval(evidence.observation.duration_ms)),
-            Cause::NoMembers { .. } if evidence.may_have_standalone_consumers() => times.extend(
+            Cause::NeverCommitted { .. } => waits.extend(rest_of_default_interval(evidence.observation.duration_ms)),
+            Cause::NoMembers { .. } if evidence.may_have_standalone_consumers() => waits.extend(
                 evidence
                     .partitions_standing_still()
                     .filter_map(Progress::next_commit_in),
@@ -164,11 +171,11 @@ pub fn extra_observation_time(evidence: &Evidence<'_>, diagnosis: &Diagnosis) ->
     if diagnosis.causes.is_empty() {
         for progress in unexplained_partitions(evidence, diagnosis) {
             if progress.stands_still() {
-                times.extend(progress.next_commit_in());
+                waits.extend(progress.next_commit_in());
             }
         }
     }
-    times.into_iter().filter(|time| *time <= LONGEST_EXTENSION).max()
+    waits.into_iter().filter(|wait| *wait <= LONGEST_EXTENSION).max()
 }
 
 /// How long it can still take until a client with default settings commits. `None` if it should have done so.

@@ -32,6 +32,7 @@ pub(super) fn cause(evidence: &Evidence<'_>) -> Option<Cause> {
     let poll_interval_ms = last_with_members.max_poll_interval_ms?;
     let left_at_ms = generations.get(index + 1)?.time_ms;
 
+    // An eviction explains nothing if the group has members again, or if it has been abandoned since.
     let ago_ms = evidence.now_ms - left_at_ms;
     if !evidence.group.members.is_empty() || ago_ms > ABANDONED_MS {
         return None;
@@ -45,6 +46,8 @@ pub(super) fn cause(evidence: &Evidence<'_>) -> Option<Cause> {
     }
 
     let since_rebalance_ms = left_at_ms - last_with_members.time_ms;
+
+    // Here, each `since_*_ms` is the time from an event until the member left. Both kinds of member are tried.
     for leave_delay_ms in [DYNAMIC_MEMBER_DELAY_MS, STATIC_MEMBER_DELAY_MS] {
         let since_commit_ms = silence_before_leaving_ms(evidence, left_at_ms, &leave_delay_ms)?;
 

@@ -43,6 +43,7 @@ pub fn is_undecided(group: &Group, row: &PartitionLag, now_ms: i64) -> bool {
 
     match row.verdict {
         Verdict::Stall => has_recovered_before,
+        // A partition that no member has been assigned has no consumer that could still commit.
         Verdict::Stop if row.member.is_some() => {
             let is_still_starting = next_commit_due_ms(group, row).is_some_and(|due_ms| due_ms > now_ms);
             has_recovered_before || is_still_starting

@@ -4,8 +4,8 @@
 //! offsets.
 //!
 //! A `Threat` names a topic whose records may be removed, and the `Cause`. At first it covers all records. Once it is
-//! narrowed, its `first_kept` maps each affected partition to the first offset that survives. There, `i64::MAX` means
-//! that no record survives, and `None` that the offset is unknown.
+//! narrowed, its `first_kept` maps each affected partition to the first offset that survives. In that map,
+//! `NOTHING_KEPT` means that no record survives, and `None` that the offset is unknown.
 //!
 //! Example: `retention.ms` drops to one day, and the first record of the last day in partition 0 has offset 500. Then
 //! `first_kept` maps 0 to `Some(500)`.
@@ -30,6 +30,8 @@ use crate::plan::State;
 /// The number of topics per DescribeConfigs request. The configs of a topic take about 10 kB with their synonyms.
 const TOPICS_AT_ONCE: usize = 500;
 const NO_LIMIT: i64 = i64::MAX;
+/// The first kept offset of a partition that loses all its records.
+const NOTHING_KEPT: i64 = i64::MAX;
 const WITH_SYNONYMS: DescribeConfigsOptions = DescribeConfigsOptions {
     include_synonyms: true,
     include_documentation: false,
@@ -52,7 +54,7 @@ pub(super) async fn threats(
 
     let mut threats = Vec::new();
 
-    // A broker config is the default for every topic.
+    // A broker config is the default for every topic. If the topics cannot be listed, the threat has no topic name.
     if edits.iter().any(CleanupEdit::is_of_broker) {
         let list_internal = false;
         match admin.list_topics(list_internal).await {
@@ -81,7 +83,7 @@ pub(super) async fn threats(
                         edits,
                     };
 
-                    causes(&settings, gaining_partitions.contains(topic.name.as_str()))
+                    causes_of_loss(&settings, gaining_partitions.contains(topic.name.as_str()))
                         .unwrap_or_else(|| vec![Cause::Unknown("the new retention is not known".to_owned())])
                 }
                 Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Vec::new(),
@@ -108,7 +110,7 @@ async fn broker_configs(admin: &Admin, edits: &[CleanupEdit<'_>]) -> Option<Vec<
 }
 
 /// Compares a topic's settings before and after, and returns why it loses records. `None` if a needed value is unknown.
-fn causes(settings: &Settings<'_>, gets_partitions: bool) -> Option<Vec<Cause>> {
+fn causes_of_loss(settings: &Settings<'_>, gains_partitions: bool) -> Option<Vec<Cause>> {
     let policy_before = settings.before(&POLICY)?;
     let policy_after = settings.after(&POLICY)?;
 
@@ -150,14 +152,17 @@ fn causes(settings: &Settings<'_>, gets_partitions: bool) -> Option<Vec<Cause>> 
         {
             causes.push(Cause::Compaction);
         }
-        if gets_partitions {
+
+        // With more partitions, keys move to other partitions. Compaction works within one partition, so a new record
+        // or tombstone no longer replaces the old record of its key.
+        if gains_partitions {
             causes.push(Cause::MovedKeys);
         }
     }
     Some(causes)
 }
 
-/// A negative value means no limit. A value that is not a number is harmless too, because the cluster rejects it.
+/// A negative value means no limit. So does a value that is not a number, because the cluster will reject it.
 fn parse_limit(text: &str) -> i64 {
     match text.trim().parse::<i64>() {
         Ok(limit) if limit >= 0 => limit,
@@ -177,7 +182,8 @@ pub(super) async fn narrow(admin: &Admin, report: &Report, threats: &mut [Threat
                 let first_kept = partitions.map(|partition| (partition.partition, kept_from.get(&partition).copied()));
                 threat.first_kept = Some(first_kept.collect());
 
-                // No record has expired yet, but with such a short retention, all of them will soon.
+                // No record has expired yet, but with such a short retention, all of them will soon. So the
+                // threat is not narrowed, and covers all records again.
                 if ms < IMMINENT_MS && threat.records(report) == Some(0) {
                     threat.first_kept = None;
                 }
@@ -188,7 +194,7 @@ pub(super) async fn narrow(admin: &Admin, report: &Report, threats: &mut [Threat
                 let too_large = partitions.filter(|partition| sizes.get(partition).is_none_or(|size| *size > limit));
                 threat.first_kept = Some(
                     too_large
-                        .map(|partition| (partition.partition, Some(i64::MAX)))
+                        .map(|partition| (partition.partition, Some(NOTHING_KEPT)))
                         .collect(),
                 );
             }
@@ -204,8 +210,8 @@ fn partitions_of<'a>(report: &'a Report, topic: &str) -> impl Iterator<Item = To
         .flat_map(crate::lag::Topic::topic_partitions)
 }
 
-/// Finds the first offset of each partition that the new `retention.ms` keeps, or `i64::MAX` if it keeps none. Brokers
-/// delete segments in order, so the first record that is new enough protects all later ones.
+/// Finds the first offset of each partition that the new `retention.ms` keeps, or `NOTHING_KEPT` if it keeps none.
+/// Brokers delete segments in order, so the first record that is new enough protects all later ones.
 async fn first_kept_offsets(admin: &Admin, report: &Report, threats: &[Threat]) -> HashMap<TopicPartition, i64> {
     let mut lookups = Vec::new();
     for threat in threats {
@@ -219,7 +225,7 @@ async fn first_kept_offsets(admin: &Admin, report: &Report, threats: &[Threat]) 
     let mut offsets = HashMap::new();
     for (partition, found) in admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await {
         if let Ok(found) = found {
-            offsets.insert(partition, if found.offset < 0 { i64::MAX } else { found.offset });
+            offsets.insert(partition, if found.offset < 0 { NOTHING_KEPT } else { found.offset });
         }
     }
     offsets

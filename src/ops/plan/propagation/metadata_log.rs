@@ -17,12 +17,14 @@ pub(super) enum Progress {
     CaughtUp(i32),
     /// The cluster uses ZooKeeper, or does not offer DescribeQuorum.
     NoMetadataLog,
+    /// DescribeQuorum has failed for another reason, or there is no broker to wait for.
     Unknown,
 }
 
 /// Waits until the first of the brokers has caught up.
 #[boxed]
 pub(super) async fn wait_for_any(admin: &Admin, brokers: &BTreeSet<i32>) -> Progress {
+    // `tolerates` is true if the error means that the cluster does not support the request.
     let high_watermark = match admin.once().describe_metadata_quorum().await {
         Ok(quorum) => quorum.high_watermark,
         Err(e) if admin.tolerates(&e) => return Progress::NoMetadataLog,

@@ -8,6 +8,9 @@
 //!
 //! - A *slot* is the layout's index for a replica, and its *item* is the replica's partition.
 //! - A broker's load has four *parts* (`BYTES`, `REPLICAS`, `SINGLE_REPLICA` and `DISK`), each with limits and a price.
+//!   They are the bytes and the replicas that count for the balance, the partitions with a single replica, and all
+//!   bytes on the disk.
+//! - A broker's *share* is the load that it has if the balance is perfect.
 //! - A *step* tries to move one replica, and a *sweep* has a step for each replica.
 //! - A *warm* sweep also accepts some moves that make things worse. A *cold* sweep does not.
 //! - A *round* is a series of warm sweeps, followed by cold ones.
@@ -107,12 +110,14 @@ struct Search<'l, 'a> {
 
 /// Replaces the layout with the best one that is found in about `steps` steps.
 pub fn improve(layout: &mut Layout<'_>, limits: &Limits, steps: usize) {
-    if limits.are_met_by(layout) || layout.brokers().is_empty() {
+    // `layout.brokers()` has the broker of each slot, so its length is the number of replicas.
+    let replica_count = layout.brokers().len();
+    if limits.are_met_by(layout) || replica_count == 0 {
         return;
     }
 
     let problem = layout.problem;
-    let steps_per_sweep = layout.brokers().len().max(MIN_STEPS_PER_SWEEP);
+    let steps_per_sweep = replica_count.max(MIN_STEPS_PER_SWEEP);
     let mut sweeps_left = (steps / steps_per_sweep).clamp(MIN_COLD_SWEEPS, MAX_SWEEPS * steps / STEPS);
     let mut search = Search::new(layout, limits);
 
@@ -169,11 +174,15 @@ impl<'l, 'a> Search<'l, 'a> {
             layout,
         };
 
-        let copies = (0..search.layout.brokers().len()).filter(|slot| search.layout.needs_copy(*slot));
+        let copies = (0..search.slot_count()).filter(|slot| search.layout.needs_copy(*slot));
         search.cost = copies.map(|slot| search.cost_of_copy(slot)).sum();
         search.acceptable_cost = search.lower_bound() * COST_TOLERANCE;
         search.keep_if_best();
         search
+    }
+
+    fn slot_count(&self) -> usize {
+        self.layout.brokers().len()
     }
 
     /// Whether the best layout so far is within the limits, and cheap enough to stop searching.
@@ -234,6 +243,7 @@ impl<'l, 'a> Search<'l, 'a> {
         // Even an empty replica costs the overhead.
         let cost_of_replicas = missing_replicas as f64 * self.copy_overhead;
 
+        // This runs before the first step, so `self.cost` is that of the copies in the initial layout.
         self.cost.max(cost_of_bytes).max(cost_of_replicas)
     }
 
@@ -265,28 +275,33 @@ impl<'l, 'a> Search<'l, 'a> {
         }
     }
 
-    /// Takes `steps` steps, starting at a random slot. Then it multiplies the price of each broken limit by `rise`.
+    /// Takes `steps` steps, starting at a random slot. Then it multiplies the price of each broken limit by `rise`. A
+    /// warm sweep also lowers the price of each limit that holds.
     fn sweep(&mut self, steps: usize, temperature: f64, rise: f64) {
         let brokers = 0..self.prices.len();
         self.brokers_below_limit = brokers.clone().filter(|broker| self.is_below_limit(*broker)).collect();
 
-        let slots = self.layout.brokers().len();
+        let slots = self.slot_count();
         let start = self.rng.random_range(0..slots);
         for slot in (start..slots).chain(0..slots).cycle().take(steps) {
             self.step(slot, temperature);
         }
         self.keep_if_best();
 
+        let is_warm = temperature > 0.0;
         for broker in brokers {
             let excess = self.limits.excess(broker, &self.layout.loads[broker]);
             for (part, price) in self.prices[broker].iter_mut().enumerate() {
-                let first = self.initial_prices[part];
-                let factor = match excess[part] {
-                    0 if temperature > 0.0 => WARM_DECAY,
-                    0 => 1.0,
-                    _ => rise,
+                let initial = self.initial_prices[part];
+                let is_broken = excess[part] != 0;
+                let factor = if is_broken {
+                    rise
+                } else if is_warm {
+                    WARM_DECAY
+                } else {
+                    1.0
                 };
-                *price = (*price * factor).clamp(first, first * 1e12);
+                *price = (*price * factor).clamp(initial, initial * 1e12);
             }
         }
     }
@@ -324,7 +339,7 @@ impl<'l, 'a> Search<'l, 'a> {
 
         // Among many replicas, pairs are rarely needed, and each costs a CPU cache miss. So only a sample is tried.
         let slots_there = self.layout.slots_on(to);
-        if slots_there.is_empty() || self.rng.random_range(0..self.layout.brokers().len()) >= PAIRS_PER_SWEEP {
+        if slots_there.is_empty() || self.rng.random_range(0..self.slot_count()) >= PAIRS_PER_SWEEP {
             return;
         }
 
