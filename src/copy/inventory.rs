@@ -23,7 +23,8 @@ pub struct With {
 /// The topics of a source that a copy is about.
 #[derive(Clone, Debug, Default)]
 pub struct Inventory {
-    /// Identifies the source. It is the cluster id, or for a backup a text that starts with `backup of `.
+    /// Identifies the source. It is the cluster id. For a backup, it is `backup of `, then the origin of what was
+    /// backed up, and then further words.
     pub origin: String,
     pub topics: Vec<Topic>,
 }
@@ -62,13 +63,15 @@ pub struct Topic {
     pub schemas: Option<Vec<Schema>>,
 }
 
-/// More about a topic. [`Topic`] cannot get these fields, because it is released.
+/// The crate's further fields of a [`Topic`]. They are separate, because a new field in that public struct would break
+/// the code that constructs it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct TopicDetails {
     /// The cleanup policy. `None` if the source does not report it.
     pub cleanup: Option<Cleanup>,
     /// The start offsets of share groups. They are copied whenever consumer groups are.
     pub share_groups: Groups,
+    /// Which schemas the records use, beyond the current versions of the topic's subjects.
     pub usage: Usage,
     /// What groups have committed with their offsets, by group and partition. Kafka Streams keeps its stream time
     /// there.
@@ -133,8 +136,8 @@ impl Topic {
         !id.is_nil() && !self.id.is_nil() && id != self.id
     }
 
-    /// Drops the configs, ACLs and groups that `with` does not select. Fails with the name of a selected part that is
-    /// missing.
+    /// Drops the configs, ACLs and groups that `with` does not select. Schemas are never dropped. Fails with the name
+    /// of a selected part that is missing, such as `"acls"` for a backup that was made without them.
     pub(crate) fn keep(&mut self, with: With) -> Result<(), &'static str> {
         fn keep_part<T>(part: &mut Option<T>, is_selected: bool, name: &'static str) -> Result<(), &'static str> {
             if !is_selected {

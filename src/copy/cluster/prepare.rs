@@ -69,7 +69,7 @@ pub(crate) struct Prepared {
     /// Whether the copy keeps running at the end of the source (`--follow`).
     follows: bool,
     pub history: History,
-    /// The `max.message.bytes`.
+    /// The `max.message.bytes`, which limits the size of a batch. It is `usize::MAX` if it is not known.
     pub limits: Vec<usize>,
     /// The `retention.ms`, if it deletes records.
     pub retentions: Vec<Option<i64>>,
@@ -80,6 +80,7 @@ pub(crate) struct Prepared {
     pub are_configs_hidden: Vec<bool>,
 }
 
+/// The error for a target topic with `LogAppendTime`.
 pub(super) fn replaced_timestamps(topic: &str) -> Error {
     refused(format!(
         "topic {topic} of the target would replace the timestamps; \
@@ -87,7 +88,8 @@ pub(super) fn replaced_timestamps(topic: &str) -> Error {
     ))
 }
 
-/// Checks that a topic of the target has enough partitions, and that the user is authorized to write to it.
+/// Checks that a topic of the target has enough partitions, and that the user is authorized to write to it. With
+/// `may_grow`, too few partitions are accepted, because the copy is going to add the others.
 fn check_existing_topic(topic: &Topic, target: &TopicDescription, may_grow: bool, notify: &dyn Fn(&str)) -> Result {
     let name = &target.name;
     let actual = target.partitions.len();
@@ -141,8 +143,10 @@ async fn default_topic_configs(admin: &Admin) -> Result<Vec<ConfigEntry>> {
         return Ok(Vec::new());
     };
 
-    // Rename the broker's configs to their topic equivalents, such as `log.retention.ms` to `retention.ms`.
+    // A broker's `log.retention.ms` has no value by default. Its retention then comes from `log.retention.hours`.
     let hours = setting(&configs, "log.retention.hours").and_then(|hours| hours.parse::<i64>().ok());
+
+    // Rename the broker's configs to their topic equivalents, such as `log.retention.ms` to `retention.ms`.
     for entry in &mut configs {
         entry.name = entry
             .name
@@ -201,7 +205,8 @@ struct Changes {
 }
 
 impl Changes {
-    /// Returns the configs of `topic` that the target should get.
+    /// Returns the configs of `topic` that the target should get, and adds those that the target does not know to
+    /// `unknown_configs`.
     fn configs_to_copy(&mut self, topic: &Topic, is_known: impl Fn(&String) -> bool) -> BTreeMap<String, String> {
         let mut desired = BTreeMap::new();
         for (key, value) in topic.configs.iter().flatten() {
@@ -271,8 +276,10 @@ impl Changes {
             });
         }
 
+        // A description lists every config that the target supports. Without one, all configs count as supported.
+        let are_configs_hidden = current.is_empty();
         let desired = self.configs_to_copy(topic, |key| {
-            current.is_empty() || current.iter().any(|entry| entry.name == *key)
+            are_configs_hidden || current.iter().any(|entry| entry.name == *key)
         });
         let differing: Vec<_> = desired
             .iter()
@@ -333,7 +340,7 @@ impl Prepared {
             .flatten()
             .map(|topic| topic.name.clone())
             .collect();
-        let (target_topics, configs) = tokio::join!(
+        let (target_topics, existing_configs) = tokio::join!(
             survey::copies(&cluster.admin, names, &existing_topics),
             survey::configs(&cluster.admin, ResourceType::Topic, &existing_names)
         );
@@ -359,18 +366,20 @@ impl Prepared {
             are_configs_hidden: Vec::new(),
         };
         prepared
-            .plan(&inventory.topics, &existing_topics, configs, notify)
+            .plan(&inventory.topics, &existing_topics, existing_configs, notify)
             .await?;
         Ok(prepared)
     }
 
-    /// Plans the changes to the target, and validates them with a dry run. `configs` has an entry for each topic that
-    /// was found.
+    /// Plans the changes to the target, and validates them with a dry run. It also fills the vectors that describe each
+    /// topic after those changes, such as `limits`.
+    ///
+    /// `existing_topics` has an entry for every topic, but `existing_configs` only for those that exist in the target.
     async fn plan(
         &mut self,
         topics: &[Topic],
         existing_topics: &[Option<TopicDescription>],
-        configs: Vec<Result<Vec<ConfigEntry>, ApiError>>,
+        existing_configs: Vec<Result<Vec<ConfigEntry>, ApiError>>,
         notify: &dyn Fn(&str),
     ) -> Result {
         // These requests are needed only if a topic has to be created.
@@ -389,10 +398,10 @@ impl Prepared {
         }
 
         let mut changes = Changes::default();
-        let mut configs = configs.into_iter();
+        let mut existing_configs = existing_configs.into_iter();
         for ((topic, name), existing) in topics.iter().zip(self.names.clone()).zip(existing_topics) {
             if let Some(target) = existing {
-                let current = configs.next().and_then(Result::ok).unwrap_or_default();
+                let current = existing_configs.next().and_then(Result::ok).unwrap_or_default();
                 let desired = changes.update_topic(topic, &name, target, &current)?;
                 let are_hidden = current.is_empty();
                 self.record_effective_configs(&desired, &current, are_hidden);
@@ -404,6 +413,11 @@ impl Prepared {
             changes.add_acls(topic, &name);
         }
 
+        self.store_and_validate(changes, notify).await
+    }
+
+    /// Stores the changes in `plans`, except for ACLs that the target already has, and validates them with a dry run.
+    async fn store_and_validate(&mut self, mut changes: Changes, notify: &dyn Fn(&str)) -> Result {
         let admin = &self.cluster.admin;
         if !changes.acls.is_empty() {
             let existing = survey::acls(admin).await?;
@@ -423,7 +437,8 @@ impl Prepared {
         fail_on_rejection(&self.plans.dry_run(admin).await)
     }
 
-    /// Appends the limits that the next topic will have, once `desired` is applied on top of its `current` configs.
+    /// Appends one topic's entry to `limits` and each of the other vectors. The entries describe the topic once
+    /// `desired` is applied on top of its `current` configs.
     fn record_effective_configs(
         &mut self,
         desired: &BTreeMap<String, String>,
@@ -510,6 +525,7 @@ impl Prepared {
         let admin = &mut self.cluster.admin;
         *admin = admin.clone().with_unknown_topic_limit(admin.timeout());
 
+        // No topic or partition was created, so the earlier description of the target still applies.
         if had_all_partitions {
             return Ok(self.history.target_topics.clone());
         }
