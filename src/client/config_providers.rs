@@ -105,7 +105,8 @@ fn read_file_in_directory(path: &str, key: &str, allowed: &[PathBuf]) -> Result<
     value.map(Some).map_err(unreadable)
 }
 
-/// Returns the path to read, if it may be read. An empty `allowed` permits any path.
+/// Returns the path to read, if it may be read. An empty `allowed` permits any path. `path` is empty if the variable
+/// names none, as in `${file:key}`, and then there is nothing to read.
 fn allowed_path(path: &str, allowed: &[PathBuf]) -> Option<PathBuf> {
     if path.is_empty() {
         return None;

@@ -148,6 +148,7 @@ impl Consumer {
     /// Ready when the group has rebalanced. The new assignment replaces all positions.
     pub(super) fn poll_group(&mut self, context: &mut Context<'_>) -> Poll<Result<Event, ApiError>> {
         let Some(member) = &mut self.member else {
+            // A consumer without a group never rebalances.
             return Poll::Pending;
         };
         let new_assignment = match ready!(member.poll_assignment(context)) {

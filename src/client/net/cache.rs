@@ -44,6 +44,7 @@ impl<T> Received<T> {
 
 #[derive(Debug, Default)]
 struct State {
+    /// The view that requests are routed by. `None` if it has to be fetched.
     view: Option<Received<Arc<View>>>,
     /// The latest view, which is kept when `view` is invalidated. The client can fetch metadata from its brokers if the
     /// bootstrap servers are gone.

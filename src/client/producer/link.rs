@@ -88,10 +88,13 @@ impl FlowControl {
         flow
     }
 
+    /// Sets the request size, within its bounds. With [`Pacing::ByRequests`], the size is always the maximum.
     fn set_request_bytes(&mut self, bytes: usize) {
-        self.request_bytes = match self.max_requests {
-            Some(_) => self.max_request_bytes,
-            None => bytes.max(MIN_REQUEST_BYTES).min(self.max_request_bytes),
+        let is_paced_by_requests = self.max_requests.is_some();
+        self.request_bytes = if is_paced_by_requests {
+            self.max_request_bytes
+        } else {
+            bytes.max(MIN_REQUEST_BYTES).min(self.max_request_bytes)
         };
     }
 
@@ -152,8 +155,11 @@ impl FlowControl {
         self.delivered_bytes = self.delivered_bytes.saturating_add(bytes);
         let bytes_in_target_time = (bytes as f64 * self.target_time.div_duration_f64(latency)) as usize;
 
-        // A quick response to a small request does not show that the network is slow.
-        if latency > self.target_time || bytes_in_target_time > self.request_bytes {
+        // Only a slow response may shrink the size. A quick response to a small request gives a low estimate too, but
+        // does not show that the network is slow.
+        let was_slow = latency > self.target_time;
+        let would_grow = bytes_in_target_time > self.request_bytes;
+        if was_slow || would_grow {
             self.set_request_bytes(bytes_in_target_time);
         }
     }

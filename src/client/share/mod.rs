@@ -302,6 +302,8 @@ impl Driver {
         let mut needs_lookup = false;
         let mut backoff = self.admin.backoff();
 
+        // A lookup or a heartbeat can take long, so each is abandoned once `batches` is closed. The loop then still
+        // forwards the acknowledgements in `inbox`, until it reaches the `Close` behind them.
         loop {
             if needs_lookup {
                 tokio::select! {
@@ -427,6 +429,7 @@ impl Driver {
             .await
     }
 
+    /// Lets the fetchers finish, and then leaves the group.
     #[boxed]
     async fn close(self) {
         let fetchers: Vec<LeaderFetcher> = self.fetchers.into_values().collect();

@@ -75,8 +75,13 @@ impl Session {
 
     /// Whether there is anything to fetch, forget or acknowledge. Only an open session can forget or acknowledge.
     pub fn has_work(&self) -> bool {
-        let has_leftovers = !self.in_session.is_empty() || !self.pending.is_empty();
-        !self.assigned.is_empty() || (has_leftovers && !self.is_new())
+        if !self.assigned.is_empty() {
+            return true;
+        }
+
+        // Nothing is assigned, so every partition that is still in the session has to be forgotten.
+        let must_forget_or_acknowledge = !self.in_session.is_empty() || !self.pending.is_empty();
+        must_forget_or_acknowledge && !self.is_new()
     }
 
     /// Whether a lock renewal is pending. A request that fetches records cannot carry one.

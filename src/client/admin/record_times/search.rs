@@ -68,8 +68,9 @@ pub(super) struct Search {
     /// requested offset is the first entry at or after it, provided that everything in between has been scanned.
     results: BTreeMap<i64, Result<Ahead, ApiError>>,
     log_start: i64,
-    /// Fetches from this offset on use `read_uncommitted`, because a `read_committed` fetch would not return the
-    /// records of an open transaction. `i64::MIN` stands for all fetches, and `i64::MAX` for none.
+    /// The first offset that is fetched with `read_uncommitted`. It is `i64::MIN` in a `read_uncommitted` search. In a
+    /// `read_committed` search, it is `i64::MAX` until an open transaction is found, and then that transaction's start,
+    /// because a `read_committed` fetch would return no records from there on.
     uncommitted_from: i64,
     /// An estimate of how many offsets a batch spans: the most that a small fetch has returned.
     offsets_per_batch: i64,
@@ -181,18 +182,23 @@ impl Search {
             self.offsets_per_batch = self.offsets_per_batch.max(offsets);
         }
 
-        let mut end = fetched.next_offset.max(fetch.offset);
-        match self.add_records(&fetched) {
-            Ok(()) => self.note_end_of_response(fetch, end, high_watermark),
-            Err(damage) => {
-                end = damage.offset.max(fetch.offset);
-                let error = fetch::corrupt(&self.partition, end, damage.error);
-                self.results.insert(end, Err(error));
+        // A response counts as scanned up to its end, or up to the first damage in it.
+        let scanned_until = match self.add_records(&fetched) {
+            Ok(()) => {
+                let end = fetched.next_offset.max(fetch.offset);
+                self.note_end_of_response(fetch, end, high_watermark);
+                end
             }
-        }
+            Err(damage) => {
+                let damaged_offset = damage.offset.max(fetch.offset);
+                let error = fetch::corrupt(&self.partition, damaged_offset, damage.error);
+                self.results.insert(damaged_offset, Err(error));
+                damaged_offset
+            }
+        };
 
-        if fetched.from < end {
-            self.scanned.insert(fetched.from..end);
+        if fetched.from < scanned_until {
+            self.scanned.insert(fetched.from..scanned_until);
         }
         Ok(())
     }
@@ -242,6 +248,7 @@ impl Search {
         let batch_start = records
             .first_chunk()
             .map_or(fetch.offset, |header| BatchHeader::parse(header).base_offset);
+        // A batch may still contain deleted records from before the log's start, and those are not read.
         let from = batch_start.max(self.log_start).min(fetch.offset);
 
         Fetched::from_response(self.partition.clone(), from, records, aborted)
@@ -279,8 +286,8 @@ fn sample(offsets: &[i64]) -> Vec<i64> {
     (0..count).map(|index| offsets[index * last / (count - 1)]).collect()
 }
 
-/// Thins out sorted offsets to about one per batch. An offset is skipped if its two neighbors are at most `width`
-/// apart, because the batch of one of them probably contains it.
+/// Thins out sorted offsets to about one per batch. An offset is skipped if the last chosen offset and the next
+/// offset are at most `width` apart, because the batch of one of those two neighbors probably contains it.
 fn one_per_batch(offsets: &[i64], width: i64) -> Vec<i64> {
     let mut chosen = Vec::<i64>::new();
 
