@@ -68,6 +68,7 @@ pub async fn export(admin: &Admin, scope: &Scope, everything: bool, cluster: &st
     names.dedup();
 
     for (name, definition) in names.iter().zip(definitions(admin, &names).await) {
+        // A topic has no definition if it was deleted after the listing.
         let Some(definition) = definition? else { continue };
         let resource_name = kubernetes_name(name);
         let spec = topic_spec(name, &resource_name, definition, &mut export.notes);
@@ -75,6 +76,8 @@ pub async fn export(admin: &Admin, scope: &Scope, everything: bool, cluster: &st
             .topics
             .push(strimzi_resource("KafkaTopic", &resource_name, cluster, spec));
     }
+
+    // The rest exports credentials, ACLs and quotas, which are in scope only if users are.
     if scope.users.is_none() {
         return Ok(export);
     }
@@ -361,6 +364,7 @@ fn quota_fields(
     rendered.into()
 }
 
+/// Returns a `KafkaClientQuota`, or `None` if Jikkou cannot express the entity.
 fn jikkou_quota(entity: &QuotaEntity, values: &[(String, f64)], notes: &mut Vec<String>) -> Option<Value> {
     // `None` means that the entity has no such part, and `Some(None)` stands for the default user or client.
     let (kind, names) = match (entity.name("user"), entity.name("client-id")) {
@@ -370,7 +374,7 @@ fn jikkou_quota(entity: &QuotaEntity, values: &[(String, f64)], notes: &mut Vec<
         (None, Some(Some(client))) => ("CLIENT", json!({"clientId": client})),
         (None, Some(None)) => ("CLIENTS_DEFAULT", json!({})),
         _ => {
-            // Jikkou has no type for this entity, so all its quotas become notes.
+            // Jikkou has no type for this entity. With an empty list of fields, all its quotas become notes.
             quota_fields(entity, values, &[], notes);
             return None;
         }

@@ -16,7 +16,8 @@ use crate::status::Status;
 use crate::status::report::{connectors, disk_text, is_harmless};
 use crate::words::{count, shell_word};
 
-/// Applies these rules. A root cause is listed before the findings that it can explain, as `nest` requires.
+/// Applies these rules. A root cause is listed before the findings that it can explain, because `nest` moves
+/// each finding below an earlier one that explains it.
 pub(super) fn find(snapshot: Snapshot<'_>) -> Vec<Finding> {
     let status = snapshot.status;
     let mut findings = Vec::new();
@@ -138,7 +139,8 @@ fn unreachable_brokers(status: &Status) -> Option<Finding> {
     }
 
     let finding = Finding::new(Id::BrokerUnreachable, brief(&reasons), Subjects::Nodes(ids))
-        .with_advice("Start the broker, or check that this machine can reach its advertised address. One that resets connections may be at its max.connections.per.ip. This lists the addresses:").with_command("brokers list");
+        .with_advice("Start the broker, or check that this machine can reach its advertised address. One that resets connections may be at its max.connections.per.ip. This lists the addresses:")
+        .with_command("brokers list");
     Some(finding)
 }
 
@@ -280,14 +282,22 @@ fn leftover_throttles(status: &Status) -> Option<Finding> {
     let what = format!("replication is throttled, but nothing is moving: {}", brief(&throttles));
     let brokers = status.throttles.iter().filter_map(|(id, _)| id.parse().ok());
 
-    let mut by_broker = BTreeMap::<&String, BTreeSet<&str>>::new();
+    let finding = Finding::new(Id::LeftoverThrottle, what, Subjects::Nodes(brokers.collect()))
+        .with_advice("If a reassignment has left them, kt reassign-partitions verify with its plan removes them. Otherwise run this, and check again:")
+        .with_command(throttle_removal_command(status, first_broker));
+    Some(finding)
+}
+
+/// The command that deletes the throttle configs that `broker` has. Other brokers may have further ones, which the next
+/// check reports.
+fn throttle_removal_command(status: &Status, broker: &str) -> String {
+    let mut by_broker = BTreeMap::<&str, BTreeSet<&str>>::new();
     for (id, name) in &status.throttles {
-        by_broker.entry(id).or_default().insert(name);
+        by_broker.entry(id.as_str()).or_default().insert(name);
     }
 
-    // The suggested command deletes the throttle configs of the first broker. It fails for a broker that lacks one of
-    // them, so it names only the brokers that have them all.
-    let names = &by_broker[first_broker];
+    // The command fails for a broker that lacks one of the configs, so it names only the brokers that have them all.
+    let names = &by_broker[broker];
     let with_same_configs = by_broker.iter().filter(|(_, others)| others.is_superset(names));
     let entities: Vec<String> = if status.evidence.has_default_throttle {
         vec!["--broker-defaults".to_owned()]
@@ -296,10 +306,11 @@ fn leftover_throttles(status: &Status) -> Option<Finding> {
     };
 
     let names: Vec<&str> = names.iter().copied().collect();
-    let finding = Finding::new(Id::LeftoverThrottle, what, Subjects::Nodes(brokers.collect()))
-        .with_advice("If a reassignment has left them, kt reassign-partitions verify with its plan removes them. Otherwise run this, and check again:")
-        .with_command(format!("configs alter {} --delete-config {}", entities.join(" "), names.join(",")));
-    Some(finding)
+    format!(
+        "configs alter {} --delete-config {}",
+        entities.join(" "),
+        names.join(",")
+    )
 }
 
 fn failed_connectors(status: &Status) -> Vec<Finding> {

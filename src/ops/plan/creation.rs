@@ -52,6 +52,8 @@ pub(super) async fn create(admin: &Admin, topics: &[NewTopic], validate_only: bo
         blocked = find_blocked(admin, topics, &responses).await;
     }
 
+    // With ZooKeeper, a name that is still blocked is waiting for a deletion. Not every release says so in its message,
+    // so the error gets the words that `is_being_deleted` recognizes.
     if !uses_kraft {
         for index in blocked {
             let text = format!("Topic '{}' {MARKED_FOR_DELETION}.", topics[index].name);
@@ -78,7 +80,8 @@ async fn find_blocked(admin: &Admin, topics: &[NewTopic], responses: &Each<Creat
 
     let names: Vec<_> = taken.iter().map(|index| topics[*index].name.clone()).collect();
     for (index, described) in taken.into_iter().zip(describe(admin, &names).await) {
-        if let Ok(None) = described {
+        let is_unknown_to_broker = matches!(described, Ok(None));
+        if is_unknown_to_broker {
             blocked.push(index);
         }
     }

@@ -27,8 +27,10 @@ pub(super) struct PartitionState {
 
 #[derive(Debug, Default)]
 pub(super) struct ClusterState {
+    /// The brokers that the metadata lists.
     pub live: BTreeSet<i32>,
-    /// The brokers that did not respond to a probe. A dead broker stays live and in sync until its session times out.
+    /// The brokers that did not respond to a probe. They may be in `live` too, because the metadata lists a dead
+    /// broker as live and in sync until its session times out.
     pub silent: BTreeSet<i32>,
     /// All running moves, as the controller has them.
     pub moving: BTreeMap<TopicPartition, PartitionReassignment>,
@@ -160,15 +162,20 @@ impl ClusterState {
             return true;
         }
 
+        // If the partition was not read or has no leader, no replica is known to be live and in sync.
         let Some(found) = self.partitions.get(partition).filter(|found| found.leader.is_some()) else {
             return false;
         };
         let in_sync = found.isr.iter().filter(|id| self.live.contains(id));
         let (lost, kept): (Vec<i32>, Vec<i32>) = in_sync.partition(|id| dropped.contains(id));
 
-        // At least one in-sync replica must be kept. If others are lost, a kept one must also have responded to the
-        // probe, because a broker that has just died is still listed as in sync.
-        kept.iter().any(|id| lost.is_empty() || !self.silent.contains(id))
+        if lost.is_empty() {
+            return !kept.is_empty();
+        }
+
+        // In-sync replicas would be dropped, so one that is kept must also have responded to the probe. A broker that
+        // has just died is still listed as in sync.
+        kept.iter().any(|id| !self.silent.contains(id))
     }
 }
 

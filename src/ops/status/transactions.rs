@@ -44,7 +44,7 @@ pub(super) async fn blockers_and_producers(
     let (described, ids) = tokio::join!(admin.describe_producers(blocked, None), ongoing_ids(&admin));
 
     for (partition, producers) in described.iter().cloned() {
-        let Some(producers) = optional(&admin, producers) else {
+        let Some(producers) = ok_or_tolerate(&admin, producers) else {
             continue;
         };
 
@@ -62,12 +62,12 @@ pub(super) async fn blockers_and_producers(
         found.insert(partition, blocker);
     }
 
-    add_start_times(&admin, &mut found).await;
+    add_coordinator_state(&admin, &mut found).await;
     (found, described)
 }
 
 /// Discards an error. It is marked as tolerated, so that the command does not end with a hint to upgrade Kafka.
-fn optional<T>(admin: &Admin, outcome: Result<T, ApiError>) -> Option<T> {
+fn ok_or_tolerate<T>(admin: &Admin, outcome: Result<T, ApiError>) -> Option<T> {
     if let Err(e) = &outcome {
         admin.tolerates(e);
     }
@@ -91,12 +91,14 @@ async fn ongoing_ids(admin: &Admin) -> BTreeMap<i64, String> {
 
     by_broker
         .into_iter()
-        .flat_map(|(_, listed)| optional(admin, listed).unwrap_or_default())
+        .flat_map(|(_, listed)| ok_or_tolerate(admin, listed).unwrap_or_default())
         .map(|transaction| (transaction.producer_id, transaction.transactional_id))
         .collect()
 }
 
-async fn add_start_times(admin: &Admin, blockers: &mut BTreeMap<TopicPartition, Blocker>) {
+/// Asks the coordinators about the transactions, and sets each blocker's `is_coordinated` and `start_ms`. A blocker
+/// that turns out to be a hanging transaction loses its id instead of getting a start time.
+async fn add_coordinator_state(admin: &Admin, blockers: &mut BTreeMap<TopicPartition, Blocker>) {
     let mut ids: Vec<String> = blockers
         .values()
         .filter_map(|blocker| blocker.transactional_id.clone())

@@ -97,12 +97,15 @@ fn age_ms(text: &str) -> Result<i64, ErrorSuffix> {
     Ok(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))
 }
 
-/// Parses digits as a date or an epoch time. Other numbers are milliseconds, if they are small or plausible.
+/// Parses digits as a date or an epoch time. If `parse_by_length` does not recognize them, they count as milliseconds,
+/// provided that the number is small or plausible.
 fn parse_number(digits: &str, now_ms: i64) -> Result<i64, ErrorSuffix> {
     if let Some(ms) = parse_by_length(digits, now_ms)? {
         return Ok(ms);
     }
+
     match (digits.len(), digits.parse::<i64>()) {
+        // `2026` and `202611` are rejected before the arm for short numbers can take them as milliseconds.
         (4, Ok(2001..=2099)) => Err(", but perhaps a year".into()),
         (6, Ok(year_month @ 200_101..=209_912)) if (1..=12).contains(&(year_month % 100)) => {
             Err(", but perhaps a month".into())
@@ -129,18 +132,22 @@ fn parse_by_length(digits: &str, now_ms: i64) -> Result<Option<i64>, ErrorSuffix
         _ => return Ok(None),
     };
 
-    let ms = digits.parse::<i128>().ok().map(|count| count * 1000 / units_per_second);
-    let ms = ms.and_then(|ms| i64::try_from(ms).ok());
-    let ms = ms.filter(|ms| *ms <= now_ms.saturating_add(MAX_FUTURE_MS));
+    let epoch_ms = digits.parse::<i128>().ok().map(|count| count * 1000 / units_per_second);
+    let epoch_ms = epoch_ms.and_then(|ms| i64::try_from(ms).ok());
+    if let Some(ms) = epoch_ms
+        && ms <= now_ms.saturating_add(MAX_FUTURE_MS)
+    {
+        return Ok(Some(ms));
+    }
 
-    // `ms` is `None` if the epoch time is too far in the future. If the digits then start with a valid date and hour,
-    // as in `2026112109`, they are rejected as ambiguous.
+    // As an epoch time, the number is too far in the future. If it starts with a valid date and hour, as `2026112109`
+    // does, it is rejected as ambiguous.
     match parse_compact(&digits[..10]) {
-        Some(date) if ms.is_none() && date.year() >= 2000 => Err(format!(
+        Some(date) if date.year() >= 2000 => Err(format!(
             ", because it can be a date on {} or a count since 1970",
             date.date()
         )),
-        _ => Ok(ms),
+        _ => Ok(None),
     }
 }
 
@@ -189,6 +196,7 @@ fn split_date(text: &str, today: NaiveDate) -> Result<(NaiveDate, &str), ErrorSu
     let date_end = text.find(['t', ' ', '_', 'z']).unwrap_or(text.len());
     let (date, rest) = text.split_at(date_end);
 
+    // A date such as `01/02/2026` is rejected, because its day and month could be in either order.
     let has_year_last = date
         .rsplit_once(['/', '.', '-'])
         .is_some_and(|(_, last)| last.len() == 4);

@@ -85,7 +85,16 @@ impl Cause {
                 "Its producer may still commit it, as Flink does at each checkpoint. Only if that is gone, end it with 'kt transactions forceTerminateTransaction'. This shows its timeout:",
                 format!("transactions describe {}", argument("transactional-id", id)),
             ),
-            Self::OpenTransaction { partition, .. } | Self::YoungTransaction { partition, .. } => (
+            Self::OpenTransaction {
+                partition,
+                transactional_id: None,
+                ..
+            }
+            | Self::YoungTransaction {
+                partition,
+                transactional_id: None,
+                ..
+            } => (
                 "kt cannot find the transactional id. The lookup needs Kafka 3.0, Read on the topic and Describe on the id. If you have those, no coordinator knows the transaction, and it never times out. If this reports it as hanging after 15 minutes, end it with 'kt transactions abort':",
                 format!(
                     "transactions find-hanging {} --partition {}",
@@ -118,7 +127,7 @@ impl Cause {
                     offset + 1
                 ),
             ),
-            Self::RepeatedRebalances { .. } | Self::CrashLoop { .. } => (
+            Self::RepeatedRebalances { .. } | Self::CrashLoop { can_skip: false, .. } => (
                 "Look for consumers that crash or exceed max.poll.interval.ms. A lower max.poll.records often helps. This lists the members:",
                 list_members,
             ),
@@ -151,16 +160,16 @@ impl Cause {
                     offset + 1
                 ),
             ),
+            Self::StuckRecord { can_skip: false, .. } => (
+                "Check the consumers' logs, and that they poll and can commit. This lists them:",
+                list_members,
+            ),
             Self::Evicted { .. } => (
                 "If the application still runs, its consumer hangs: take a thread dump. Then restart it. This shows when it resumes:",
                 format!("groups describe {group}"),
             ),
             Self::Starved { .. } => (
                 "Add consumers, or lower max.partition.fetch.bytes so that the partitions take turns sooner. Also check that the application has not paused it. This lists the members:",
-                list_members,
-            ),
-            Self::StuckRecord { .. } => (
-                "Check the consumers' logs, and that they poll and can commit. This lists them:",
                 list_members,
             ),
             Self::UnassignedTopics { .. } => (

@@ -43,6 +43,8 @@ impl Tracker {
     pub(super) fn search_for(&self, group: &Group, row: &PartitionLag, report: &Report) -> Search {
         let searched_until = self.known_unread(&group.name, row, report).map(|unread| unread.next);
         let log_start = report.partition(&row.partition).and_then(|partition| partition.start);
+
+        // The search begins at the highest of the three offsets, because no unread record lies below any of them.
         let first_offset = searched_until.max(log_start).unwrap_or(0).max(row.offset);
 
         Search {
@@ -61,17 +63,19 @@ impl Tracker {
         window.is_some_and(|window| window.has_search_timed_out)
     }
 
-    /// Whether the group lags and does not advance in some partition, and the search has not found out what it would
-    /// read next there. In a partition without a member, only a search that timed out counts, not one that was refused.
+    /// Whether the group may be stuck in some partition, and the search for its next record there has failed. A group
+    /// may be stuck if it has records to read, but has not advanced recently.
     pub(super) fn has_failed_search(&self, group: &Group, report: &Report) -> bool {
         group.partitions.iter().any(|row| {
+            // A search that was skipped because of the budget has not failed.
             let was_over_budget = group.findings.skipped_ages.contains(&row.partition);
-            let failure_counts = row.member.is_some() || self.has_search_timed_out(&group.name, row);
+            // In a partition without a member, only a search that timed out counts, not one that was refused.
+            let has_member_or_timed_out = row.member.is_some() || self.has_search_timed_out(&group.name, row);
             // The lag includes deleted offsets, so only a lag above those leaves a record to search for.
             let has_unread_offsets = row.lag > group.lost_in(row);
 
             !was_over_budget
-                && failure_counts
+                && has_member_or_timed_out
                 && has_unread_offsets
                 && !has_advanced_recently(row, report.time_ms)
                 && self.known_unread(&group.name, row, report).is_none()
@@ -88,6 +92,7 @@ impl Tracker {
             let window = state.windows.entry(partition).or_default();
             window.has_search_timed_out = outcome.is_none();
 
+            // If the search has timed out or could not read the records, the window keeps its earlier result.
             if let Some(Some(unread)) = outcome {
                 window.unread = Some(Unread {
                     from: search.committed,
@@ -109,12 +114,13 @@ pub(super) struct Outcome {
     pub affordable: usize,
 }
 
-/// Runs the first `required` searches, and as many of the others as the budget allows, in their order.
+/// Runs the first `required_count` searches, and as many of the optional rest as the budget allows, in their order.
 ///
-/// The size of a batch is known only once it has arrived. So the first few searches show what the others will cost.
-pub(super) async fn run(admin: &Admin, searches: &[Search], required: usize, limit: Duration) -> Outcome {
+/// The size of a batch is known only once it has arrived. So the first few optional searches are a *trial*, which shows
+/// what the others will cost.
+pub(super) async fn run(admin: &Admin, searches: &[Search], required_count: usize, limit: Duration) -> Outcome {
     let deadline = Instant::now() + limit;
-    let (required, optional) = searches.split_at(required);
+    let (required, optional) = searches.split_at(required_count);
     let (trial, others) = optional.split_at(optional.len().min(TRIAL_SEARCHES));
 
     let (required_results, trial_results) =

@@ -20,6 +20,7 @@ impl fmt::Display for Loss {
             None => "an unknown number of records".to_owned(),
         };
 
+        // The two arms that return write a whole sentence. After the others, it goes on to name the topic's readers.
         match &self.cause {
             Cause::Deletion => write!(f, "topic {topic} loses {records}")?,
             Cause::RetentionMs(ms) => write!(
@@ -45,13 +46,13 @@ impl fmt::Display for Loss {
             Cause::Unknown(reason) => write!(f, "topic {topic} may lose {records} ({})", printable::line(reason))?,
         }
 
-        if let Some(newer) = self.soon_after {
-            write!(f, " (and the other {newer} within that time)")?;
+        if let Some(newer_records) = self.soon_after {
+            write!(f, " (and the other {newer_records} within that time)")?;
         }
 
         let groups = list("group", &self.readers);
         let mut readers = match (self.readers.is_empty(), self.are_readers_known) {
-            // Some hosted services list only the groups that are running.
+            // This does not claim that nobody reads the topic, because some hosted services list only running groups.
             (true, true) => "the cluster lists no group that reads it".to_owned(),
             (true, false) => "it is not known who reads it".to_owned(),
             (false, true) => format!("is read by {groups}"),

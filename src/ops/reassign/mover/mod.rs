@@ -150,13 +150,22 @@ impl fmt::Debug for Options<'_> {
     }
 }
 
+/// How the moves of a run have ended, which decides what is cleaned up.
+#[derive(Debug)]
+enum Ending {
+    Completed,
+    Stopped(Stop),
+    TimedOut,
+}
+
 struct Mover<'a> {
     admin: &'a Admin,
     options: &'a Options<'a>,
     /// The running phase, and those that are still to come.
     task: Task,
     /// Moves of an earlier run that wait for a broker which is down. This run does not wait for them, but keeps their
-    /// throttles, and keeps them in the memo.
+    /// throttles, and keeps them in the memo. Until `resume` has examined the moves of the earlier run, all of them are
+    /// here, so that a run which fails before then does not drop them from the memo.
     blocked_moves: Vec<Move>,
     throttling: throttle::Throttling,
     memo: Memo,
@@ -233,15 +242,21 @@ pub async fn reach(
     };
 
     let limit = options.time_limit.unwrap_or(Duration::MAX);
-    let within_limit = tokio::select! {
+    let ending = tokio::select! {
         biased;
-        () = stop => Ok(Err(Stop::Interrupted)),
-        result = tokio::time::timeout(limit, mover.move_all(moves, dir)) => result,
+        () = stop => Ending::Stopped(Stop::Interrupted),
+        result = tokio::time::timeout(limit, mover.move_all(moves, dir)) => match result {
+            Ok(Ok(())) => Ending::Completed,
+            Ok(Err(why)) => Ending::Stopped(why),
+            Err(_elapsed) => Ending::TimedOut,
+        },
     };
 
-    match within_limit {
-        Ok(result_of_moves) => mover.finish(result_of_moves.err()).await,
-        Err(_time_is_over) => Report {
+    match ending {
+        Ending::Completed => mover.finish(None).await,
+        Ending::Stopped(why) => mover.finish(Some(why)).await,
+        // The time limit leaves the current phase running, so nothing is cancelled or cleaned up.
+        Ending::TimedOut => Report {
             progress: mover.meter.progress,
             stop: Some(Stop::Failed("the time limit is over".to_owned())),
             left_over: vec!["the moves that have started continue, with their throttles".to_owned()],
@@ -292,12 +307,16 @@ impl Mover<'_> {
     async fn move_all(&mut self, mut moves: Vec<Move>, dir: Option<&Path>) -> Result<(), Stop> {
         self.task.identity = Identity::read_all(self.admin).await?;
         self.task.expected.clone_from(&self.options.expected);
-        self.open_memo(dir, &moves)?;
+        self.open_memo(dir)?;
+        self.forget_recreated_topics();
+        self.record_identity(&moves);
+        self.blocked_moves.clone_from(&self.memo.phase);
 
-        let cancelled = control::perform_by_cancelling(self.admin, &mut moves).await?;
+        // A move back to a moving partition's original brokers needs no copying. Cancelling the running move does it.
+        let done_by_cancelling = control::perform_by_cancelling(self.admin, &mut moves).await?;
         self.resume(&moves).await?;
         self.task.pending = phases::split(moves, &self.options.pace).into();
-        self.meter.begin(&self.task, cancelled);
+        self.meter.begin(&self.task, done_by_cancelling);
 
         if !self.task.phase.is_empty() {
             self.tell_user(format!(
@@ -309,9 +328,8 @@ impl Mover<'_> {
         self.reconcile().await
     }
 
-    /// Locks and loads the cluster's file, and puts the moves that an earlier run has left in it into `blocked_moves`.
-    /// `resume` then takes out those that can continue.
-    fn open_memo(&mut self, dir: Option<&Path>, moves: &[Move]) -> Result<(), Stop> {
+    /// Locks the cluster's memo file in `dir`, and loads what an earlier run has left in it.
+    fn open_memo(&mut self, dir: Option<&Path>) -> Result<(), Stop> {
         if let Some(dir) = dir {
             match MemoFile::open(dir, &memo::name_for(dir, &self.task.identity)) {
                 Ok((file, memo)) => {
@@ -322,9 +340,12 @@ impl Mover<'_> {
                 Err(OpenError::Unwritable(e)) => self.continue_without_file(&format!("{}: {e}", dir.display())),
             }
         }
+        Ok(())
+    }
 
-        // If a topic has been deleted and created again since the earlier run, its saved moves and throttles no longer
-        // apply.
+    /// Drops the saved moves and throttles of each topic that has been deleted and created again since the earlier run,
+    /// because they do not apply to the new topic.
+    fn forget_recreated_topics(&mut self) {
         if let Some(earlier) = self.memo.identity.take() {
             let topics = earlier
                 .topics
@@ -335,14 +356,15 @@ impl Mover<'_> {
             self.memo.phase.retain(|planned| !replaced.contains(&planned.topic));
             self.forget_throttles(&replaced);
         }
+    }
 
+    /// Records the ids of the topics that are moved in the memo, so that a later run can detect a recreated topic.
+    fn record_identity(&mut self, moves: &[Move]) {
         let topics = moves
             .iter()
             .chain(&self.memo.phase)
             .map(|planned| planned.topic.clone());
         self.memo.identity = Some(self.task.identity.narrowed(&topics.collect()));
-        self.blocked_moves.clone_from(&self.memo.phase);
-        Ok(())
     }
 
     /// Takes over the moves of an earlier run that are still running. If there are new `moves`, any that wait for a
@@ -416,12 +438,18 @@ fn partition_names(moves: &[Move]) -> String {
 impl Report {
     /// Sentences that say why the run ended early, how far it came, and what it left behind. Empty if all went well.
     pub fn troubles(&self) -> Vec<String> {
-        let rest = match (&self.stop, self.left_over.is_empty()) {
-            (None, true) => return Vec::new(),
-            (_, true) if self.progress.partitions_done < self.progress.partitions => "; the others are where they were",
-            _ => "",
-        };
+        let is_cleaned_up = self.left_over.is_empty();
+        if self.stop.is_none() && is_cleaned_up {
+            return Vec::new();
+        }
+
+        // If the cleanup is incomplete, the other partitions may still be moving.
         let done = self.progress.partitions_done;
+        let rest = if is_cleaned_up && done < self.progress.partitions {
+            "; the others are where they were"
+        } else {
+            ""
+        };
         let total = crate::words::count(self.progress.partitions, "partition");
 
         let mut sentences: Vec<String> = self.stop.iter().map(ToString::to_string).collect();

@@ -1,5 +1,5 @@
-//! Builds the first layout, in which each partition is spread over the racks with as few copies as possible. Balance
-//! only decides between brokers that are otherwise equally good. The later stages improve it.
+//! Builds the first layout, in which each partition is spread over the racks while as few replicas as possible
+//! move. Balance only decides between brokers that are otherwise equally good. The later stages improve it.
 //!
 //! An *item* is a partition that the plan may change, and its `slots` are the positions of its replicas in the layout.
 //! It is *spread* if each rack has `min_per_rack` of its replicas or one more, as far as the rack has brokers. With
@@ -23,8 +23,9 @@ pub fn layout<'a>(problem: &'a Problem<'a>, limits: &Limits) -> Layout<'a> {
     items.sort_by_key(|item| Reverse(item.partition.size_bytes));
 
     for item in items {
-        let is_placed = item.old_brokers.len() == item.slots.len() && problem.racks.is_spread(&item.old_brokers);
-        if is_placed || *problem.goal == Goal::BalanceLeaders {
+        // An item keeps its brokers if they are as many as it needs, and spread. Balancing leaders moves no replica.
+        let can_stay = item.old_brokers.len() == item.slots.len() && problem.racks.is_spread(&item.old_brokers);
+        if can_stay || *problem.goal == Goal::BalanceLeaders {
             brokers[item.slots.clone()].copy_from_slice(&item.old_brokers);
             continue;
         }
@@ -52,6 +53,7 @@ fn fullness(problem: &Problem<'_>, limits: &Limits, broker: usize, load: &Load, 
         return f64::INFINITY;
     }
 
+    // A fair share is `share.total / share.brokers`, so the ratio is 1 for a broker that has exactly its share.
     let ratio = |part: usize, share: Share| {
         (load[part] + item.load[part]) as f64 * share.brokers as f64 / (share.total as f64).max(1.0)
     };

@@ -17,6 +17,7 @@ impl Filter {
     pub(in crate::records) fn prefers_standard(&self, logical: &Received<'_>, standard: &Received<'_>) -> bool {
         let condition = &self.condition;
         let (Field::Whole(part) | Field::Inside(part, _)) = condition.field else {
+            // A header is not Avro, so it has only one spelling.
             return false;
         };
         let logical_json = bytes_of(logical, part).unwrap_or_default();
@@ -31,17 +32,19 @@ impl Filter {
         let names_union_branch =
             field_names(path).any(|name| has_key(standard_json, name) && !has_key(logical_json, name));
 
-        let has_known_result = |record: &Received<'_>| !matches!(condition.evaluate(record), Truth::Unknown(_));
-        // This ignores a negation, so that `!=` chooses the same spelling as `=`.
-        let is_found = |record: &Received<'_>| condition.evaluate(record) == Truth::known(!condition.is_negated);
-        if names_union_branch || !has_known_result(logical) {
-            return has_known_result(standard);
+        // A filter that does not fit the logical spelling gets the standard one, if it can be evaluated there.
+        let can_evaluate = |record: &Received<'_>| !matches!(condition.evaluate(record), Truth::Unknown(_));
+        if names_union_branch || !can_evaluate(logical) {
+            return can_evaluate(standard);
         }
 
-        // A search should find what either spelling contains. Within a field, only numbers of the standard spelling
-        // count, so that the filter does not match a decimal's bytes or a union's wrapper.
+        // The filter fits the logical spelling. But a search should find what either spelling contains, so it gets the
+        // standard one if its operand is found there. A negation is ignored, so that `!=` chooses as `=` does.
+        let is_found = |record: &Received<'_>| condition.evaluate(record) == Truth::known(!condition.is_negated);
         match (&condition.field, &condition.test) {
             (Field::Whole(_), Test::Matches(_)) => is_found(standard),
+            // Within a field, only a number counts, as in `value.day=19723`. Otherwise the filter could match a
+            // decimal's bytes or a union's wrapper.
             (Field::Inside(_, fields), Test::Matches(_) | Test::Equals { .. }) => {
                 is_found(standard) && fields.values(standard_json).any(|field| field.is_number())
             }

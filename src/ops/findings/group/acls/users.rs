@@ -38,6 +38,7 @@ impl<'a> Resource<'a> {
 #[derive(Clone, Debug, Default)]
 pub struct Authorizer {
     by_principal: BTreeMap<String, Vec<AclBinding>>,
+    /// The ACLs of `User:*`, which apply to every user. They are not in `by_principal`.
     of_everyone: Vec<AclBinding>,
     /// Whether `allow.everyone.if.no.acl.found` is known to be off.
     pub denies_by_default: bool,
@@ -119,6 +120,7 @@ impl Users<'_> {
         self.with_read_grant(|acl| resource.is_covered_by(acl))
     }
 
+    /// The users that have a relevant Read grant of their own. A grant to `User:*` does not count.
     fn with_read_grant(&self, is_relevant: impl Fn(&AclBinding) -> bool) -> Vec<User<'_>> {
         let found = self.all().filter(|user| {
             user.grants(AclOperation::Read)
@@ -163,8 +165,8 @@ impl<'a> User<'a> {
         self.denials(AclOperation::Write).filter(|acl| is_about_output(acl))
     }
 
-    /// The grants that remain of a producer's ACLs when Write has been removed, or is limited to other hosts. For
-    /// example, Create on the topic `results` without Write on it suggests that the Write grant is missing.
+    /// The grants which suggest that the user is meant to write to a resource, although it has no Write grant for it on
+    /// this host. Examples are Create on the topic `results` without Write on it, and Write from another host only.
     pub fn grants_without_write(self) -> impl Iterator<Item = &'a AclBinding> {
         use AclOperation::{Create, Describe, Write};
 
