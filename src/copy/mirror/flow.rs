@@ -11,7 +11,7 @@
 //! *position* of each source partition: how far it has been copied. A partition of the offsets topic is called a
 //! *slot*. The member that is assigned a slot copies all source partitions whose positions are stored in it.
 //!
-//! A flow that runs as a Kafka Connect connector has a `host`, which is its worker, and joins no group.
+//! A flow that runs as a Kafka Connect connector joins no group, because its worker assigns the work.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -89,6 +89,7 @@ pub(super) async fn run(flow: &Flow, stop: watch::Receiver<bool>) -> Result {
         Ok(())
     };
 
+    // The group membership is kept outside the loops, so that the flow can leave the group whichever of them ends.
     let mut member = None;
     let result = tokio::select! {
         result = running.copy_with_retries(&mut member) => result,
@@ -117,6 +118,7 @@ impl RunningFlow<'_> {
     async fn update_lag_metrics(&self) {
         let gauge = &self.context.flow.gauge;
         while gauge.is_shown() {
+            // `sample` polls the source's end offsets, and then sleeps until the next poll is due.
             gauge.sample(&self.context.source).await;
             gauge.complete(gauge.reached_ms());
         }
@@ -132,8 +134,8 @@ impl RunningFlow<'_> {
         let mut acls_timer = Due::new(flow.sync_acls);
         let mut cached_names = None;
 
-        // The first survey fails the flow if no topic can be copied. A task that has only a part of the connector's
-        // partitions cannot know that, so it never fails here.
+        // Until a survey has succeeded, the flow fails if no topic can be copied. A connector's task that has only some
+        // of the partitions cannot know whether the other tasks can copy theirs, so it never fails here.
         let mut errors_are_fatal = flow.task_partitions.as_ref().is_none_or(Share::is_whole);
         let mut topic_warnings = Warnings::default();
         let mut acl_warnings = Warnings::default();
@@ -147,10 +149,12 @@ impl RunningFlow<'_> {
             let mut survey = TopicSurvey::new(flow, &self.context.source, &self.context.target);
             let previous_topics = self.topics.borrow().clone();
 
-            // This only restarts the timer if it is due. Every round refreshes the topics, whatever has started it.
+            // `take` returns whether a timer is due, and restarts it if so. The refresh timer only wakes this loop, so
+            // its result is not needed: every survey refreshes the topics.
             refresh_timer.take();
             let syncs_configs = configs_timer.take();
 
+            // When the configs are due, no topic counts as synced, so that all of them get their configs again.
             let already_synced: &[MirroredTopic] = match &previous_topics {
                 Some(topics) if !syncs_configs => topics,
                 _ => &[],
@@ -233,18 +237,21 @@ impl RunningFlow<'_> {
     async fn join_and_copy(&self, member: &mut Option<WorkGroup>) -> Result {
         let flow = self.context.flow;
         let target = &self.context.target;
+        let runs_as_connector = flow.host.is_some();
 
         let Some(slot_count) = self.try_unless_stopped(flow.offsets.ensure(target)).await? else {
             return Ok(());
         };
         self.try_unless_stopped(flow.offsets.check_compaction(target)).await?;
-        if flow.host.is_some() {
+        if runs_as_connector {
             self.try_unless_stopped(self.check_worker_cluster()).await?;
         }
+
+        // The positions can be stored, so `survey_topics` may begin to create topics in the target.
         self.context.survey_now.notify_one();
 
         // A connector joins no group, because its worker assigns the work.
-        if flow.host.is_some() {
+        if runs_as_connector {
             let all_slots = (0..).take(slot_count).collect();
             return self.run_shifts(&all_slots, slot_count, || *self.stop.borrow()).await;
         }
@@ -260,7 +267,7 @@ impl RunningFlow<'_> {
         self.copy_assignments(member.insert(joined), &source_tag).await
     }
 
-    /// Like [`unless_stopped`], for work that can fail.
+    /// Like [`unless_stopped`], for work that can fail. `Ok(None)` means that the mirror was stopped.
     async fn try_unless_stopped<T>(&self, work: impl Future<Output = Result<T>>) -> Result<Option<T>> {
         unless_stopped(&self.stop, work).await.transpose()
     }
@@ -373,6 +380,7 @@ impl RunningFlow<'_> {
             let topics = topic_updates.borrow_and_update().clone();
             let shift_end = wait_for_shift_end(&mut topic_updates, &must_end);
             let Some(topics) = topics else {
+                // There is nothing to copy until a survey has finished, which also completes `shift_end`.
                 shift_end.await;
                 continue;
             };

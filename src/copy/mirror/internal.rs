@@ -46,10 +46,9 @@ impl InternalTopic {
 
     /// Fails if retention could delete records of the offsets topic, which would lose the positions of idle partitions.
     pub async fn check_compaction(&self, admin: &Admin) -> Result {
-        Ok(self
-            .topic()
-            .check_compaction(admin, "positions, and records would be copied again")
-            .await?)
+        // This completes the error's sentence "so it would lose ...".
+        let what_is_lost = "positions, and records would be copied again";
+        Ok(self.topic().check_compaction(admin, what_is_lost).await?)
     }
 
     /// Creates the topic if it is missing. Returns the number of its partitions.
@@ -88,6 +87,7 @@ pub(super) async fn flush(producer: &mut Producer) -> Result {
     Ok(())
 }
 
+/// Encodes the entries as record batches of about [`BATCH_BYTES`].
 fn batches(entries: &[Entry]) -> Vec<Bytes> {
     let new_builder = || RecordBatchBuilder::new(BatchOptions::default());
     let mut batches = Vec::new();

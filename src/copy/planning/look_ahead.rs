@@ -32,6 +32,7 @@ impl Job {
         self.read_plan.check_sizes_and_masks().await?;
         if let Prepared::Cluster(target) = &mut self.target {
             // `history` is what earlier copies to this target have recorded in their ledger files.
+            // Their check refuses to restore a backup into its original topic while that still has the records.
             target.history.check_original(&self.read_plan).await?;
             self.read_plan.check_order(target, tell).await?;
             self.read_plan.check_older_backup(target).await?;
@@ -59,6 +60,7 @@ impl Job {
 
             let has_rules = !options.masks.is_empty() || !options.selection.filters.is_empty();
             let is_from_backup = read_plan.source.admin().is_none();
+            // Any one record could fail a mask, a filter or the translation of its schema, or be damaged in a backup.
             let reads_all = has_rules || translator.is_some() || is_from_backup;
             let ranges = if reads_all {
                 read_plan.to_read.ranges.clone()
@@ -121,6 +123,7 @@ impl ReadPlan {
 
         let mut ranges = self.to_read.ranges.clone();
         if reads_all && masks.is_empty() {
+            // Only the sizes need a check, so the other topics are not read.
             ranges.retain(|range| may_be_too_large(range.partition.topic));
         }
 
@@ -136,7 +139,8 @@ impl ReadPlan {
             has_records |= pieces.iter().any(|piece| piece.batch.is_some());
         }
 
-        // The first run has checked the masks, and the few records that have come since may well lack the field.
+        // Without records, no mask can match. If the copy is resumed, its first run has checked the masks, and the few
+        // records that have come since may well lack the field.
         if !has_records || self.to_read.is_resumed {
             return Ok(());
         }
@@ -202,14 +206,15 @@ impl ReadPlan {
         for OffsetRange { partition, offsets } in &self.to_read.ranges {
             let account = &self.to_read.accounts[partition];
 
-            // The offsets before `end` were neither copied nor deliberately skipped, and this run does not read them
-            // either.
+            // `start` is the first offset in this backup. `end` is the first that this run reads, or that an earlier
+            // run has copied or deliberately skipped. So the target never gets the offsets between the two.
             let start = partition.offsets(&self.topics).start;
             let end = offsets
                 .start
                 .min(first_copied.get(partition).copied().unwrap_or(i64::MAX))
                 .min(account.first_skipped.unwrap_or(i64::MAX));
 
+            // Offsets that the account has as lost are known already.
             let unreported = account.lost.absent(&(start..end));
             if let Some(offsets) = unreported.iter().next() {
                 older.push(OffsetRange {

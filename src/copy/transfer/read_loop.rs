@@ -100,7 +100,7 @@ pub(crate) struct ReadLoop<'a> {
     /// What should have been copied and was not.
     shortfalls: Vec<Shortfall>,
     /// The warnings that were shown already, and are not repeated.
-    reported_lines: BTreeSet<String>,
+    shown_warnings: BTreeSet<String>,
     /// What to hand over to the next job, if the source changes.
     handover: Handover,
     configs_read_at: Instant,
@@ -167,7 +167,7 @@ impl<'a> ReadLoop<'a> {
             stored_counts: counts.clone(),
             counts,
             shortfalls: Vec::new(),
-            reported_lines: BTreeSet::new(),
+            shown_warnings: BTreeSet::new(),
             configs_read_at: Instant::now(),
             handover,
         }
@@ -177,7 +177,7 @@ impl<'a> ReadLoop<'a> {
     pub async fn run(mut self, scan: Scan, stop: impl Future<Output = ()>) -> Summary {
         let read_plan = self.read_plan;
         for gap in &read_plan.to_read.gaps {
-            self.report(gap.clone());
+            self.add_shortfall(gap.clone());
         }
         self.init_metrics();
 
@@ -242,6 +242,7 @@ impl<'a> ReadLoop<'a> {
         }
     }
 
+    /// Runs [`Self::finish`], with a time limit only if the copy was told to stop.
     async fn finish_in_time(&mut self, ending: &Ending) -> Result {
         let timeout = match ending {
             Ending::Stopped => STOP_TIMEOUT,
@@ -255,6 +256,7 @@ impl<'a> ReadLoop<'a> {
         }
     }
 
+    /// Reads, shapes and writes records, and takes the periodic checkpoints.
     async fn copy_records(&mut self, mut scan: Scan) -> Result<Ending> {
         let options = &self.read_plan.job.options;
 
@@ -288,6 +290,7 @@ impl<'a> ReadLoop<'a> {
                 step = scan.next(), if may_read => ending = self.handle_step(step?, &scan, &mut shaped)?,
                 _ = checkpoints.tick() => {
                     self.checkpoint().await?;
+                    // This job does not read a partition that it has skipped as offline, so a new job takes over.
                     if ending.is_none() && self.is_offline_partition_back().await {
                         ending = Some(Ending::Changed(self.handover.clone()));
                     }
@@ -307,12 +310,12 @@ impl<'a> ReadLoop<'a> {
         match step {
             Step::FetchedBatches(fetched) => {
                 let from = scan.source_partition(&fetched.partition);
-                let pieces = self.shape(from, &fetched)?;
+                let pieces = self.shape_and_account(from, &fetched)?;
                 shaped.extend(pieces.into_iter().map(|piece| (from, piece)));
             }
             Step::Missing(gap) => self.handle_gap(&gap, scan)?,
             Step::Damaged(damage) => {
-                self.report(Shortfall::DamagedSource(damage.clone()));
+                self.add_shortfall(Shortfall::DamagedSource(damage.clone()));
                 self.record_loss(scan.source_partition(&damage.partition), damage.offsets)?;
             }
             Step::Changed(change) => return Ok(self.handle_change(change)),
@@ -322,7 +325,7 @@ impl<'a> ReadLoop<'a> {
     }
 
     /// Turns fetched batches into pieces, and updates the account of their partition.
-    fn shape(&mut self, from: SourcePartition, fetched: &FetchedBatches) -> Result<Vec<Piece>> {
+    fn shape_and_account(&mut self, from: SourcePartition, fetched: &FetchedBatches) -> Result<Vec<Piece>> {
         let job = &self.read_plan.job;
         let mut mask_hits = vec![false; job.options.masks.len()];
         let pieces = self.shapers[from.topic].shape(fetched, &mut mask_hits)?;
@@ -336,7 +339,7 @@ impl<'a> ReadLoop<'a> {
             .is_some_and(|translator| translator.has_translated(from.topic));
         if has_translated {
             if account.ids == Some(Ids::Kept) {
-                self.report(Shortfall::MixedSchemaIds(fetched.partition.clone()));
+                self.add_shortfall(Shortfall::MixedSchemaIds(fetched.partition.clone()));
             }
             account.ids = Some(Ids::Translated);
         } else if !job.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
@@ -398,6 +401,7 @@ impl<'a> ReadLoop<'a> {
                 self.handover.recreated.insert(details.topic.to_string());
             }
             Change::Deleted(_) => {
+                // If the topic is created again later, its stored offsets no longer apply, as for a recreated one.
                 self.handover.recreated.insert(details.topic.to_string());
                 self.read_plan.job.gauge.remove_topic(&details.topic);
                 return None;
@@ -406,6 +410,8 @@ impl<'a> ReadLoop<'a> {
         Some(Ending::Changed(self.handover.clone()))
     }
 
+    /// Records what the source could not deliver as a shortfall. Offsets that were deleted also count as lost in the
+    /// account. A partition that was truncated fails the copy.
     fn handle_gap(&mut self, gap: &Gap, scan: &Scan) -> Result {
         match gap {
             Gap::Rewound { partition, from, .. } => {
@@ -421,7 +427,7 @@ impl<'a> ReadLoop<'a> {
             } => self.record_loss(scan.source_partition(partition), offsets.clone())?,
             Gap::Offsets { .. } | Gap::Partitions { .. } | Gap::Recreated { .. } => {}
         }
-        self.report(Shortfall::Unread(gap.clone()));
+        self.add_shortfall(Shortfall::Unread(gap.clone()));
         Ok(())
     }
 
@@ -431,18 +437,18 @@ impl<'a> ReadLoop<'a> {
 
     /// Records a shortfall for the summary. A copy that follows its source also shows it at once, because it may never
     /// end.
-    fn report(&mut self, gap: Shortfall) {
+    fn add_shortfall(&mut self, shortfall: Shortfall) {
         self.read_plan.job.gauge.count_errors(1);
         if self.read_plan.job.options.follows {
-            self.watcher.tell(&gap.to_string());
+            self.watcher.tell(&shortfall.to_string());
         }
-        self.shortfalls.push(gap);
+        self.shortfalls.push(shortfall);
     }
 
     fn tell_once(&mut self, line: String) {
-        if !self.reported_lines.contains(&line) {
+        if !self.shown_warnings.contains(&line) {
             self.watcher.tell(&line);
-            self.reported_lines.insert(line);
+            self.shown_warnings.insert(line);
         }
     }
 
@@ -491,9 +497,11 @@ impl<'a> ReadLoop<'a> {
             }
         }
 
+        // A backup may prune (delete its expired files) only if its configs are current, because a topic may have
+        // become compacted.
         let may_prune = self.reread_configs().await;
         let is_last = false;
-        self.store(may_prune, is_last).await?;
+        self.store_progress(may_prune, is_last).await?;
         job.gauge.complete(complete_ms);
 
         if job.options.follows {
@@ -529,9 +537,10 @@ impl<'a> ReadLoop<'a> {
         // The progress is stored before the groups are read, so that an unreachable source cannot hold it up. It is
         // stored even if closing fails.
         let closed = self.sink.close();
+        // A backup that follows its source prunes only at periodic checkpoints, which refresh the configs first.
         let may_prune = !read_plan.job.options.follows;
         let is_last = true;
-        let stored = self.store(may_prune, is_last).await;
+        let stored = self.store_progress(may_prune, is_last).await;
         closed.and(stored)?;
 
         if is_done && self.has_groups() {
@@ -540,7 +549,7 @@ impl<'a> ReadLoop<'a> {
 
             // A backup has only noted the groups, and stores them with this checkpoint.
             let may_prune = false;
-            self.store(may_prune, is_last).await?;
+            self.store_progress(may_prune, is_last).await?;
         }
         Ok(())
     }
@@ -573,8 +582,9 @@ impl<'a> ReadLoop<'a> {
         still_offline != job.offline
     }
 
-    /// Refreshes the configs of a backup that follows its source. Returns false if the cleanup policies may be stale.
-    /// The backup must not prune (delete its expired files) then, because a topic may have become compacted.
+    /// Refreshes the configs of a backup that follows its source. Returns false if they may be stale, because they
+    /// could not be read or were not due yet. Any other job keeps the configs that it has planned with, and gets
+    /// true.
     async fn reread_configs(&mut self) -> bool {
         let Sink::Backup(writer) = &mut self.sink else {
             return true;
@@ -595,7 +605,7 @@ impl<'a> ReadLoop<'a> {
 
     /// Makes the progress durable. The arguments matter only to a backup: `may_prune` lets it delete its expired files,
     /// and `is_last` makes it write its manifest even if that has not changed.
-    async fn store(&mut self, may_prune: bool, is_last: bool) -> Result {
+    async fn store_progress(&mut self, may_prune: bool, is_last: bool) -> Result {
         match &mut self.sink {
             Sink::Cluster(writer) => writer.checkpoint()?,
             Sink::Backup(writer) => {
