@@ -1,4 +1,7 @@
 //! Which requests change a cluster, and how many of them a client has sent.
+//!
+//! A request without a response may or may not have taken effect. By comparing the counts before and after a change, a
+//! caller can tell a lost response from a refusal.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

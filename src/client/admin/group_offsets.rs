@@ -84,7 +84,7 @@ impl Admin {
         let make = |_| batched_fetch(&queries, require_stable);
         match self.router.call(batched, make, |_| Verdict::Done).await {
             Ok(response) => Ok(batched_outcomes(&response)),
-            // The broker is too old for version 8.
+            // `tolerates` accepts only `UNSUPPORTED_VERSION`, which means that the broker is too old for version 8.
             Err(e) if self.tolerates(&e) => self.fetch_one_by_one(spec, &queries, require_stable).await,
             Err(e) => Err(e),
         }

@@ -290,7 +290,7 @@ impl Producer {
         self.resend_oversized_batches();
     }
 
-    /// Whether a record of a transaction has failed, so that it can only be aborted.
+    /// Whether a record of a transaction has failed, so that the transaction can only be aborted.
     #[doc(hidden)]
     pub fn is_doomed(&self) -> bool {
         self.rules().is_transactional && self.reports.has_failed()
@@ -383,6 +383,7 @@ impl Producer {
         self.reports.receipts.get_or_init(Mutex::default);
     }
 
+    /// Returns the receipts since the last call. There are none unless [`Producer::keep_receipts`] was called.
     #[doc(hidden)]
     pub fn take_receipts(&self) -> Vec<Receipt> {
         match self.reports.receipts.get() {
@@ -452,7 +453,8 @@ impl Producer {
     }
 }
 
-/// Queues a record with these headers, blocking while the buffer is full.
+/// Checks a record's size, converts it and these headers to librdkafka's types, and passes it to [`queue`], which
+/// blocks while the buffer is full.
 ///
 /// # Errors
 /// The record is too large, the buffer stays full for `max.block.ms`, or librdkafka rejects the record.
@@ -495,7 +497,8 @@ where
     queue(producer, native_record, size)
 }
 
-/// Hands a record of `size` bytes to librdkafka, blocking while the buffer is full.
+/// Hands a record of `size` bytes to librdkafka, blocking while the buffer is full. The record is already checked and
+/// converted: a new one goes through [`enqueue`] first.
 fn queue<T, O: IntoOpaque>(
     producer: &ThreadedProducer<ProducerCallbacks<T>, Partitioner>,
     mut native_record: BaseRecord<'_, [u8], [u8], O>,

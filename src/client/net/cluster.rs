@@ -15,10 +15,12 @@ use crate::props::Properties;
 /// The prefixes of the Kafka properties that decide where a client connects to, and how it authenticates.
 const CONNECTION_KEYS: [&str; 6] = ["bootstrap.", "client.id", "client.dns.", "sasl.", "security.", "ssl."];
 
+/// The state that the clients of one cluster share.
 #[derive(Debug, Default)]
 pub(crate) struct Cluster {
     pub(super) pool: Pool,
     pub(super) cache: MetadataCache,
+    /// Whether each advertised address has led to the expected broker.
     pub(super) mismatches: Mismatches,
 }
 
@@ -62,6 +64,7 @@ impl Clusters {
         let cluster = entry.upgrade().unwrap_or_default();
         *entry = Arc::downgrade(&cluster);
 
+        // The new client must not report brokers that an earlier client saw long ago.
         cluster.cache.invalidate_old_view();
         self.latest.insert(cluster).clone()
     }

@@ -1,5 +1,5 @@
 //! The input that authentication takes from outside the client's properties: environment variables and Java's system
-//! properties.
+//! properties. They are held in a value, so that tests can supply them without changing the process's environment.
 
 use std::collections::HashMap;
 

@@ -40,6 +40,7 @@ pub(super) struct Batches {
     closed: VecDeque<(i32, RecordBatchBuilder)>,
     /// The running compression tasks.
     building: FuturesOrdered<BoxFuture<'static, Vec<(i32, Bytes)>>>,
+    /// The number of threads that can compress in parallel.
     threads: usize,
 }
 
@@ -113,12 +114,11 @@ impl Batches {
     }
 
     /// Closes the open batch of each partition that has no closed batch outstanding. The other open batches would have
-    /// to wait anyway, so they keep growing.
+    /// to wait anyway, so they keep growing. Also frees the memory of partitions that have no records.
     pub fn close_sendable(&mut self) {
         for index in 0..self.partitions.len() {
             let state = &mut self.partitions[index];
             if state.lines.is_empty() {
-                // The partition has no records at all, so its memory is freed.
                 *state = PartitionState::default();
             } else if state.closed_records == 0 {
                 self.close(index);
@@ -130,16 +130,19 @@ impl Batches {
         (0..self.partitions.len()).for_each(|index| self.close(index));
     }
 
-    /// The line numbers of a partition's records. The caller removes those that it releases.
+    /// The line numbers of a partition's records that have no outcome yet. When records get one, the caller removes
+    /// their lines, and frees their space with [`Self::release`].
     pub fn lines(&mut self, partition: i32) -> &mut VecDeque<u64> {
         &mut self.partitions[partition as usize].lines
     }
 
-    /// How many of a partition's records the producer has. They are the first of its lines.
+    /// How many of a partition's records the producer has. They are the first of its lines. The caller updates the
+    /// count when it pushes or withdraws a batch, and when it gets an outcome.
     pub fn pushed_records(&mut self, partition: i32) -> &mut usize {
         &mut self.partitions[partition as usize].pushed_records
     }
 
+    /// The highest line number of any record that has no outcome yet.
     pub fn last_line(&self) -> Option<u64> {
         self.partitions
             .iter()
@@ -157,6 +160,7 @@ impl Batches {
         self.closed_bytes -= share;
     }
 
+    /// Whether [`Self::built`] has batches to return, now or once they are compressed.
     pub fn has_closed(&self) -> bool {
         !self.closed.is_empty() || !self.building.is_empty()
     }

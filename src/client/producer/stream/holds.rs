@@ -56,22 +56,23 @@ impl Holds {
 
     /// Why a record is held back, if it is.
     pub fn reason(&self, partition: i32, key: Option<&[u8]>, line: u64) -> Option<ApiError> {
-        let is_after = |failed_line: Option<&u64>| failed_line.is_some_and(|failed_line| *failed_line < line);
+        let has_failed_earlier = |failed_line: Option<&u64>| failed_line.is_some_and(|failed_line| *failed_line < line);
 
-        let earlier = if is_after(self.partitions.get(&partition)) {
+        let cause = if has_failed_earlier(self.partitions.get(&partition)) {
             "an earlier record of the partition"
-        } else if is_after(key.and_then(|key| self.keys.get(key))) {
+        } else if has_failed_earlier(key.and_then(|key| self.keys.get(key))) {
             "an earlier record with the same key"
-        } else if key.is_some() && self.have_keys_moved && is_after(self.partitions.values().min()) {
+        } else if key.is_some() && self.have_keys_moved && has_failed_earlier(self.partitions.values().min()) {
+            // This key may have been in any of the stopped partitions, so the first of their failures counts.
             "the number of partitions has changed, and an earlier record"
-        } else if is_after(self.all.as_ref()) {
+        } else if has_failed_earlier(self.all.as_ref()) {
             "an earlier record"
         } else {
             return None;
         };
 
         Some(ApiError::kafka(format!(
-            "held back to keep the order, because {earlier} has failed"
+            "held back to keep the order, because {cause} has failed"
         )))
     }
 }
