@@ -27,7 +27,8 @@ impl HideSecrets {
             .collect();
 
         let mut secrets = Secrets::default();
-        secrets.add(&config, []);
+        let declared_passwords = [];
+        secrets.add(&config, declared_passwords);
         let shown = secrets.shown_config(&config);
         if shown == config {
             return None;

@@ -137,6 +137,7 @@ fn settings(topic: &str, definition: &Definition, entries: Vec<ConfigEntry>) -> 
         distinct(definition.replicas.iter().map(Vec::len)),
     );
 
+    // The lists of throttled replicas belong to a reassignment in one cluster, so they are not compared.
     for entry in entries.into_iter().filter(|entry| !throttles::is_mark(&entry.name)) {
         let setting = settings.add(Kind::Config, topic, &entry.name, entry.value.unwrap_or_default());
         setting.is_default = entry.source != ConfigSource::DynamicTopicConfig;

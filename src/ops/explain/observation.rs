@@ -95,8 +95,8 @@ impl<'a> Watcher<'a> {
 
         // A lag of zero alone is not enough to skip the observation, because a consumer in a retry loop commits the end
         // of its partition now and then.
-        let history = Evidence::new(Snapshot::of(&cluster).with_groups(&before), group, self.ignored);
-        let has_caught_up = history.partitions_standing_still().count() == 0
+        let first_evidence = Evidence::new(Snapshot::of(&cluster).with_groups(&before), group, self.ignored);
+        let has_caught_up = first_evidence.partitions_standing_still().count() == 0
             && group.lag() == Some(0)
             && matches!(group.state, Some("Stable" | "Empty"));
         let should_watch = self.duration.is_some() || !has_caught_up;
@@ -164,6 +164,7 @@ impl<'a> Watcher<'a> {
         if diagnosis.has_standstill() {
             self.check_cluster_again(cluster, report, evidence).await;
         } else {
+            // The cluster is not checked again, so its first status serves as both the start and the end.
             add_cluster_faults(evidence, cluster, cluster, self.ignored);
         }
 

@@ -56,6 +56,7 @@ impl Generations {
             None => self.members.remove(&change.member_id),
         };
         if self.members.len() == members_before {
+            // A known member has only been updated, or an unknown one has left.
             return;
         }
 

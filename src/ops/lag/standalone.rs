@@ -54,6 +54,14 @@ pub enum Until {
     Stopped(Instant),
 }
 
+/// What [`watch`] does with a group after a poll.
+#[derive(Debug)]
+enum Decision {
+    KeepWatching,
+    /// The watch of the group ends, with the evidence of a consumer if there is any.
+    Final(Option<Evidence>),
+}
+
 /// The commits of a group since its last member has left.
 #[derive(Debug, Default)]
 struct History {
@@ -113,6 +121,7 @@ impl History {
         Some(last_ms + self.longest_wait_ms(until)?)
     }
 
+    /// When the group last committed, from the best source available: this watch, then the log, then a guess.
     fn last_commit_ms(&self, started_ms: i64, has_log: bool) -> Option<i64> {
         if let Some(seen_ms) = self.new_commit_seen_ms {
             return Some(seen_ms);
@@ -145,6 +154,28 @@ impl History {
         minimum_ms.max(by_interval_ms)
     }
 
+    /// Decides whether the group needs another poll. `time_to_commit` is how long a running consumer may still take to
+    /// commit, and is zero if no commit is expected any more. `time_left` is the time until the watch's deadline.
+    fn decide(&self, until: Until, time_to_commit: Duration, time_left: Duration, has_log: bool) -> Decision {
+        // Watching longer shows nothing new once a commit was seen, or if the next one comes after the deadline.
+        let is_decided = self.new_commit_seen_ms.is_some() || time_to_commit > time_left;
+        if until == Until::Evident && is_decided {
+            return Decision::Final(self.evidence_so_far());
+        }
+
+        if time_to_commit.is_zero() {
+            // No commit has come in time. But an idle consumer repeats its offsets, which only the log shows.
+            let may_be_idle_consumer = !has_log && self.never_had_members && self.has_leader_epoch();
+            return Decision::Final(may_be_idle_consumer.then_some(Evidence::Undated));
+        }
+
+        if time_left.is_zero() {
+            Decision::Final(self.evidence_so_far())
+        } else {
+            Decision::KeepWatching
+        }
+    }
+
     /// The evidence for a group whose watch ends while another commit is still expected.
     fn evidence_so_far(&self) -> Option<Evidence> {
         if self.new_commit_seen_ms.is_some() {
@@ -172,6 +203,7 @@ struct Watcher<'a> {
     admin: &'a Admin,
     /// `None` if `__consumer_offsets` cannot be read. Then only a changed offset reveals a commit.
     log: Option<CommitLog>,
+    /// The groups that are still being watched.
     groups: HashMap<String, History>,
     has_polled: bool,
 }
@@ -194,29 +226,16 @@ pub async fn watch(admin: &Admin, groups: &[&GroupDescription], until: Until) ->
 
         let has_log = watcher.log.is_some();
         for (group, history) in std::mem::take(&mut watcher.groups) {
+            // If nothing suggests a consumer, there is no commit to wait for.
             let commit_by_ms = history.next_commit_by_ms(until, started_ms, has_log).unwrap_or(now_ms);
             let time_to_commit = Duration::from_millis((commit_by_ms - now_ms).max(0).unsigned_abs());
 
-            // Watching longer shows nothing new once a commit was seen, or if the next one comes after the deadline.
-            let is_decided = history.new_commit_seen_ms.is_some() || time_to_commit > time_left;
-            let ends_early = until == Until::Evident && is_decided;
-
-            let evidence = if ends_early {
-                history.evidence_so_far()
-            } else if time_to_commit.is_zero() {
-                // No commit has come in time. But an idle consumer repeats its offsets, which only the log shows.
-                let may_be_idle_consumer = !has_log && history.never_had_members && history.has_leader_epoch();
-                may_be_idle_consumer.then_some(Evidence::Undated)
-            } else if time_left.is_zero() {
-                history.evidence_so_far()
-            } else {
-                // The group is watched for another poll.
-                watcher.groups.insert(group, history);
-                continue;
-            };
-
-            if let Some(evidence) = evidence {
-                found.push((group, evidence));
+            match history.decide(until, time_to_commit, time_left, has_log) {
+                Decision::KeepWatching => {
+                    watcher.groups.insert(group, history);
+                }
+                Decision::Final(Some(evidence)) => found.push((group, evidence)),
+                Decision::Final(None) => {}
             }
         }
 
@@ -252,6 +271,7 @@ impl<'a> Watcher<'a> {
         }
     }
 
+    /// Looks for new commits in two ways: in the log, and by comparing each group's offsets with the previous poll.
     async fn poll(&mut self, now_ms: i64) {
         let deadline = Instant::now() + READ_LIMIT + self.admin.time_to_connect();
         let log_result = timeout_at(deadline, self.read_log(now_ms, deadline)).await;

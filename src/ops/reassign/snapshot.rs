@@ -60,9 +60,7 @@ impl Snapshot {
                 "is listed twice"
             } else if partition.replicas.is_empty() {
                 "has no replicas"
-            } else if (1..partition.replicas.len())
-                .any(|index| partition.replicas[..index].contains(&partition.replicas[index]))
-            {
+            } else if has_duplicate(&partition.replicas) {
                 "has two replicas on one broker"
             } else if partition.size_bytes < 0 || total > MAX_TOTAL_BYTES {
                 "has a size_bytes that is negative or too large"
@@ -73,4 +71,8 @@ impl Snapshot {
         }
         Ok(())
     }
+}
+
+fn has_duplicate(brokers: &[i32]) -> bool {
+    (1..brokers.len()).any(|index| brokers[..index].contains(&brokers[index]))
 }

@@ -44,7 +44,7 @@ pub fn write(raw: &Record<'_>, record: &Received<'_>, out: &mut Vec<u8>) {
     out.extend_from_slice(b"]}");
 }
 
-/// Appends a field such as `value_format`, after a comma.
+/// Appends the field `{part}_{name}` after a comma, such as `,"value_format":"avro"`.
 pub(super) fn put_label(out: &mut Vec<u8>, part: &str, name: &str, value: &str) {
     for piece in [",\"", part, "_", name, "\":"] {
         out.extend_from_slice(piece.as_bytes());
@@ -58,6 +58,7 @@ pub(super) fn put_label(out: &mut Vec<u8>, part: &str, name: &str, value: &str) 
 #[doc(hidden)]
 pub const DISPLAY_FORMAT: &str = "display";
 
+/// Labels a part of the record (`key`, `value` or `headers`) as having the [`DISPLAY_FORMAT`].
 #[doc(hidden)]
 pub fn put_display_label(out: &mut Vec<u8>, part: &str) {
     put_label(out, part, "format", DISPLAY_FORMAT);

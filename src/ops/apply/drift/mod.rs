@@ -92,6 +92,7 @@ pub async fn find_guarded(
         let actual = admin.cluster().await?.cluster_id.clone().unwrap_or_default();
         if actual != *id {
             let fault = place.fault(format!("the files are for cluster {id}, but this is {actual}"));
+            // A comparison with the wrong cluster would mean nothing, so this fault is the whole result.
             finder.drift.faults.push(fault);
             return Ok(finder.drift);
         }

@@ -133,6 +133,8 @@ fn read_target_state(node: Node<'_>) -> Result<Option<Target>, Fault> {
     node.if_present().map(|node| node.one_of(&Target::NAMES)).transpose()
 }
 
+/// Adds a connector's document to `desired`, with a note for each key that only Strimzi's operator can act on. A
+/// connector whose reconciliation is paused is only recorded as unmanaged.
 pub fn read(document: Document<'_>, desired: &mut DesiredState) -> Result<(), Fault> {
     let (name, spec) = read_spec(document)?;
     let name = name.ok_or_else(|| document.node.fault("the connector has no name"))?;
@@ -239,6 +241,7 @@ pub fn pasted_connector(json: &str) -> Result<(Option<String>, Spec), Fault> {
     only_connector(parse_json(Path::new(""), json)?)
 }
 
+/// Finds the one connector among the documents of a parsed file, and reads it.
 fn only_connector((file, roots): File) -> Result<(Option<String>, Spec), Fault> {
     let whole_file = Place {
         file: file.clone(),

@@ -32,10 +32,12 @@ impl Units for Leaders<'_, '_> {
         1
     }
 
+    /// Every move of a leadership costs 1 as long as it is still with the old leader.
     fn has_uniform_cost(&self, item: usize) -> bool {
         self.layout.problem.items[item].old_leader == Some(self.preferred[item])
     }
 
+    /// The cost of making broker `to` the preferred leader of an item. `None` if that is not allowed.
     fn cost(&self, index: usize, to: usize) -> Option<i64> {
         let problem = self.layout.problem;
         let from = self.preferred[index];
@@ -46,20 +48,22 @@ impl Units for Leaders<'_, '_> {
         }
 
         // If the old leader is no longer a replica, the leader changes anyway, and any choice is free.
-        let Some(leader) = item.old_leader.filter(|leader| replicas.contains(leader)) else {
+        let Some(old_leader) = item.old_leader.filter(|leader| replicas.contains(leader)) else {
             return Some(0);
         };
 
-        // Only the goal of balancing the leaders may choose any replica. Other goals may choose only an added broker.
-        let may_lead = to == leader || *problem.goal == Goal::BalanceLeaders || problem.is_added(to);
+        // Only the goal of balancing the leaders may choose any replica. Other goals may choose only the old leader
+        // or an added broker.
+        let may_lead = to == old_leader || *problem.goal == Goal::BalanceLeaders || problem.is_added(to);
         if !may_lead {
             return None;
         }
 
         // The cost is 1 for leaving the old leader, -1 for returning to it, and otherwise 0.
-        Some(i64::from(from == leader) - i64::from(to == leader))
+        Some(i64::from(from == old_leader) - i64::from(to == old_leader))
     }
 
+    /// Returns the items whose costs have changed, which is only this one.
     fn set(&mut self, item: usize, to: usize) -> Range<usize> {
         self.preferred[item] = to;
         item..item + 1
@@ -72,6 +76,7 @@ pub fn choose(layout: &Layout<'_>) -> Vec<usize> {
     let problem = layout.problem;
     let kept_leader = |item: &Item<'_>| item.old_leader.filter(|leader| layout.replicas(item).contains(leader));
 
+    // The number of partitions that each broker leads, beginning with those that the plan may not change.
     let mut counts = problem.fixed_leaders.clone();
     for leader in problem.items.iter().filter_map(kept_leader) {
         counts[leader] += 1;
