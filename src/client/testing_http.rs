@@ -1,4 +1,4 @@
-//! A scripted HTTP server, in place of an issuer of tokens or of AWS.
+//! A scripted HTTP server for tests. It stands in for an OAuth token endpoint or for an AWS service.
 
 use std::collections::HashMap;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -67,7 +67,8 @@ impl HttpServer {
 impl Drop for HttpServer {
     fn drop(&mut self) {
         // A connection without a request ends the thread.
-        if let (Ok(()), Some(thread)) = (TcpStream::connect(self.address).map(drop), self.thread.take()) {
+        let is_stopping = TcpStream::connect(self.address).is_ok();
+        if is_stopping && let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }
     }

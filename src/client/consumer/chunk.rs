@@ -65,7 +65,9 @@ impl Chunk {
 
     /// The offsets that the chunk covers, after any narrowing by offset. The range may be empty, but is never reversed.
     pub fn offsets(&self) -> std::ops::Range<i64> {
-        self.fetched.from..self.fetched.next_offset.min(self.end).max(self.fetched.from)
+        let start = self.fetched.from;
+        let end = self.fetched.next_offset.min(self.end);
+        start..end.max(start)
     }
 
     /// The size as received, before decompression.
@@ -114,6 +116,7 @@ impl Chunk {
     pub fn visit(&self, each: &mut dyn FnMut(&Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
         let partition = self.partition();
 
+        // In the usual case, no record has to be marked as aborted, and all records reuse one buffer for their headers.
         if self.aborted.is_empty() {
             let mut spare_headers = Vec::new();
             return self.walk(|raw| Record::reusing(&mut spare_headers, partition, raw, &mut *each));
@@ -121,6 +124,7 @@ impl Chunk {
 
         self.walk(|raw| {
             let index = self.aborted.partition_point(|offsets| offsets.end <= raw.offset);
+            // This aborted batch either contains the record, or is the next one after it.
             let batch = self.aborted.get(index);
 
             Record::of(partition, raw, |mut record| {
@@ -145,6 +149,8 @@ impl Chunk {
         self.fetched.transaction_parts()
     }
 
+    /// Calls `each` for the undecoded records that are before `end` and within `times`. Returns the next offset to
+    /// read.
     fn walk(&self, mut each: impl FnMut(&record::Record<'_>) -> ControlFlow<()>) -> Result<i64, ApiError> {
         let visited = self.fetched.read(&mut |raw| {
             if raw.offset >= self.end {

@@ -15,7 +15,8 @@ pub enum Topics {
 
 type Predicate = dyn Fn(&str) -> Result<bool, String> + Send + Sync;
 
-/// Selects topics by name. Kafka's internal topics count only with `exclude.internal.topics=false`.
+/// Selects the topics whose names satisfy a predicate. Kafka's internal topics are only considered with
+/// `exclude.internal.topics=false`.
 #[derive(Clone)]
 pub struct Pattern(Arc<Predicate>);
 

@@ -57,12 +57,14 @@ pub(super) fn reset<C: ConsumerContext>(
         let log_start = offset_in(&log_starts, &element);
         let end = offset_in(&ends, &element);
         let is_valid = match element.offset() {
+            // The caller has chosen this position explicitly.
             Offset::Beginning | Offset::End => true,
             Offset::Offset(offset) => {
                 let is_deleted = log_start.is_some_and(|log_start| offset < log_start);
                 let is_within_end = end.is_some_and(|end| offset <= end);
                 !is_deleted && is_within_end
             }
+            // The partition has no offset yet, for example because the group has not committed one.
             _ => false,
         };
 

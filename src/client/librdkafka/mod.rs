@@ -170,7 +170,7 @@ pub struct DataContext {
     initial_offset: Arc<Mutex<Option<Offset>>>,
     /// The duration of `auto.offset.reset=by_duration`.
     reset_by_duration_ms: Option<i64>,
-    /// Signals that a member could not take its partitions, because of a fatal error.
+    /// Signals that a group member could not look up its start offsets. The error is in `callback_errors`.
     assignment_failed: Arc<Notify>,
     first_assigned_at: Arc<OnceLock<Instant>>,
 }
@@ -212,7 +212,7 @@ impl DataContext {
         }
     }
 
-    /// Waits until a member fails to find out where to start.
+    /// Waits until a group member cannot look up the start offsets of its new partitions, and returns that error.
     pub(crate) async fn assignment_failed(&self) -> ApiError {
         loop {
             self.assignment_failed.notified().await;
@@ -260,8 +260,8 @@ impl DataContext {
 const MAX_WARNINGS: usize = 100;
 
 impl CallbackErrors {
-    /// Reports a connection error to the observer, and records it. It is not recorded while the command still waits for
-    /// the cluster's first response, because the command then explains the failure itself.
+    /// Reports a connection error to the observer. Once the cluster has responded, or if no command waits for that, the
+    /// error is also kept for the client. Until then, the command explains the failure itself.
     fn add_failed_connection(&mut self, error: ApiError) {
         self.observer.failed();
         if !self.observer.is_awaited() {

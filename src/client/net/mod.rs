@@ -16,10 +16,14 @@
 //! | [`relay`] | Adds TLS and SASL to the connections of librdkafka and `kt proxy`. |
 //! | `thread` | Runs a Tokio runtime on a separate thread. |
 //!
-//! Connections run on one network thread, so they can pass between clients. Requests are pipelined, and time out only
-//! without progress. A long poll takes a connection for itself. Cached leaders route only a first attempt; retries and
-//! printed results use fresh metadata. A fallback for old brokers must call `Admin::tolerates`, so that the refused
-//! request is not reported to the user.
+//! These rules hold throughout the layer:
+//!
+//! - All connections run on one network thread, so one client can take over the connection of another.
+//! - Requests are pipelined. A request times out only when its connection makes no progress.
+//! - A long poll, such as a Fetch, takes a connection for itself, because other requests would have to wait behind it.
+//! - A cached leader is only used for the first attempt of a request. Retries and printed results use fresh metadata.
+//! - kt tells the user when a broker is too old for a request. Code that has a fallback for such a broker must pass the
+//!   error to `Admin::tolerates`, which suppresses that advice.
 
 pub mod backoff;
 pub(crate) mod cache;

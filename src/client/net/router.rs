@@ -128,7 +128,8 @@ impl Router {
         let observer = config.props.observer();
         let route = Route::of(&config.props)?;
 
-        // An error in the settings is returned last, so an unresolvable bootstrap server takes precedence.
+        // If `settings` is an error, it is only returned at the end of this function, because the error about
+        // unresolvable bootstrap servers takes precedence.
         if let Ok(settings) = &settings {
             // A tunnel is opened before any timeout starts, because the user may have to type a password.
             if !route.is_direct() {
@@ -350,7 +351,7 @@ impl Router {
                 None => return Err(ApiError::unassigned(spec.name)),
                 Some(Ok(view)) => return Ok(view),
                 Some(Err(e)) if !e.is_retriable() => return Err(e),
-                Some(Err(_)) => {}
+                Some(Err(_retriable)) => {}
             }
 
             if !sleep_before_retry(backoff.next_pause(None), spec.deadline).await {
@@ -534,21 +535,16 @@ impl Router {
             Target::Node(id) => view.nodes.get(&id).cloned().into_iter().collect(),
         };
 
-        // Record whom the call is waiting for, and what to tell the user if the wait gets long.
-        match (spec.target, candidates.first()) {
-            // If no node responds, the whole cluster is unreachable, and the `reach` module reports that.
-            (Target::Any, _) => wait.clear(),
-            (_, Some(node)) => wait.set(|| wording::broker(node), || "it does not respond".to_owned()),
-            (Target::Controller, None) => wait.set(|| "the controller".to_owned(), || "there is none".to_owned()),
-            (Target::Node(id), None) => wait.set(|| format!("broker {id}"), || wording::obstacle(&no_assignment())),
-        }
+        note_waiting_for_connection(wait, candidates.first(), spec);
         if candidates.is_empty() {
             return Err(Failure::Retriable(no_assignment()));
         }
 
+        // The node check later compares this identity with the node that the connection has reached.
         let expected = match spec.target {
             Target::Node(id) => self.nodes.identity(&view, Some(id)),
-            // A broker that is not the controller forwards the request, or responds with NOT_CONTROLLER.
+            // Any node of the cluster will do. A broker that is not the controller forwards the request, or responds
+            // with NOT_CONTROLLER.
             Target::Any | Target::Controller => self.nodes.identity(&view, None),
         };
 
@@ -628,6 +624,23 @@ async fn resolvable_servers(servers: &[Address], route: &Route) -> (Vec<Address>
 async fn resolves(address: &Address) -> bool {
     let resolved = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
     resolved.is_ok_and(|mut sockets| sockets.next().is_some())
+}
+
+/// Records whom a call is waiting to connect to, and what to tell the user if the wait gets long. `node` is `None` if
+/// the metadata has no node for the call's target.
+fn note_waiting_for_connection(wait: &Wait, node: Option<&NodeInfo>, spec: &CallSpec) {
+    match (spec.target, node) {
+        // If no node responds, the whole cluster is unreachable, and the `reach` module reports that.
+        (Target::Any, _) => wait.clear(),
+        (Target::Controller | Target::Node(_), Some(node)) => {
+            wait.set(|| wording::broker(node), || "it does not respond".to_owned());
+        }
+        (Target::Controller, None) => wait.set(|| "the controller".to_owned(), || "there is none".to_owned()),
+        (Target::Node(id), None) => wait.set(
+            || format!("broker {id}"),
+            || wording::obstacle(&ApiError::unassigned(spec.name)),
+        ),
+    }
 }
 
 /// Records that a call is waiting for the response of `node`.

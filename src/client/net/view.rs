@@ -87,7 +87,7 @@ impl View {
         }
 
         let version = conn.version_of::<MetadataRequest>()?;
-        // An empty list of topics requests only the brokers, so this creates no topic.
+        // `NamedOrNew` lets the broker create the named topics. With an empty list, it only requests the brokers.
         let request = TopicScope::NamedOrNew(&[]).request(version);
         Ok(Self::of(&conn.call_within(&request, version, timeouts).await?))
     }

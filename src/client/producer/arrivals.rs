@@ -79,6 +79,7 @@ impl Arrivals {
     }
 }
 
+/// Returns 0 for a topic that does not exist yet, and `None` if the offsets cannot be read.
 async fn sum_of_end_offsets(admin: &Admin, topic: &str) -> Option<i64> {
     match end_offsets(admin, topic).await {
         Ok(ends) => Some(ends.iter().map(|(_, end)| end).sum()),

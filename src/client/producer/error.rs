@@ -90,6 +90,7 @@ impl Error {
             }
             Self::NoPartition(_) => record::unknown_partition(),
             Self::NoTopic(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into(),
+            // Only the code is kept, so that the text is Kafka's standard message for it.
             Self::Record { cause, .. } if self.is_too_large() => cause.code.into(),
             other => other.cause().cloned().unwrap_or_else(|| other.clone().into()),
         }
@@ -107,7 +108,8 @@ impl Error {
         }
     }
 
-    /// Whether another producer has taken over, or the broker has lost track of this one.
+    /// Whether another producer has taken over, or the broker has lost track of this one. Besides fencing in Kafka's
+    /// sense, this includes an unknown producer id and sequence errors.
     pub fn is_fenced(&self) -> bool {
         self.cause().is_some_and(is_about_the_producer)
     }
@@ -185,6 +187,7 @@ pub(super) fn classify(error: &ApiError) -> ErrorClass {
             ErrorClass::Retriable { may_be_written: false }
         }
         _ if error.is_retriable() => ErrorClass::Retriable { may_be_written: true },
+        // An unexpected error in the broker can also occur after it has appended the batch.
         code => ErrorClass::Fatal {
             may_be_written: code == E::UNKNOWN_SERVER_ERROR,
         },

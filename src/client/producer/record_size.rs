@@ -1,5 +1,8 @@
 //! Estimates the size of a record exactly as Java's producer does. Java compares this size with `max.request.size` and
 //! `buffer.memory` before it queues a record (`KafkaProducer.ensureValidRecordSize`).
+//!
+//! `upper_bound` is that estimate. `with_headers`, `of_parts` and `of_value` compute the same number for callers that
+//! hold a record in another form.
 
 use crate::error::ApiError;
 use crate::producer::record::OutgoingRecord;
@@ -32,6 +35,7 @@ pub(crate) fn with_headers(record: &OutgoingRecord<'_>, headers: &[(impl AsRef<[
     OVERHEAD + key + value + varint_size(headers.len()) + of_headers(headers)
 }
 
+/// Returns the size of the headers alone: their keys and values with length prefixes, but not their count.
 #[inline]
 pub(crate) fn of_headers(headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> usize {
     let sizes = headers
@@ -78,7 +82,8 @@ pub fn too_large(size: usize, limit: usize) -> ApiError {
     )
 }
 
-/// Returns the error for a record of `size` bytes if that exceeds `limit`.
+/// Returns [`too_large`] if `size` exceeds `limit`, which is `max.request.size`. [`Limits::error`] also checks
+/// `buffer.memory`.
 #[inline]
 pub fn size_error(size: usize, limit: usize) -> Option<ApiError> {
     (size > limit).then(|| too_large(size, limit))
@@ -119,14 +124,15 @@ impl Limits {
 
     #[cold]
     fn exceeded_by(&self, size: usize) -> ApiError {
-        let exceeds_buffer = || {
-            let text = format!(
-                "The message is {size} bytes when serialized which is larger than the total memory buffer you have \
-                 configured with the buffer.memory configuration."
-            );
-            ApiError::with_class(TOO_LARGE, text)
-        };
-        size_error(size, self.max_request_size).unwrap_or_else(exceeds_buffer)
+        if size > self.max_request_size {
+            return too_large(size, self.max_request_size);
+        }
+
+        let text = format!(
+            "The message is {size} bytes when serialized which is larger than the total memory buffer you have \
+             configured with the buffer.memory configuration."
+        );
+        ApiError::with_class(TOO_LARGE, text)
     }
 }
 

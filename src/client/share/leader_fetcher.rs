@@ -17,7 +17,7 @@ use kt_formats::wire::protocol::StrBytes;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
-use super::batch::{ALL, Acquired, ShareBatch};
+use super::batch::{ALL as ALL_OFFSETS, Acquired, ShareBatch};
 use super::results::{self, Results};
 use super::session::Session;
 use super::{Ack, AcquiredOffsets, ShareSettings, TopicIdPartition};
@@ -95,7 +95,7 @@ struct Worker {
     conn: Option<Arc<Conn>>,
     backoff: Backoff,
     results: Results,
-    /// Offsets that the consumer has received but not acknowledged.
+    /// The number of offsets that the consumer has received but not acknowledged.
     unacknowledged: i64,
     should_commit: bool,
     stopping: bool,
@@ -188,8 +188,8 @@ impl Worker {
             }
 
             if self.session.is_new() && !self.session.has_work() {
-                // No session is open, and this broker leads none of the member's partitions that would start one. So no
-                // request will carry the pending acknowledgements.
+                // Acknowledgements need an open session. There is none, and this broker leads no partition of the
+                // member, so no fetch will open one either.
                 let unsent = self.results.take();
                 self.results.fail(unsent, &ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
             }
@@ -208,6 +208,7 @@ impl Worker {
                     self.apply(command);
                     continue;
                 }
+                // The permit is not kept, because `deliver` sends one batch for each partition.
                 room = batches.reserve() => drop(room),
             }
             let fetched = self.fetch().await;
@@ -253,6 +254,7 @@ impl Worker {
         let conn = match self.conn.take() {
             Some(conn) if !conn.is_stale() => conn,
             _ => {
+                // The broker ties a share session to its connection, so a new connection needs a new session.
                 self.session.reset();
                 self.context
                     .admin
@@ -262,17 +264,19 @@ impl Worker {
         };
         let version = conn.version_of::<ShareFetchRequest>()?;
 
-        let sent_acks = self.results.take();
-        let carries_acks = !self.session.is_new();
-        if !carries_acks {
+        let pending_acks = self.results.take();
+        let acks_in_request = if self.session.is_new() {
             // A new session cannot acknowledge anything: the leader has already released the records of the last one.
             self.results
-                .fail(sent_acks.clone(), &ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
-        }
+                .fail(pending_acks, &ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
+            None
+        } else {
+            Some(pending_acks)
+        };
 
         let request = self.session.fetch(&self.context.settings, &self.context.member_id);
         let response = self.send_fetch(conn, &request, version).await;
-        if carries_acks {
+        if let Some(sent_acks) = acks_in_request {
             self.report_fetch_acks(sent_acks, &response);
         }
 
@@ -341,6 +345,7 @@ impl Worker {
                     known.topic_id == topic.topic_id && known.partition.partition == data.partition_index
                 };
                 let Some(topic_partition) = self.topic_partitions.iter().find(is_same_partition).cloned() else {
+                    // The driver has removed the partition, for example while the fetch was in flight.
                     continue;
                 };
                 batches.extend(self.to_batch(topic_partition, data)?);
@@ -348,14 +353,15 @@ impl Worker {
         }
 
         for batch in batches {
-            self.unacknowledged += batch.acquired_within(&ALL).count();
+            self.unacknowledged += batch.acquired_within(&ALL_OFFSETS).count();
             // Fails only if the consumer is closing. The end of the session then releases the records.
             let _ = self.context.batches.send(Ok(batch)).await;
         }
         Ok(())
     }
 
-    /// Returns `None` if no records were acquired in the partition.
+    /// Returns `None` if no records were acquired in the partition. A retriable error of the partition also returns
+    /// `None`, and asks the driver to look up the leaders again.
     fn to_batch(&self, topic_partition: TopicIdPartition, data: PartitionData) -> Result<Option<ShareBatch>, ApiError> {
         match ErrorCode::from(data.error_code) {
             ErrorCode::NONE => {}

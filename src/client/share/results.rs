@@ -22,7 +22,7 @@ pub struct Acknowledged {
     pub result: Result<(), ApiError>,
 }
 
-/// The offsets acknowledged in one request.
+/// The offsets that one request acknowledges, by partition.
 pub(super) type Sent = BTreeMap<TopicIdPartition, Vec<OffsetRange>>;
 
 /// Error codes by topic id and partition.
@@ -32,6 +32,7 @@ pub(super) type Codes = BTreeMap<(Uuid, i32), i16>;
 #[derive(Debug)]
 pub(super) struct Results {
     listener: Option<mpsc::UnboundedSender<Acknowledged>>,
+    /// What the next request will acknowledge. It stays empty if there is no listener.
     unsent: Sent,
 }
 

@@ -52,14 +52,14 @@ impl Tie {
     }
 }
 
-/// Makes a child ignore Ctrl-C, which Windows turns off in a new process group. The child keeps the console, so that it
-/// can prompt for a password.
+/// Makes a child ignore Ctrl-C by starting it in a new process group, for which Windows disables Ctrl-C. The child
+/// keeps the console, so that it can prompt for a password.
 pub fn ignore_interrupts(command: &mut Command) {
     command.creation_flags(CREATE_NEW_PROCESS_GROUP);
 }
 
-/// Keeps the terminal's Ctrl-C from a child that would install its own handler. Unix needs another mechanism for such a
-/// child, but on Windows the new process group is enough.
+/// Keeps Ctrl-C from a child that installs its own signal handler. On Windows, this is the same as
+/// [`ignore_interrupts`]. The two functions differ only on Unix.
 pub fn leave_terminal(command: &mut Command) {
     ignore_interrupts(command);
 }

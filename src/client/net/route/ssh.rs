@@ -16,9 +16,10 @@ const READY: &str = "kt-tunnel-is-open";
 const OPTIONS: [&str; 9] = [
     // Another session may hold the ports of the user's `LocalForward` and `RemoteForward`.
     "ExitOnForwardFailure=no",
-    // The default. A quieter ssh would not report that it cannot open our port.
+    // INFO is ssh's default. If the user has made ssh quieter, it would not report that it cannot open our port.
     "LogLevel=INFO",
-    // OpenSSH before 8.7 does not know the next option. This replaces the user's list, so it has to match any name.
+    // OpenSSH before 8.7 does not know `ForkAfterAuthentication`, and has to ignore it. The pattern is `*` because it
+    // replaces the user's own `IgnoreUnknown`, whose options must still be ignored.
     "IgnoreUnknown=*",
     "ForkAfterAuthentication=no",
     "ClearAllForwardings=no",
@@ -50,7 +51,7 @@ impl Ssh {
         }
     }
 
-    /// Returns the local SOCKS port, and starts ssh if necessary.
+    /// Returns the local SOCKS port, and starts ssh if necessary. The field `port` is that of the remote ssh server.
     pub fn port(&self) -> io::Result<u16> {
         self.tunnel.port(|| {
             for _ in 0..2 {

@@ -22,6 +22,7 @@ const REQUEST_RESERVE_BYTES: usize = 1024;
 pub(super) enum Partitioning {
     /// By the hash of the key. Records without one are `Sticky`.
     ByKey,
+    /// Ignores keys, and sends about one batch to a partition before it switches to another.
     Sticky,
     RoundRobin,
 }
@@ -41,7 +42,7 @@ pub(super) struct Settings {
     pub delivery_timeout: Duration,
     pub metadata_max_age: Duration,
     pub partitioning: Partitioning,
-    /// `partitioner.adaptive.partitioning.enable`
+    /// Whether sticky partitioning prefers partitions with short queues (`partitioner.adaptive.partitioning.enable`).
     pub avoids_long_queues: bool,
 }
 
