@@ -47,6 +47,7 @@ pub fn partition(of: &Topic, partition: &TopicPartitionInfo) -> Value {
     row
 }
 
+/// Rounds a rate to one decimal place.
 fn rounded(rate: Option<f64>) -> Option<f64> {
     rate.map(|rate| (rate * 10.0).round() / 10.0)
 }
@@ -55,6 +56,7 @@ pub fn group_lag(group: &Group, now_ms: i64) -> Value {
     json!({
         "group": group.name,
         "verdict": group.verdict().name(),
+        // The number of members is null if the state of the group is unknown.
         "members": group.state.map(|_| group.members.len()),
         "lag": group.lag(),
         "lag_ms": group.lag_ms(),
@@ -104,6 +106,7 @@ fn value(state: &State) -> Value {
     }
 }
 
+/// The row of a journal entry.
 pub fn entry(entry: &Entry) -> Value {
     let origin = &entry.origin;
     json!({
@@ -118,7 +121,7 @@ pub fn entry(entry: &Entry) -> Value {
     })
 }
 
-/// An entry, and who has made it.
+/// The row of a journal entry, with the user who has made it.
 #[doc(hidden)]
 pub fn recorded(recorded: &crate::journal::Recorded) -> Value {
     let mut row = entry(&recorded.entry);

@@ -68,7 +68,8 @@ impl Workers {
             })
     }
 
-    /// Finds the secrets in configs: by their keys and values, and by the keys that their plugins declare as passwords.
+    /// Finds the secrets in configs. A value is a secret if it or its key looks like one, or if a plugin of the config
+    /// declares the key as a password.
     ///
     /// # Errors
     /// The workers do not respond.
@@ -122,23 +123,27 @@ impl Workers {
             why: secrets.hide_in(why).replace('\n', " "),
         };
 
-        // A config that was copied from kt's output has placeholders instead of its secrets.
-        let copied = config.iter().filter(|(_, value)| value.contains(HIDDEN));
-        let mut mistakes: Vec<_> = copied
-            .map(|(key, _)| mistake(key, "it has [hidden] in place of the secret"))
-            .collect();
-        let unknown = || mistake(CLASS, "the workers have no such connector; see 'kt connect plugins'");
+        // Without a valid class, there is no plugin that could validate the other keys.
+        let no_such_class = || mistake(CLASS, "the workers have no such connector; see 'kt connect plugins'");
         let class = match config.get(CLASS).map(|class| class.trim()) {
             None => return Ok(vec![mistake(CLASS, "it is missing; see 'kt connect plugins'")]),
-            Some(class) if !is_class(class) => return Ok(vec![unknown()]),
+            Some(class) if !is_class(class) => return Ok(vec![no_such_class()]),
             Some(class) => class,
         };
 
         let path = format!("/connector-plugins/{}/config/validate", segment(class));
         let response = match self.call("PUT", &path, Some(&with_name(name, config)), &secrets) {
-            Err(e) if e.text.contains("Failed to find any class") => return Ok(vec![unknown()]),
+            Err(e) if e.text.contains("Failed to find any class") => return Ok(vec![no_such_class()]),
             response => response?,
         };
+
+        // A config that was copied from kt's output has placeholders instead of its secrets.
+        let placeholders = config.iter().filter(|(_, value)| value.contains(HIDDEN));
+        let mut mistakes: Vec<_> = placeholders
+            .map(|(key, _)| mistake(key, "it has [hidden] in place of the secret"))
+            .collect();
+
+        // The response has one entry for each setting of the plugin, with the errors that the plugin has found in it.
         for entry in self.parse_as::<Vec<Value>>(response["configs"].clone())? {
             let key = entry["value"]["name"].as_str();
             let errors = entry["value"]["errors"].as_array();
@@ -150,7 +155,8 @@ impl Workers {
     }
 }
 
-/// If the value of `key` is a plugin's class, returns the prefix of that plugin's own settings in the config.
+/// If the value of `key` is a plugin's class, returns the prefix of that plugin's own settings in the config. For
+/// example, `transforms.mask.type` has the prefix `transforms.mask.`. The connector's own settings have no prefix.
 fn plugin_prefix(key: &str) -> Option<String> {
     if key == CLASS {
         return Some(String::new());

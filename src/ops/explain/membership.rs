@@ -24,6 +24,7 @@ impl GroupSnapshot {
         let names = std::slice::from_ref(&group.name);
 
         let mut results = match group.kind() {
+            // The description of a streams group has a different type than those of the other kinds.
             Some("streams") => {
                 let (_, result) = admin.describe_streams_groups(names).await.remove(0);
                 let described = result?;

@@ -5,10 +5,11 @@
 //! after. The *journal* is the local record of edits that `kt undo` reads, and a [`Draft`] is the journal entry of the
 //! running command. Each plan is one *step* of that entry.
 //!
-//! The gate is attached to the client with [`Gate::guard`], so commands need no code of their own for either. Before a
-//! plan is sent, the gate shows the records that it would delete as a side effect. Afterwards, the gate reads the
-//! changes back. A change that provably has not taken effect becomes an error (except for Kafka's scripts), and a
-//! change that cannot be confirmed becomes a warning.
+//! The gate is attached to the client with [`Gate::guard`], so commands need no code of their own for the journal or
+//! for dry runs. The gate also *reviews* and *confirms* each plan. The review comes before the plan is sent, and shows
+//! the records that it would delete as a side effect. To confirm the plan, the gate reads the changes back afterwards.
+//! A change that provably has not taken effect becomes an error (except for Kafka's scripts), and a change that cannot
+//! be confirmed becomes a warning.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -220,6 +221,7 @@ impl Gate {
             None => Identity::read(admin, BTreeSet::new()).await,
         };
         let Ok(mut identity) = identity else {
+            // The change is made anyway, so the journal gets at least the cluster id if that can be read.
             if let Ok(cluster) = admin.cluster().await {
                 draft.lock().set_cluster_id(cluster.cluster_id.as_deref());
             }
@@ -297,11 +299,13 @@ impl Gate {
 
     /// Executes a plan as the gate's mode requires, and returns the response to each change.
     pub(super) async fn pass<C: Change>(&self, admin: &Admin, plan: &Plan<C>) -> Each<C::Done> {
+        // The gate's own reads have a shorter timeout, so that they cannot hold up the change for long.
         let reader = admin.with_timeout(admin.timeout().min(READ_TIMEOUT));
 
         // "The present" is the current state of the plan's resources. A dry run prints it, and the journal stores it.
         let needs_present = !matches!(self.mode, Mode::WithoutJournal | Mode::Script);
         let plan = if needs_present && plan.present.is_empty() {
+            // The present is the result of a dry run, so there it gets the full timeout.
             let client = if self.is_dry_run() { admin } else { &reader };
             Cow::Owned(plan.clone().with_present(client).await)
         } else {
@@ -343,7 +347,7 @@ impl Gate {
         // first attempt has succeeded.
         let has_lost_response = admin.changes().unanswered() > unanswered_before;
         if has_lost_response {
-            plan.accept_rejected_retries(admin, &mut responses).await;
+            plan.correct_responses_to_retries(admin, &mut responses).await;
         }
 
         journal_created_topics(reader, plan, &responses, draft).await;
@@ -483,17 +487,21 @@ fn was_bound_to_fail(edit: &Edit) -> bool {
 }
 
 impl<C: Change> Plan<C> {
-    /// Turns the errors of retries into successes, if the change was missing before the first attempt and is there now.
-    async fn accept_rejected_retries(&self, admin: &Admin, responses: &mut Each<C::Done>) {
+    /// Corrects the responses to a request that was retried because its first response was lost, so that they also
+    /// show what the first attempt has done.
+    async fn correct_responses_to_retries(&self, admin: &Admin, responses: &mut Each<C::Done>) {
         for (index, response) in responses.iter_mut().enumerate() {
-            let was_still_needed = |edit: &Edit| edit.before != State::Unknown && !was_bound_to_fail(edit);
-
+            // An error becomes a success if the change was missing before the first attempt, and is there now.
+            let was_missing = |edit: &Edit| edit.before != State::Unknown && !was_bound_to_fail(edit);
             if let Err(e) = response
-                && self.edits_of(index).iter().all(was_still_needed)
+                && self.edits_of(index).iter().all(was_missing)
                 && let Some(done) = self.changes[index].made_already(admin, e).await
             {
                 *response = Ok(done);
             }
+
+            // A success can be incomplete. For example, a retried deletion does not list the ACLs that the first
+            // attempt has deleted.
             if let Some(Ok(present)) = self.present.get(index) {
                 self.changes[index].credit_lost_request(present, response);
             }

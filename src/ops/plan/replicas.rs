@@ -102,6 +102,7 @@ pub struct Placement {
 }
 
 impl Placement {
+    /// The placement of a partition that is not moving.
     pub fn at(replicas: Vec<i32>) -> Self {
         Self {
             source: replicas.clone(),
@@ -109,6 +110,7 @@ impl Placement {
         }
     }
 
+    /// The placement of a partition that is moving.
     pub fn during(reassignment: &PartitionReassignment) -> Self {
         let without = |ids: &[i32]| {
             reassignment
@@ -125,7 +127,7 @@ impl Placement {
     }
 }
 
-/// Returns the placement of a partition that is not moving.
+/// Looks up a partition that is not moving in the description of its topic.
 fn placement_without_move(
     partition: &TopicPartition,
     topic: &Result<TopicDescription, ApiError>,
@@ -197,6 +199,7 @@ impl Change for Reassign {
 
         // Cancelling a move returns the partition to its source replicas.
         let after = self.replicas.as_ref().or(present.map(|present| &present.source));
+        // A running move counts as finished, so the state before this change is that move's target.
         let before = present.map(|present| state(&present.target));
         vec![Edit::new(
             Resource::Replicas { topic, partition },
@@ -214,7 +217,7 @@ pub struct MoveToDir {
 }
 
 impl Change for MoveToDir {
-    /// The directory, if the broker has the replica already.
+    /// The replica's directory, or the one that it is moving to. `None` if the broker does not have the replica yet.
     type Present = Option<String>;
     type Done = ();
 

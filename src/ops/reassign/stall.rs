@@ -68,6 +68,25 @@ struct Demand {
     partitions: Vec<TopicPartition>,
 }
 
+/// A broker's leader or follower throttle.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Throttle {
+    BytesPerSecond(i64),
+    /// The broker lists the config, but not its value.
+    Hidden,
+}
+
+impl Throttle {
+    /// Finds a throttle among the configs of a broker. Returns `None` if it is missing, or is not a number.
+    fn find(entries: &[ConfigEntry], config_name: &str) -> Option<Self> {
+        let entry = entries.iter().find(|entry| entry.name == config_name)?;
+        match &entry.value {
+            Some(rate) => rate.parse().ok().map(Self::BytesPerSecond),
+            None => Some(Self::Hidden),
+        }
+    }
+}
+
 /// Samples the running moves, and returns those that the throttle keeps from finishing. Returns `None` if there are
 /// none, or if the cluster cannot be read.
 ///
@@ -89,12 +108,14 @@ pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> 
     let second = Sample::after(SAMPLE_INTERVAL, admin, &state).await;
     let earlier_demands = demands(&state, &first, &second);
     if earlier_demands.is_empty() {
+        // Nothing is written to the moving partitions, so every move will finish.
         return None;
     }
     let mut latest = Sample::after(SAMPLE_INTERVAL, admin, &state).await;
 
     let broker_configs = configs_by_broker(admin, &state).await;
 
+    // The highest demand on any throttle, also on one that is high enough.
     let mut needed_rate = 0;
     let mut stalled = BTreeSet::new();
     for ((broker, config_name), demand) in demands(&state, &second, &latest) {
@@ -107,13 +128,12 @@ pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> 
         let Some(Ok(entries)) = broker_configs.get(&broker) else {
             continue;
         };
-        let Some(throttle) = entries.iter().find(|entry| entry.name == config_name) else {
+        let Some(throttle) = Throttle::find(entries, config_name) else {
             continue;
         };
-        let may_exceed_throttle = match &throttle.value {
-            Some(rate) => rate.parse().is_ok_and(|rate: i64| steady_rate >= rate),
-            // The broker hides the value of this throttle.
-            None => steady_rate > 0 && watch_time == WatchTime::Long,
+        let may_exceed_throttle = match throttle {
+            Throttle::BytesPerSecond(limit) => steady_rate >= limit,
+            Throttle::Hidden => steady_rate > 0 && watch_time == WatchTime::Long,
         };
         if !may_exceed_throttle || is_catching_up(&demand, &first, &latest) {
             continue;
@@ -121,12 +141,15 @@ pub(crate) async fn find(admin: &Admin, watch_time: WatchTime) -> Option<Stall> 
 
         // With a hidden throttle, only the backlog can show a stall, and it may have grown between two bursts. So one
         // more sample is taken after a whole quota window. The remaining brokers reuse it, and do not wait again.
-        if throttle.value.is_none() && latest.at - first.at < QUOTA_WINDOW {
+        let has_watched_whole_window = latest.at - first.at >= QUOTA_WINDOW;
+        if throttle == Throttle::Hidden && !has_watched_whole_window {
             latest = Sample::after(QUOTA_WINDOW, admin, &state).await;
+            if is_catching_up(&demand, &first, &latest) {
+                continue;
+            }
         }
-        if !is_catching_up(&demand, &first, &latest) {
-            stalled.extend(demand.partitions);
-        }
+
+        stalled.extend(demand.partitions);
     }
 
     (!stalled.is_empty()).then(|| Stall {
@@ -165,7 +188,7 @@ impl Sample {
     }
 }
 
-/// Whether the new replicas have gained on their leaders.
+/// Whether the new replicas have at least kept pace with their leaders, so that the backlog has not grown.
 fn is_catching_up(demand: &Demand, before: &Sample, after: &Sample) -> bool {
     after.backlog(demand) <= before.backlog(demand)
 }

@@ -106,6 +106,7 @@ pub struct Reader {
 }
 
 impl Reader {
+    /// Reads each partition from its start position, and keeps waiting for new records.
     pub fn follow(props: &Properties, starts: Vec<(TopicPartition, Start)>) -> Result<Self, ApiError> {
         let assignments = starts
             .into_iter()
@@ -160,7 +161,8 @@ impl Reader {
                 }
                 ConsumerEvent::Gap(gap) => return Ok(Event::Missing(gap)),
                 ConsumerEvent::End => return Ok(Event::End),
-                // The remaining events only occur if the reader has no end.
+                // This event and the ones below only occur if the reader has no end. A topic that was deleted and
+                // created again is reported as one gap for each partition.
                 ConsumerEvent::Recreated(change) => {
                     let partitions = change
                         .partitions

@@ -11,8 +11,10 @@ use kt_formats::TopicPartition;
 use crate::records::Received;
 use crate::storage::{Extent, read_committed, settled_extents};
 
+/// A pause between retries. kt does not use it, but it is part of the released API.
 pub const BACKOFF: Duration = Duration::from_millis(100);
 
+/// Like `settled_extents`, but returns each extent as a partition and its offsets.
 pub async fn settled(
     admin: &Admin,
     partitions: &[TopicPartition],
@@ -21,6 +23,7 @@ pub async fn settled(
     Ok(extents.map(|extent| (extent.partition, extent.offsets)).collect())
 }
 
+/// Like `read_committed`, but takes each extent as a partition and its offsets.
 pub async fn read(
     consumer: &Properties,
     ranges: Vec<(TopicPartition, Range<i64>)>,

@@ -38,7 +38,7 @@ pub fn configs(node: Node<'_>) -> Result<BTreeMap<String, String>, Fault> {
     let mut configs = BTreeMap::new();
 
     for entry in node.entries()? {
-        // Floats and lists are not checked for placeholders.
+        // This only rejects a placeholder. The value comes from `config_value`, which also accepts floats and lists.
         if entry.text().is_ok() {
             text_without_placeholder(entry)?;
         }
@@ -65,8 +65,9 @@ pub fn add_quotas(
         }
     }
 
-    // `owner` describes the entity in words. It does not depend on the key of the quota.
     let entity = quotas::sorted(entity);
+
+    // The resource is only built to describe the entity in an error message, which does not need a key.
     let owner = Resource::Quota {
         entity: entity.clone(),
         key: String::new(),
@@ -134,6 +135,7 @@ pub struct Rule<'a> {
 }
 
 impl Rule<'_> {
+    /// Returns one entry for each operation. Unless the rule says otherwise, it allows the operation from any host.
     pub fn entries(&self, principal: &str) -> Result<Vec<AccessControlEntry>, Fault> {
         if self.operations.is_empty() {
             return Err(self.resource_type.fault("the rule has no operations"));

@@ -22,6 +22,7 @@ pub(super) enum Risk<'a> {
     /// A retention or compaction config changes.
     Cleanup(CleanupEdit<'a>),
     MorePartitions(&'a str),
+    /// Records may be lost, but kt cannot tell which. The text is the reason, for the user.
     Unknown(&'static str),
 }
 
@@ -41,9 +42,15 @@ impl<'a> Risk<'a> {
                 partition: *partition,
                 offset: value(&edit.after),
             },
-            // This is a decrease of the partition count, which Kafka rejects.
-            Resource::Partitions { .. } if edit.destroys().is_none() => Self::Nothing,
-            Resource::Partitions { topic } => Self::MorePartitions(topic),
+            Resource::Partitions { topic } => {
+                // Kafka rejects a lower partition count, so `destroys` reports only an increase, which is irreversible.
+                let is_increase = edit.destroys().is_some();
+                if is_increase {
+                    Self::MorePartitions(topic)
+                } else {
+                    Self::Nothing
+                }
+            }
             Resource::Config { resource, key } => {
                 let key = match resource.resource_type {
                     ResourceType::Topic => KEYS.iter().find(|known| known.of_topic == key),
@@ -75,7 +82,8 @@ impl<'a> Risk<'a> {
     /// Classifies a `Resource::Other` by its kind, `what`.
     fn of_other(what: &str, after: &State) -> Self {
         match what {
-            // The new leader is unknown in an unclean election, and in any election whose partitions were not read.
+            // An unclean election may choose a replica that lacks records. An election whose new leader is unknown
+            // is assumed to be one. If the new leader is known, "leader" is among the harmless kinds below.
             "leader" if *after == State::Unknown => {
                 Self::Unknown("an unclean election drops what the new leader lacks")
             }
