@@ -48,7 +48,7 @@ pub struct PartitionSummary {
 pub struct Checked {
     pub partition: TopicPartition,
     pub files: usize,
-    /// The number of records in the intact files. `None` if a file is encrypted, and no key was given.
+    /// The number of records in the intact files. `None` if one of them is empty, or is encrypted and no key was given.
     pub records: Option<i64>,
     /// The names of the damaged files.
     pub damaged: Vec<String>,
@@ -201,6 +201,7 @@ impl Backup {
                     checked.gaps.push(Shortfall::DamagedSource(damage));
                     checked.damaged.push(name);
                 }
+                // A file in a bucket's archive tier cannot be read, but that does not make it damaged.
                 Err(Error::Archived(_)) => archived_count += 1,
                 Err(e) => return Err(e),
             }
@@ -242,6 +243,7 @@ impl Backup {
     /// # Errors
     /// The backup lacks a named topic, another process is writing to it, or the store does not respond.
     pub async fn plan_pruning(self, named: Vec<String>, before_ms: i64) -> Result<Pruning> {
+        // This fails if the backup lacks one of the named topics.
         for topic in &named {
             self.stored(topic)?;
         }
@@ -260,9 +262,15 @@ impl Backup {
             let mut spared = Vec::new();
 
             for (name, stored) in &mut manifest.topics {
+                let is_selected = named.is_empty() || named.contains(name);
+                if !is_selected {
+                    continue;
+                }
+
+                // A topic whose records do not expire, such as a compacted one, is only pruned if the user names it.
                 if named.is_empty() && !stored.details.expires() {
                     spared.push(name.clone());
-                } else if named.is_empty() || named.contains(name) {
+                } else {
                     stored.fill_in_contents(name, &*store, &keys)?;
                     partitions.extend(stored.prune(name, before_ms));
                 }
@@ -323,12 +331,13 @@ impl Pruning {
 }
 
 impl StoredTopic {
-    /// Reads the files of format version 1, whose timestamps the manifest lacks. It skips damaged files.
-    fn fill_in_contents(&mut self, name: &str, store: &dyn Store, keys: &Keys) -> Result {
+    /// Adds the summaries that the manifest lacks for files of format version 1, by reading those files. Pruning needs
+    /// their timestamps. Damaged files are skipped.
+    fn fill_in_contents(&mut self, topic: &str, store: &dyn Store, keys: &Keys) -> Result {
         for (number, partition) in (0..).zip(&mut self.partitions) {
             for segment in &mut partition.segments {
                 if segment.contents.is_none()
-                    && let Ok(file) = segment.open(store, &TopicPartition::new(name, number))?
+                    && let Ok(file) = segment.open(store, &TopicPartition::new(topic, number))?
                 {
                     segment.contents = file.contents(keys)?;
                 }
@@ -363,6 +372,7 @@ impl StoredTopic {
                 .collect();
             let removed: Vec<_> = stored.segments.drain(..old_summaries.len()).collect();
             let Some(total) = old_summaries.into_iter().reduce(RecordSummary::followed_by) else {
+                // No file of this partition is old enough.
                 continue;
             };
 

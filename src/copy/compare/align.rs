@@ -18,8 +18,10 @@ use super::digests::Digest;
 pub(super) const SOURCE: usize = 0;
 pub(super) const TARGET: usize = 1;
 
-/// How many records of each side may wait for a match. When both sides are full, the side with the older timestamp is
-/// assumed to be behind, and is read next. If that is wrong, more records are reported than differ, but never fewer.
+/// How many records of each side may wait for a match. Beyond that, the oldest waiting record counts as unmatched.
+///
+/// When both sides are full, the side with the older timestamp is assumed to be behind, and is read next. If that is
+/// wrong, more records are reported than differ, but never fewer.
 const MAX_WAITING: usize = 50_000;
 
 /// As a count of records, this stands for all that are waiting.
@@ -72,7 +74,8 @@ impl Side {
         Some(digest)
     }
 
-    /// Records a match at `offset` on this side, which has `earlier_matches` before it.
+    /// Records a match at `offset`. The committed offsets that it is the first to reach have `earlier_matches` before
+    /// them.
     fn record_match(&mut self, offset: i64, earlier_matches: u64) {
         while let Some(reached) = self.unreached_commits.pop_if(|pending| *pending <= offset) {
             self.equal_before.insert(reached, earlier_matches);
@@ -193,7 +196,8 @@ impl Alignment {
         }
     }
 
-    /// The number of matched records before a committed offset. An offset after the last match has all before it.
+    /// The number of matched records before a committed offset. If no match has reached the offset, all matches are
+    /// before it.
     pub fn equal_before(&self, side: usize, offset: i64) -> u64 {
         self.sides[side]
             .equal_before

@@ -22,6 +22,7 @@ const FILE_BYTES: u64 = 64 << 20;
 #[derive(Debug)]
 pub(super) struct Directory(pub PathBuf);
 
+/// Turns a missing file into `None`, and adds `path` to any other error.
 fn if_found<T>(path: &Path, result: io::Result<T>) -> Result<Option<T>> {
     match result {
         Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
@@ -29,6 +30,7 @@ fn if_found<T>(path: &Path, result: io::Result<T>) -> Result<Option<T>> {
     }
 }
 
+/// Lists a directory, without the `IGNORED_NAMES`. A missing directory counts as empty.
 fn names_in(dir: &Path) -> Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in if_found(dir, fs::read_dir(dir))?.into_iter().flatten() {
@@ -140,6 +142,7 @@ impl Store for Directory {
     fn replace_manifest(&self, bytes: Bytes, before: Option<&Revision>) -> Result<Revision> {
         let current = self.manifest()?.map(|(_, revision)| revision);
         if current.as_ref() != before {
+            // Another writer has changed the manifest since the caller read it.
             return Err(self.overtaken());
         }
 
