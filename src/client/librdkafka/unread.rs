@@ -35,7 +35,7 @@ enum Reset {
 
 /// How far the commit for an unread partition has got.
 #[derive(Clone, Copy, Debug)]
-enum Position {
+enum CommitStep {
     /// The start offset that the previous call found. It has not been stored yet.
     Found(i64),
     /// Stored, or committed earlier.
@@ -46,7 +46,7 @@ enum Position {
 #[derive(Debug)]
 pub struct Unread {
     reset: Reset,
-    positions: Mutex<HashMap<(String, i32), Position>>,
+    steps: Mutex<HashMap<(String, i32), CommitStep>>,
 }
 
 impl Unread {
@@ -67,50 +67,52 @@ impl Unread {
 
         Some(Self {
             reset,
-            positions: Mutex::default(),
+            steps: Mutex::default(),
         })
     }
 
     /// Stores the offsets that the previous call found, so that librdkafka commits them. Then looks up the offsets of
     /// the other unread partitions.
     pub fn store(&self, consumer: &StreamConsumer<DataContext>) -> Result<(), KafkaError> {
-        let mut positions = self.positions.lock();
+        let mut steps = self.steps.lock();
         let unread = unread_partitions(consumer)?;
-        positions.retain(|partition, _| unread.contains(partition));
+        steps.retain(|partition, _| unread.contains(partition));
 
+        // Store the offsets that the previous call has found.
         let mut newly_unread = TopicPartitionList::new();
         for key in unread {
             let (topic, partition) = &key;
-            let Some(position) = positions.get_mut(&key) else {
+            let Some(step) = steps.get_mut(&key) else {
                 newly_unread.add_partition(topic, *partition);
                 continue;
             };
 
-            if let Position::Found(next) = *position {
+            if let CommitStep::Found(next) = *step {
                 // librdkafka expects the last offset read, one below the next one.
                 consumer.store_offset(topic, *partition, next - 1)?;
-                *position = Position::Stored;
+                *step = CommitStep::Stored;
             }
         }
         if newly_unread.count() == 0 {
             return Ok(());
         }
 
+        // Find the offsets that the next call will store.
         for committed in consumer.committed_offsets(newly_unread, REQUEST_TIMEOUT)?.elements() {
             let topic = committed.topic();
             let partition = committed.partition();
 
             let has_commit = committed.offset() != Offset::Invalid;
-            let position = if has_commit {
-                Position::Stored
+            let step = if has_commit {
+                CommitStep::Stored
             } else {
                 let (log_start, end) = consumer.fetch_watermarks(topic, partition, REQUEST_TIMEOUT)?;
                 match self.reset {
-                    Reset::Earliest => Position::Found(log_start),
-                    Reset::Latest => Position::Found(end),
+                    Reset::Earliest => CommitStep::Found(log_start),
+                    Reset::Latest => CommitStep::Found(end),
                 }
             };
-            positions.insert((topic.to_owned(), partition), position);
+            steps.insert((topic.to_owned(), partition), step);
         }
         Ok(())
     }

@@ -68,8 +68,8 @@ pub(super) enum Pacing {
 pub(super) struct Settings {
     pub identity: Identity,
     pub is_idempotent: bool,
-    /// Only `stream` and `native` change `acks` and `max_retries`. The services keep the defaults, because they rely on
-    /// their writes being durable.
+    /// Only the producers for `kt produce` (`stream`) and for load tests (`native`) change `acks` and `max_retries`.
+    /// Other callers keep the defaults, because they rely on their writes being durable.
     pub acks: Acks,
     pub max_retries: u32,
     pub timeout: Duration,
@@ -150,6 +150,7 @@ impl Settings {
         self.identity == Identity::Own
     }
 
+    /// The size limit of a request: `max.request.size`, or else the default.
     pub fn request_bytes(&self) -> usize {
         self.max_request_bytes.unwrap_or(REQUEST_BYTES)
     }

@@ -13,9 +13,10 @@ pub struct Tie(Child);
 
 impl Tie {
     pub(crate) fn of(child: &Child) -> io::Result<Self> {
-        let mut guard = shell(&format!("trap '' HUP INT QUIT TERM; read -r line; kill {}", child.id()));
-        leave_terminal(&mut guard);
-        guard
+        // The shell ignores the usual signals, so that it outlives this process. `read` returns when the pipe closes.
+        let mut watchdog = shell(&format!("trap '' HUP INT QUIT TERM; read -r line; kill {}", child.id()));
+        leave_terminal(&mut watchdog);
+        watchdog
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::null())

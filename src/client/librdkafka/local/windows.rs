@@ -11,8 +11,10 @@ pub use windows_sys::Win32::Networking::WinSock::{ADDRINFOA as AddrInfo, freeadd
 pub type NewStream = std::net::TcpStream;
 pub type Stream = tokio::net::TcpStream;
 
-/// Windows cannot replace a socket, so this connects librdkafka's socket to a temporary listener, and returns the
-/// accepted end. The listener must have the same address family as `target`.
+/// Connects librdkafka's socket to a temporary listener, and returns the accepted end. The name is that of the Unix
+/// version, which replaces the socket instead. Windows cannot do that.
+///
+/// `target` is where librdkafka wants to connect. The listener must have the same address family.
 pub fn replace(socket: c_int, target: SocketAddr) -> io::Result<NewStream> {
     let listener = match target {
         SocketAddr::V4(_) => TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?,

@@ -6,6 +6,9 @@
 //! creation to its deletion. Before each commit, the member refreshes the topics' metadata, and skips the positions of
 //! old incarnations. For example, if `orders` is recreated while the position is 500, committing 500 would make the
 //! group skip the first 500 records of the new topic.
+//!
+//! Incarnations are known only if the reader is kt's own consumer, whose state is in `settings.reader`. For any other
+//! reader that field is `None`, and no topic counts as recreated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
@@ -60,7 +63,7 @@ impl Position {
 pub(super) struct Positions {
     pub settings: MemberSettings,
     /// The records that the reader has passed on, but that have not arrived yet, for example at the other end of a
-    /// pipe. If this is set, periodic commits do not pass them.
+    /// pipe. If this is set, periodic commits stop before the first of them.
     pub unprocessed: OnceLock<Arc<dyn Unprocessed>>,
     current: Mutex<BTreeMap<TopicPartition, Position>>,
     /// What this member has committed last.
@@ -132,6 +135,7 @@ impl Positions {
         last_commit.offset == offset && !self.is_of_current_topic(partition, last_commit)
     }
 
+    /// The current incarnation of the partition's topic.
     pub fn incarnation(&self, partition: &TopicPartition) -> Incarnation {
         match &self.settings.reader {
             Some(reader) => reader.catalog().incarnation(&partition.topic),
@@ -143,7 +147,6 @@ impl Positions {
     fn is_of_current_topic(&self, partition: &TopicPartition, position: Position) -> bool {
         match &self.settings.reader {
             Some(reader) => reader.catalog().is_alive(&partition.topic, position.incarnation),
-            // Only kt's own consumer tracks incarnations.
             None => true,
         }
     }

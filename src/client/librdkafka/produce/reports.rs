@@ -94,10 +94,12 @@ impl Reports {
         }
     }
 
+    /// Whether the delivery timeout has passed. Always false if librdkafka enforces it.
     pub fn has_expired(&self) -> bool {
         self.deadline.get().is_some_and(Deadline::has_expired)
     }
 
+    /// Keeps a failure for the caller. Unlike `fail`, this does not add to `failed_partitions`.
     pub fn push_failure(&self, failed: Failure) {
         self.note_completed(failed.line);
         self.failed.lock().push(failed);
@@ -105,6 +107,7 @@ impl Reports {
         self.wakeup.notify_one();
     }
 
+    /// Records the failure of a message, and notes its partition in `failed_partitions`.
     pub fn fail(&self, message: &impl Message, tag: Tag, error: ApiError, may_be_written: bool) {
         // The partition is -1 if the record has failed before it was partitioned.
         if message.partition() >= 0 {
