@@ -19,7 +19,7 @@ pub enum Error {
     #[error(transparent)]
     Storage(#[from] storage::Error),
     /// The target has not accepted a batch. `offset` is the source offset of the batch's first record.
-    #[error("the records from offset {offset} on cannot be written to the target: {cause}{}", in_doubt(.cause))]
+    #[error("the records from offset {offset} on cannot be written to the target: {cause}{}", in_doubt_note(.cause))]
     Write { offset: i64, cause: Box<producer::Error> },
     #[error("{}: {why}", .path.display())]
     File { path: PathBuf, why: String },
@@ -67,7 +67,7 @@ pub enum Error {
 
 /// Returns a note for an error after which the records may be in the target after all. The reported count of copied
 /// records includes only those that were acknowledged.
-fn in_doubt(cause: &producer::Error) -> &'static str {
+fn in_doubt_note(cause: &producer::Error) -> &'static str {
     match cause {
         producer::Error::TimedOut { .. }
         | producer::Error::Refused {
@@ -85,6 +85,7 @@ impl Error {
     /// Whether a mirror should start again from its stored positions.
     pub(crate) fn is_retriable(&self) -> bool {
         match self {
+            // The storage's rule differs from Kafka's own: it does not retry a corrupt record.
             Self::Kafka(e) => storage::Error::Kafka(e.clone()).is_retriable(),
             Self::Storage(e) => e.is_retriable(),
             Self::SourceRecreated(_) => true,

@@ -1,4 +1,5 @@
-//! Writes a flow's heartbeats to its target.
+//! Writes a flow's heartbeats to its target. As in MirrorMaker 2, a heartbeat is a record with the names of both
+//! clusters and the time, which shows that the flow is running.
 
 use kt_java::lang::now_ms;
 use serde_json::json;

@@ -257,6 +257,7 @@ impl Flow {
         let topics_hash = topics_hash(&flow_keys, &names);
 
         let has_syncs_in_target = flow_keys.choice("offset-syncs.topic.location", &["source", "target"])? == "target";
+        // The offset-syncs topic is named after the cluster that does not store it.
         let syncs_name = if has_syncs_in_target {
             names.offset_syncs(&names.source)
         } else {
@@ -271,6 +272,7 @@ impl Flow {
         let support = worker_keys.choice("exactly.once.source.support", &["disabled", "preparing", "enabled"])?;
         let is_exactly_once = support == "enabled";
         let mut source_side = Side::new(keys, &prefix, "source", source);
+        let starts_at_end = source_side.prepare_reading(is_exactly_once);
         let target_side = Side::new(keys, &prefix, "target", target);
         let group_id = worker_keys.text("group.id", &format!("{source}-mm2"));
 
@@ -292,7 +294,7 @@ impl Flow {
             gauge: Gauge::default(),
             group_id,
             is_exactly_once,
-            starts_at_end: source_side.prepare_reading(is_exactly_once),
+            starts_at_end,
             codec: target_side.codec(),
             source: source_side,
             target: target_side,
@@ -337,6 +339,7 @@ impl Flow {
             source: source.to_owned(),
             target: target.to_owned(),
             internal_separator,
+            // Without a prefix, the separator is still needed to recognize names such as `a.heartbeats`.
             separator: if has_empty_prefix { ".".to_owned() } else { separator },
             keeps_names: has_empty_prefix
                 || flow_keys.text("replication.policy.class", DEFAULT_POLICY) == IDENTITY_POLICY,
@@ -388,7 +391,8 @@ impl Flow {
         }
     }
 
-    /// Tells the worker, if there is one, that the flow has written a heartbeat or a checkpoint.
+    /// Tells the worker, if there is one, that the flow has written a heartbeat or a checkpoint. `partition` is the
+    /// Connect source partition, for which the worker then stores an offset.
     pub(super) fn report_written(&self, partition: serde_json::Value) {
         if let Some(host) = &self.host {
             host.hooks.has_written(partition);
