@@ -70,6 +70,20 @@ fn pruned_name(resource: &Resource) -> Option<&str> {
     }
 }
 
+/// Returns the resources that these edits delete or reset.
+fn removed_by_kind(edits: &[Edit]) -> BTreeMap<Kind, Vec<&Resource>> {
+    let mut removed: BTreeMap<Kind, Vec<&Resource>> = BTreeMap::new();
+    let is_removal = |edit: &&Edit| edit.after == State::Absent && edit.is_change();
+
+    for Edit { thing: resource, .. } in edits.iter().filter(is_removal) {
+        // The deletion of a topic has a second edit for its records, which would list the topic twice.
+        if !matches!(resource, Resource::Records { .. }) {
+            removed.entry(Kind::of(resource)).or_default().push(resource);
+        }
+    }
+    removed
+}
+
 pub(super) fn user_of(acl: &AclBinding) -> &str {
     user_name(&acl.entry.principal)
 }
@@ -120,17 +134,8 @@ impl Guards {
     /// Returns faults for removals that may only be due to a file that was not understood, or to a wrong path. `edits`
     /// are the planned changes, each with the state of a resource before and after.
     pub fn objections(&self, desired: &DesiredState, edits: &[Edit]) -> Vec<Fault> {
-        let mut removed: BTreeMap<Kind, Vec<&Resource>> = BTreeMap::new();
-        let is_removal = |edit: &&Edit| edit.after == State::Absent && edit.is_change();
-        for Edit { thing: resource, .. } in edits.iter().filter(is_removal) {
-            // The deletion of a topic has a second edit for its records, which would list the topic twice.
-            if !matches!(resource, Resource::Records { .. }) {
-                removed.entry(Kind::of(resource)).or_default().push(resource);
-            }
-        }
-
         let mut faults = Vec::new();
-        for (kind, resources) in removed {
+        for (kind, resources) in removed_by_kind(edits) {
             // These files were not understood, and may define resources of this kind.
             let unread_inputs = desired
                 .reach

@@ -81,18 +81,18 @@ fn finding_keys(causes: &[Cause], evidence: &Evidence<'_>, status: &Status) -> V
 fn id_of(cause: &Cause, evidence: &Evidence<'_>) -> Option<Id> {
     let progress = cause.partition().and_then(|partition| evidence.progress_in(partition));
     let has_consumer = progress.is_none_or(|progress| evidence.expects_progress_in(progress));
+    if has_consumer {
+        return Some(cause.id_in_status());
+    }
 
+    // The cause is in a partition that no running consumer reads.
     match cause {
-        // Records that were deleted unread harm no running consumer here. They only show that an empty group is idle.
-        Cause::OffsetDeleted { .. } if !has_consumer => evidence.group.members.is_empty().then_some(Id::IdleGroup),
+        // Records that were deleted unread only show that an empty group is idle.
+        Cause::OffsetDeleted { .. } => evidence.group.members.is_empty().then_some(Id::IdleGroup),
         Cause::OffsetBeyondEnd { .. }
         | Cause::OpenTransaction { .. }
         | Cause::YoungTransaction { .. }
-        | Cause::Unassigned { .. }
-            if !has_consumer =>
-        {
-            None
-        }
+        | Cause::Unassigned { .. } => None,
         _ => Some(cause.id_in_status()),
     }
 }

@@ -26,6 +26,7 @@ pub(super) async fn validate(admin: &Admin, changes: &[AlterConfigs]) -> Each<()
         return results;
     }
 
+    // If no broker can be described, the list is empty, and `check` accepts every value.
     let described = describe_any_broker(admin).await.unwrap_or_default();
     for (change, result) in changes.iter().zip(&mut results) {
         if is_of_broker(change) && result.is_ok() {
@@ -48,7 +49,8 @@ pub(super) async fn describe_any_broker(admin: &Admin) -> Option<Vec<ConfigEntry
         .ok()
 }
 
-/// Checks a new value of a broker config as far as the broker's description allows.
+/// Checks a new value of a broker config as far as the broker's description allows. Accepts what it cannot check: an
+/// operation other than `Set`, and a config that the broker does not list.
 fn check(op: &AlterConfigOp, described: &[ConfigEntry]) -> Result<(), ApiError> {
     let name = &op.name;
     let (OpType::Set, Some(value)) = (op.op, &op.value) else {

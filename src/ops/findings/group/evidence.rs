@@ -148,7 +148,7 @@ impl<'a> Evidence<'a> {
         found.ok().map(|index| &self.partitions[index])
     }
 
-    /// The checked partitions in which the group stands still.
+    /// The partitions in which the group stands still, except those of ignored topics.
     pub fn partitions_standing_still(&self) -> impl Iterator<Item = &Progress<'a>> {
         self.unignored_partitions().filter(|progress| progress.stands_still())
     }
@@ -185,13 +185,14 @@ impl<'a> Evidence<'a> {
             return !self.observation.membership.was_always_rebalancing && !progress.is_no_longer_read;
         }
 
-        // Standalone consumers have no subscription that shows which partitions they read.
+        // Without members, only standalone consumers can be running. They have no subscription that shows which
+        // partitions they read, so in a watched group they are expected to read all of them.
         if progress.was_observed() {
             return self.has_standalone_consumers();
         }
 
-        // In a check of a whole cluster, a partition without recent commits is more often no longer read than stuck. So
-        // it counts only while its offset is committed again and again.
+        // The partition was not watched, as in `kt status`. One without recent commits is more often no longer read
+        // than stuck, so it counts only while its offset is committed again and again.
         progress.repeats_its_commit()
     }
 
@@ -223,6 +224,9 @@ impl<'a> Evidence<'a> {
     }
 
     /// For each member that is catching up in some partition, the age of the oldest unread record in those partitions.
+    ///
+    /// A backlog of unknown age counts as infinitely old, so that the member's other partitions count as queued behind
+    /// it, and not as stuck.
     fn oldest_backlogs_ms(&self) -> BTreeMap<Option<usize>, i64> {
         const INFINITELY_OLD: i64 = i64::MAX;
 

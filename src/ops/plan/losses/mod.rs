@@ -129,6 +129,15 @@ impl Threat {
         })
     }
 
+    /// Extends the threat to all records of the topic. Returns how many that adds, if it is known to add any.
+    fn extend_to_all(&mut self, report: &Report) -> Option<i64> {
+        let records_before = self.records(report);
+        self.first_kept = None;
+
+        let added = self.records(report)? - records_before?;
+        (added > 0).then_some(added)
+    }
+
     /// Counts the records and finds their readers. `report` has the offsets and the groups, if they could be read.
     fn into_loss(mut self, report: Option<&Report>) -> Loss {
         let mut loss = Loss::default();
@@ -137,15 +146,10 @@ impl Threat {
             loss.records = self.records(report);
             loss.are_readers_known = report.knows_all_groups();
 
-            // With such a short retention, the remaining records expire soon, too. From here on, all count as
-            // threatened.
+            // With such a short retention, the remaining records expire soon, too. So a group that has not read
+            // them belongs in `unread_by` as well.
             if matches!(self.cause, Cause::RetentionMs(ms) if ms < IMMINENT_MS) {
-                self.first_kept = None;
-                if let (Some(total), Some(expired)) = (self.records(report), loss.records)
-                    && total > expired
-                {
-                    loss.soon_after = Some(total - expired);
-                }
+                loss.soon_after = self.extend_to_all(report);
             }
 
             for group in &report.groups {
@@ -189,6 +193,32 @@ pub(super) fn may_destroy_indirectly(edit: &Edit) -> bool {
 /// Returns the losses that these edits would cause. Changes nothing.
 #[boxed]
 pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
+    let mut threats = threats_of(admin, edits).await;
+
+    let mut topics: BTreeSet<String> = threats.iter().map(|threat| threat.topic.clone()).collect();
+    // The empty name stands for a threat to no particular topic.
+    topics.remove("");
+    let report = if topics.is_empty() {
+        None
+    } else {
+        lag::of_topics(admin, topics).await.ok()
+    };
+
+    // Only the offsets show which of a topic's records a new retention removes.
+    if let Some(report) = &report {
+        retention::narrow(admin, report, &mut threats).await;
+    }
+
+    let losses = threats.into_iter().map(|threat| threat.into_loss(report.as_ref()));
+
+    // A deletion is listed even if it removes no record, so that `differences` can notice records that arrive later.
+    losses
+        .filter(|loss| loss.cause.is_deletion() || loss.records != Some(0))
+        .collect()
+}
+
+/// Returns the threats that these edits pose, sorted by topic.
+async fn threats_of(admin: &Admin, edits: &[Edit]) -> Vec<Threat> {
     let mut threats = Vec::new();
     let mut truncated = BTreeMap::<&str, BTreeMap<i32, Option<i64>>>::new();
     let mut cleanup_edits = Vec::new();
@@ -225,26 +255,7 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
         threats.extend(retention::threats(admin, &cleanup_edits, &gaining_partitions).await);
     }
     threats.sort_by(|a, b| a.topic.cmp(&b.topic));
-
-    let mut topics: BTreeSet<String> = threats.iter().map(|threat| threat.topic.clone()).collect();
-    // The empty name stands for a threat to no particular topic.
-    topics.remove("");
-    let report = if topics.is_empty() {
-        None
-    } else {
-        lag::of_topics(admin, topics).await.ok()
-    };
-
-    if let Some(report) = &report {
-        retention::narrow(admin, report, &mut threats).await;
-    }
-
-    let losses = threats.into_iter().map(|threat| threat.into_loss(report.as_ref()));
-
-    // A deletion is listed even if it removes no record, so that `differences` can notice records that arrive later.
-    losses
-        .filter(|loss| loss.cause.is_deletion() || loss.records != Some(0))
-        .collect()
+    threats
 }
 
 /// Computes the losses again, and returns their [`differences`] from those that the user has agreed to.

@@ -22,14 +22,15 @@ const STALL_CHECKS: u32 = 4;
 /// The progress of a run, and the counters from which it is computed.
 pub(super) struct Meter {
     pub progress: Progress,
+    /// Whether `begin` was called, so the moves have been split into phases.
     pub has_begun: bool,
-    began: Instant,
+    created_at: Instant,
     /// The partitions of the finished phases. `bytes_done` has their bytes.
     partitions_done: usize,
     bytes_done: i64,
     last_progress: Instant,
-    /// How often the phase has been examined since `last_progress`. `STALL_CHECKS` means that the stall has been
-    /// reported.
+    /// How often the phase has been examined since `last_progress`. It jumps to `STALL_CHECKS` once a cause is found,
+    /// which ends the examinations.
     stall_checks: u32,
 }
 
@@ -41,7 +42,7 @@ impl Meter {
                 ..Progress::default()
             },
             has_begun: false,
-            began: Instant::now(),
+            created_at: Instant::now(),
             partitions_done: 0,
             bytes_done: 0,
             last_progress: Instant::now(),
@@ -49,6 +50,7 @@ impl Meter {
         }
     }
 
+    /// Computes the first totals. `partitions_done` counts the partitions that are done without any phase.
     pub fn begin(&mut self, task: &Task, partitions_done: usize) {
         self.has_begun = true;
         self.partitions_done = partitions_done;
@@ -79,6 +81,11 @@ impl Meter {
         progress.bytes = self.bytes_done + progress.bytes_left;
     }
 
+    /// Whether the examinations have confirmed a stall, by finding its cause or by running out.
+    fn is_stalled(&self) -> bool {
+        self.stall_checks >= STALL_CHECKS
+    }
+
     fn reset_stall_timer(&mut self) {
         self.last_progress = Instant::now();
         self.stall_checks = 0;
@@ -99,8 +106,8 @@ impl Mover<'_> {
             .filter(|planned| state.moving.contains_key(&planned.topic_partition()))
             .cloned()
             .collect();
-        let moving: Vec<_> = state.moving.clone().into_iter().collect();
-        let copied = survey::progress(self.admin, &moving).await;
+        let reassignments: Vec<_> = state.moving.clone().into_iter().collect();
+        let copied = survey::progress(self.admin, &reassignments).await;
 
         // Partitions grow while they move. Each counts with at most its planned size, so that progress never goes
         // backwards. The sum is `None` if the progress of any running move is unknown, which counts as no progress.
@@ -125,11 +132,12 @@ impl Mover<'_> {
 
     /// Looks for the cause of a stall after each `STALL_INTERVAL` without progress, until the stall has been reported.
     async fn examine_stall(&mut self, running: &[Move]) {
-        let checks = self.meter.stall_checks;
-        if checks == STALL_CHECKS || self.meter.last_progress.elapsed() < STALL_INTERVAL * (checks + 1) {
+        let next_check_after = STALL_INTERVAL * (self.meter.stall_checks + 1);
+        if self.meter.is_stalled() || self.meter.last_progress.elapsed() < next_check_after {
             return;
         }
         self.meter.stall_checks += 1;
+        let is_last_check = self.meter.stall_checks == STALL_CHECKS;
 
         if let Some(stall) = stall::find(self.admin, WatchTime::Long).await {
             self.meter.stall_checks = STALL_CHECKS;
@@ -137,7 +145,7 @@ impl Mover<'_> {
                 "warning: {stall}; raise it for this cluster from another terminal: kt {}",
                 stall.remedy()
             ));
-        } else if self.meter.stall_checks == STALL_CHECKS {
+        } else if is_last_check {
             self.tell_user(format!(
                 "no progress for a minute in {}; see kt status",
                 partition_names(running)
@@ -145,15 +153,17 @@ impl Mover<'_> {
         }
     }
 
+    /// Estimates the time left, and sends the progress as an event.
     pub(super) fn report(&mut self) {
+        let is_stalled = self.meter.is_stalled();
         let progress = &mut self.meter.progress;
         let copied = progress.bytes - progress.bytes_left;
         let speed = match self.options.pace.throttle {
+            // Until something has been copied, the throttle is the best estimate of the speed.
             Some(rate) if copied == 0 => rate as f64,
-            _ => copied as f64 / self.meter.began.elapsed().as_secs_f64(),
+            _ => copied as f64 / self.meter.created_at.elapsed().as_secs_f64(),
         };
 
-        let is_stalled = self.meter.stall_checks >= STALL_CHECKS;
         progress.time_left = if is_stalled {
             None
         } else {

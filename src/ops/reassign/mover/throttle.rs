@@ -48,17 +48,20 @@ pub(super) struct Throttling {
 }
 
 impl Mover<'_> {
-    /// Throttles a phase, if the run has a throttle or has adopted one.
+    /// Throttles a phase, if the run has a throttle or has adopted one. Also reads the throttle configs that it does
+    /// not set, so that `adopt_throttles` can tell whether they have changed during the phase.
     pub(super) async fn set_throttles(&mut self, phase: &[Move]) -> Result<(), Stop> {
         let live: BTreeSet<i32> = live_brokers(self.admin).await?.into_keys().collect();
         let marks = marks_of(phase, &live);
         if marks.is_empty() {
+            // The phase copies no replica, so there is nothing to throttle.
             return Ok(());
         }
 
         let mut to_set = Vec::new();
         let mut brokers_with_rate = self.throttling.brokers_with_rate.clone();
         if let Some(rate) = self.options.pace.throttle {
+            // The brokers of later phases get their rate now, too.
             for planned in self.task.pending.iter().flatten().chain(phase) {
                 let brokers = planned.from.iter().chain(&planned.to);
                 brokers_with_rate.extend(brokers.filter(|id| live.contains(id)));
@@ -131,6 +134,7 @@ impl Mover<'_> {
             let mut change = AlterConfigs::new(resource.clone());
 
             for (op, found) in ops.iter().zip(found.map_err(|e| throttle_error(resource, &e))?) {
+                // Only the first value is saved. A later one may be this mover's own.
                 if !saved.contains_key(&(resource.clone(), op.name.clone())) {
                     let Some(before) = to_saved(resource, &found) else {
                         self.tell_user(format!(
@@ -142,6 +146,7 @@ impl Mover<'_> {
                     self.memo.throttles.push(before);
                 }
 
+                // New marks are added to the topic's existing ones. A rate replaces the old rate.
                 let value = op.value.as_deref().unwrap_or_default();
                 change = match found.setting.value() {
                     Some(marks) if throttles::is_mark(&op.name) => {
@@ -209,24 +214,7 @@ impl Mover<'_> {
     /// on which that fails.
     pub(super) async fn restore_throttles(&mut self, is_chosen: impl Fn(&SavedThrottle) -> bool) -> BTreeSet<String> {
         self.adopt_throttles().await;
-
-        let mut moving: BTreeSet<_> = self
-            .task
-            .phase
-            .iter()
-            .chain(&self.blocked_moves)
-            .map(|planned| planned.topic.clone())
-            .collect();
-        if !self.memo.throttles.is_empty() {
-            let others = self.topics_being_copied().await;
-            if self.task.is_stopping && moving.is_empty() && !others.is_empty() {
-                self.tell_user(
-                    "the throttles stay for another client's move; the next move that kt waits for restores them"
-                        .to_owned(),
-                );
-            }
-            moving.extend(others);
-        }
+        let moving = self.topics_still_moving().await;
 
         let mut chosen = self.memo.throttles.clone();
         chosen.retain(|saved| {
@@ -248,9 +236,34 @@ impl Mover<'_> {
         failures
     }
 
+    /// The topics of this run's unfinished moves, and of other clients' moves if there are throttles to restore. Tells
+    /// the user if a run that is stopping leaves its throttles behind only for other clients.
+    async fn topics_still_moving(&self) -> BTreeSet<String> {
+        let mut moving: BTreeSet<_> = self
+            .task
+            .phase
+            .iter()
+            .chain(&self.blocked_moves)
+            .map(|planned| planned.topic.clone())
+            .collect();
+
+        if !self.memo.throttles.is_empty() {
+            let others = self.topics_being_copied().await;
+            if self.task.is_stopping && moving.is_empty() && !others.is_empty() {
+                self.tell_user(
+                    "the throttles stay for another client's move; the next move that kt waits for restores them"
+                        .to_owned(),
+                );
+            }
+            moving.extend(others);
+        }
+        moving
+    }
+
     /// The topics whose replicas any client's moves are copying. Such moves may rely on the same rates.
     async fn topics_being_copied(&self) -> BTreeSet<String> {
         let admin = self.admin.with_timeout(REQUEST_TIMEOUT);
+        // The running moves are always read for the whole cluster, so no topic needs to be named.
         let state = ClusterState::read(&admin, Some(&BTreeSet::new()), Liveness::ByMetadata)
             .await
             .unwrap_or_default();

@@ -88,6 +88,7 @@ pub struct Settings {
 
 /// The names that differ between keys and values.
 struct SideNames {
+    /// `key` or `value`.
     part: &'static str,
     /// The header that may have the schema's id.
     header: &'static str,
@@ -253,6 +254,7 @@ impl SchemaDecoder {
             }
             Source::File(given) => self.decode_with_file(part, given).map(Some),
             Source::Registry(kind) => self.decode_with_registry(part, *kind).map(Some),
+            // This is `Auto` or `Detected`, which differ only in whether the user has requested decoding.
             source => {
                 let is_requested = matches!(source, Source::Auto);
                 self.decode_if_known(part, is_requested)
@@ -271,7 +273,7 @@ impl SchemaDecoder {
             let text = || format!("{} is shown, as are others like it, although {flaw}", location());
             self.warnings.add_once("flaw", text);
         }
-        Ok(Some(self.text(read.json, id)))
+        Ok(Some(self.text_of_json(read.json, id)))
     }
 
     fn decode_with_file(&self, part: Part<'_>, given: &Given) -> Result<SchemaOutput, String> {
@@ -362,34 +364,45 @@ impl SchemaDecoder {
         };
         let id = &framed.id;
 
-        // The arms that do not return give the end of a warning that the data only seems to begin with a schema id.
-        let why = match self.lookup.schema(id, part.subject) {
-            Ok(schema) => match given::reject_flaws(framed.decode(&schema, part.dialect)) {
-                Ok(read) => {
-                    self.note_schema_used(&schema);
-                    return Ok(Some(SchemaOutput {
-                        read,
-                        id: Some(framed.id),
-                    }));
+        // This warns that the data only seems to begin with a schema id.
+        let warn_of_look_alike = |why: &str| {
+            self.warnings
+                .add_look_alike(|| format!("{} {id} {why}", super::LOOK_ALIKES));
+        };
+
+        let schema = match self.lookup.schema(id, part.subject) {
+            Ok(schema) => schema,
+            Err(Missing::NoRegistry) => return Ok(None),
+            Err(Missing::Unknown) => {
+                if is_requested {
+                    warn_of_look_alike("and the registry has no such schema");
                 }
-                Err(why) => format!("and do not fit its schema: {why}"),
-            },
-            Err(Missing::Failed(why)) if is_requested => {
-                self.has_lost_registry.store(true, Relaxed);
-                return Err(why);
+                return Ok(None);
             }
             Err(Missing::Failed(why)) => {
+                if is_requested {
+                    self.has_lost_registry.store(true, Relaxed);
+                    return Err(why);
+                }
                 self.warnings
                     .add_once("undecoded", || format!("showing records without decoding them: {why}"));
                 return Ok(None);
             }
-            Err(Missing::Unknown) if is_requested => "and the registry has no such schema".to_owned(),
-            Err(_) => return Ok(None),
         };
 
-        self.warnings
-            .add_look_alike(|| format!("{} {id} {why}", super::LOOK_ALIKES));
-        Ok(None)
+        let read = match given::reject_flaws(framed.decode(&schema, part.dialect)) {
+            Ok(read) => read,
+            Err(why) => {
+                warn_of_look_alike(&format!("and do not fit its schema: {why}"));
+                return Ok(None);
+            }
+        };
+
+        self.note_schema_used(&schema);
+        Ok(Some(SchemaOutput {
+            read,
+            id: Some(framed.id),
+        }))
     }
 
     /// Collects a schema's warnings, and remembers whether its records have two JSON spellings.
@@ -508,7 +521,7 @@ impl SchemaDecoder {
     }
 
     /// Removes the quotes if the JSON is a single string, which makes it easier to read and to filter.
-    fn text(&self, json: String, id: Option<SchemaId>) -> Text {
+    fn text_of_json(&self, json: String, id: Option<SchemaId>) -> Text {
         let string = if json.starts_with('"') && !self.settings.is_confluent {
             serde_json::from_str::<String>(&json).ok()
         } else {
@@ -523,6 +536,8 @@ impl SchemaDecoder {
     }
 }
 
+/// Protobuf skips unknown fields, so it decodes a message of another type without an error. Such a message is
+/// recognized by having no known field at all.
 fn other_message_type() -> Fit {
     Fit::No("none of its fields fits the Protobuf message".to_owned())
 }
@@ -593,8 +608,12 @@ impl Decoder for SchemaDecoder {
 
         match (&side.source, Framed::read(data, part.header)) {
             (Source::AsIs | Source::Primitive(_), _) | (Source::Auto | Source::Detected, None) => Fit::NoSchema,
-            (Source::File(given), _) if validates && given.has_only_unknown_fields(part) => other_message_type(),
-            (Source::File(given), _) => self.fit_of(&given.schema, given.read(part), validates),
+            (Source::File(given), _) => {
+                if validates && given.has_only_unknown_fields(part) {
+                    return other_message_type();
+                }
+                self.fit_of(&given.schema, given.read(part), validates)
+            }
             (Source::Registry(_), None) => Fit::No("it names no schema".to_owned()),
             (source, Some(framed)) => self.fit_registered_schema(source, &framed, part, which, validates),
         }
