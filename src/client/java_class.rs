@@ -44,20 +44,24 @@ pub fn left_out(props: &Properties) -> Vec<String> {
 
 /// Fails if a setting names a partitioner class that kt cannot run. Other settings pass.
 pub(crate) fn check(key: &str, value: &str) -> Result<(), ApiError> {
+    if key != "partitioner.class" {
+        return Ok(());
+    }
+
     for class in config_def::list(value) {
-        let advice = match (key, class.as_str()) {
-            ("partitioner.class", ROUND_ROBIN_PARTITIONER) => continue,
-            ("partitioner.class", "org.apache.kafka.clients.producer.internals.DefaultPartitioner") => {
+        let advice = match class.as_str() {
+            // kt has a built-in equivalent of this class.
+            ROUND_ROBIN_PARTITIONER => continue,
+            "org.apache.kafka.clients.producer.internals.DefaultPartitioner" => {
                 "Kafka 4.0 dropped it, too. Remove the setting: the default partitioner replaces it."
             }
-            ("partitioner.class", "org.apache.kafka.clients.producer.UniformStickyPartitioner") => {
+            "org.apache.kafka.clients.producer.UniformStickyPartitioner" => {
                 "Kafka 4.0 dropped it, too. Set partitioner.ignore.keys=true instead."
             }
-            ("partitioner.class", _) => {
+            _ => {
                 "Remove the setting to partition by key, or give each record its partition with \
                  'kt console-producer --input-format jsonl'."
             }
-            _ => return Ok(()),
         };
         return Err(in_setting(key, &class, advice));
     }

@@ -4,7 +4,7 @@
 use kt_formats::boxed;
 use kt_formats::wire::messages::add_raft_voter_request::Listener;
 use kt_formats::wire::messages::describe_quorum_request::{PartitionData, TopicData};
-use kt_formats::wire::messages::describe_quorum_response::ReplicaState as WireReplica;
+use kt_formats::wire::messages::describe_quorum_response::{Listener as WireListener, ReplicaState as WireReplica};
 use kt_formats::wire::messages::update_features_request::FeatureUpdateKey;
 use kt_formats::wire::messages::{
     AddRaftVoterRequest, AddRaftVoterResponse, ApiVersionsRequest, ApiVersionsResponse, DescribeQuorumRequest,
@@ -81,7 +81,7 @@ impl Admin {
     /// Kafka: `describeMetadataQuorum`.
     #[boxed]
     pub async fn describe_metadata_quorum(&self) -> Result<QuorumInfo, AdminError> {
-        let make = |_| {
+        let build_request = |_| {
             let partition = PartitionData::default().with_partition_index(0);
             let topic = TopicData::default()
                 .with_topic_name(topic_name("__cluster_metadata"))
@@ -90,7 +90,7 @@ impl Admin {
         };
         let judge = |response: &DescribeQuorumResponse| Verdict::of_code(response.error_code);
         let response = self
-            .request("describeMetadataQuorum", self.any_or_controller(), make, judge)
+            .request("describeMetadataQuorum", self.any_or_controller(), build_request, judge)
             .await?;
         ApiError::check(response.error_code, response.error_message.as_deref())?;
 
@@ -98,7 +98,8 @@ impl Admin {
         let missing = || ApiError::kafka("The DescribeQuorum response lacks the metadata partition");
         let partition = partition.ok_or_else(missing)?;
         ApiError::check(partition.error_code, partition.error_message.as_deref())?;
-        let endpoint = |listener: &kt_formats::wire::messages::describe_quorum_response::Listener| RaftVoterEndpoint {
+
+        let endpoint = |listener: &WireListener| RaftVoterEndpoint {
             name: listener.name.to_string(),
             host: listener.host.to_string(),
             port: listener.port,
@@ -127,7 +128,7 @@ impl Admin {
         directory_id: Uuid,
         endpoints: &[RaftVoterEndpoint],
     ) -> Result<(), AdminError> {
-        let make = |_| {
+        let build_request = |_| {
             let listener = |endpoint: &RaftVoterEndpoint| {
                 Listener::default()
                     .with_name(text(&endpoint.name))
@@ -143,7 +144,7 @@ impl Admin {
         };
         let judge = |response: &AddRaftVoterResponse| retry_if_not_controller([response.error_code]);
         let response = self
-            .request("addRaftVoter", self.any_or_controller(), make, judge)
+            .request("addRaftVoter", self.any_or_controller(), build_request, judge)
             .await?;
         ApiError::check(response.error_code, response.error_message.as_deref())
     }
@@ -151,7 +152,7 @@ impl Admin {
     /// Kafka: `removeRaftVoter`.
     #[boxed]
     pub async fn remove_raft_voter(&self, voter_id: i32, directory_id: Uuid) -> Result<(), AdminError> {
-        let make = |_| {
+        let build_request = |_| {
             RemoveRaftVoterRequest::default()
                 .with_cluster_id(None)
                 .with_voter_id(voter_id)
@@ -159,7 +160,7 @@ impl Admin {
         };
         let judge = |response: &RemoveRaftVoterResponse| retry_if_not_controller([response.error_code]);
         let response = self
-            .request("removeRaftVoter", self.any_or_controller(), make, judge)
+            .request("removeRaftVoter", self.any_or_controller(), build_request, judge)
             .await?;
         ApiError::check(response.error_code, response.error_message.as_deref())
     }
@@ -167,8 +168,9 @@ impl Admin {
     /// Kafka: `describeFeatures`, as reported by the given node, or by any node for `None`.
     #[boxed]
     pub async fn describe_features(&self, node: Option<i32>) -> Result<FeatureMetadata, AdminError> {
-        let make = |version: i16| {
+        let build_request = |version: i16| {
             let request = ApiVersionsRequest::default();
+            // Only version 3 and later have fields for the client's software (KIP-511).
             let name = if version >= 3 { "kt" } else { "" };
             let number = if version >= 3 { env!("CARGO_PKG_VERSION") } else { "" };
             request
@@ -177,7 +179,7 @@ impl Admin {
         };
         let target = node.map_or(self.any_or_controller(), Target::Node);
         let judge = |response: &ApiVersionsResponse| Verdict::of_code(response.error_code);
-        let response = self.request("describeFeatures", target, make, judge).await?;
+        let response = self.request("describeFeatures", target, build_request, judge).await?;
         ApiError::check(response.error_code, None)?;
 
         let finalized = response.finalized_features.iter();
@@ -201,7 +203,7 @@ impl Admin {
         updates: &[(String, i16, UpgradeType)],
         validate_only: bool,
     ) -> Result<Items<String, ()>, AdminError> {
-        let make = |_| {
+        let build_request = |_| {
             let key = |(name, level, upgrade): &(String, i16, UpgradeType)| {
                 FeatureUpdateKey::default()
                     .with_feature(text(name))
@@ -215,7 +217,10 @@ impl Admin {
         };
         let judge = |response: &UpdateFeaturesResponse| retry_if_not_controller([response.error_code]);
         let admin = self.validating_if(validate_only);
-        let response = admin.request("updateFeatures", Target::Controller, make, judge).await?;
+        let response = admin
+            .request("updateFeatures", Target::Controller, build_request, judge)
+            .await?;
+
         let request_result = ApiError::check(response.error_code, response.error_message.as_deref());
         let outcome = |name: &String| {
             request_result.clone()?;
@@ -235,10 +240,10 @@ impl Admin {
     /// Kafka: `unregisterBroker`.
     #[boxed]
     pub async fn unregister_broker(&self, broker_id: i32) -> Result<(), AdminError> {
-        let make = |_| UnregisterBrokerRequest::default().with_broker_id(BrokerId(broker_id));
+        let build_request = |_| UnregisterBrokerRequest::default().with_broker_id(BrokerId(broker_id));
         let judge = |response: &UnregisterBrokerResponse| judge_unregistration(response.error_code);
         let response = self
-            .request("unregisterBroker", self.any_or_controller(), make, judge)
+            .request("unregisterBroker", self.any_or_controller(), build_request, judge)
             .await?;
         ApiError::check(response.error_code, response.error_message.as_deref())
             .map_err(|e| not_unregistered(e, "broker", broker_id))
@@ -247,16 +252,17 @@ impl Admin {
     /// Kafka: `unregisterController`.
     #[boxed]
     pub async fn unregister_controller(&self, controller_id: i32) -> Result<(), AdminError> {
-        let make = |_| UnregisterControllerRequest::default().with_controller_id(controller_id);
+        let build_request = |_| UnregisterControllerRequest::default().with_controller_id(controller_id);
         let judge = |response: &UnregisterControllerResponse| judge_unregistration(response.error_code);
         let response = self
-            .request("unregisterController", self.any_or_controller(), make, judge)
+            .request("unregisterController", self.any_or_controller(), build_request, judge)
             .await?;
         ApiError::check(response.error_code, response.error_message.as_deref())
             .map_err(|e| not_unregistered(e, "controller", controller_id))
     }
 }
 
+/// Retries an unregistration that has timed out, or has reached a node that is not the controller.
 fn judge_unregistration(code: i16) -> Verdict {
     match ErrorCode::from(code) {
         code @ ErrorCode::REQUEST_TIMED_OUT => Verdict::Retry(code.into()),

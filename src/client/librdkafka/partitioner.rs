@@ -5,6 +5,9 @@
 //!
 //! To know when a batch is full, the partitioner needs record sizes, which librdkafka's callback does not pass. So the
 //! sender first *announces* the number and size of the records, and the callback charges each one the average.
+//!
+//! For a group of records, the sender may announce only the first. The others then *follow* it: the sender names the
+//! first record's partition for them, so librdkafka does not call the partitioner again.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -130,6 +133,7 @@ impl Partitioner {
             return;
         }
 
+        // The lock is not held during this wait, so that it does not block the records of other topics.
         let initial_leaders = fetch_initial_leaders(client, topic);
         let mut topics = self.topics.lock();
         let state = topics.entry(topic.to_owned()).or_default();
@@ -195,6 +199,7 @@ impl Partitioner {
             && state.bytes_until_switch > 0
             && has_leader(&current)
         {
+            // The sticky partition still has a leader, and its batch is not full.
             current
         } else {
             state.bytes_until_switch = self.sticky_bytes();
@@ -263,6 +268,7 @@ impl rdkafka::producer::Partitioner for Partitioner {
 
         match self.topics.lock().get_mut(topic) {
             Some(state) => self.choose(state, count, is_available),
+            // No record was announced for this topic, so there is no batch to fill.
             None => self.choose(&mut TopicState::default(), count, is_available),
         }
     }

@@ -148,7 +148,7 @@ impl Observer {
         self.0.listener.get().is_some_and(|listener| !listener.is_closed())
     }
 
-    /// Records the brokers for [`Self::known_brokers`].
+    /// Records the brokers for [`Self::known_brokers`]. Only a listener asks for them.
     pub(crate) fn learned(&self, brokers: &[Address]) {
         if self.has_listener() {
             *self.0.brokers.lock() = brokers.to_vec();
@@ -171,6 +171,7 @@ impl Observer {
     pub(crate) fn connection_failed(&self, address: &Address, route: &Route, error: &ApiError) {
         let text = error.text().to_owned();
         let refusal = if route.is_rejected() {
+            // The proxy has rejected its credentials, so the broker was never reached.
             Some(Refusal::Unreachable(text))
         } else if error.exception() == "SaslAuthenticationException" {
             Some(Refusal::Login(text))
@@ -189,6 +190,7 @@ impl Observer {
         self.failed();
     }
 
+    /// Reports a failed connection, without its cause.
     pub(crate) fn failed(&self) {
         self.report(|| Report::Failed);
     }

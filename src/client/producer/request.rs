@@ -121,7 +121,8 @@ impl Admin {
     }
 }
 
-fn request(version: i16, batches: &[Delivery]) -> ProduceRequest {
+/// Builds a request with the batches, grouped by topic. The caller adds the fields of the [`Header`].
+fn request_with_batches(version: i16, batches: &[Delivery]) -> ProduceRequest {
     let mut topics = BTreeMap::<&str, TopicProduceData>::new();
     for (partition, id, batch) in batches {
         let data = PartitionProduceData::default()
@@ -189,8 +190,10 @@ pub(super) async fn produce_in_order(
     };
 
     results.map_err(|cause| {
-        // A request that never left the client passes its error on to the next request.
+        // Only `on_send` can have signalled so far.
         let was_sent = next_request.has_signalled();
+
+        // A request that never left the client passes its error on to the next request. Otherwise this does nothing.
         next_request.signal(Err(cause.clone()));
 
         Rejection {
@@ -231,7 +234,7 @@ async fn produce(
             .transactional_id
             .map(|id| TransactionalId(StrBytes::from_string(id.to_owned())));
 
-        request(version, batches)
+        request_with_batches(version, batches)
             .with_transactional_id(id)
             .with_acks(header.acks as i16)
             .with_timeout_ms(admin.timeout_ms())

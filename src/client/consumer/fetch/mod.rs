@@ -214,6 +214,7 @@ impl Fetcher {
     pub async fn next(&mut self) -> Option<Result<Fetched, ApiError>> {
         loop {
             match self.next_step().await {
+                // An empty result only reports a new position.
                 Some(Ok(fetched)) if fetched.size_in_bytes() == 0 => {}
                 step => return step,
             }

@@ -141,6 +141,7 @@ impl Nodes {
 
         let mut addresses: IndexSet<Address> = self.cluster.pool.connected(self.borrower).into_iter().collect();
         addresses.extend(self.config.bootstrap.iter().cloned());
+        // Unlike `view`, `last_view` also returns a view that is no longer valid. Its nodes are still worth a try.
         if let Some(last) = cache.last_view() {
             addresses.extend(last.nodes.values().map(NodeInfo::address));
         }
@@ -167,6 +168,7 @@ impl Nodes {
     async fn refresh_from(&self, address: Address, prefetch: Option<&Prefetch>) -> Result<Refreshed, ApiError> {
         let conn = self.connect(&address).await?;
         let fetched = self.fetch_view(&conn, prefetch).await;
+        // If the node is too old for the request, the observer records which API version it lacks.
         let refreshed = fetched.map_err(|e| self.observer.note_missing(e))?;
 
         if refreshed.view.nodes.is_empty() {
@@ -363,6 +365,7 @@ where
             result = in_flight.next() => match result {
                 Some(Err(e)) if e.is_retriable() => last_error = e,
                 Some(result) => return result,
+                // No request is in flight and no node is left, so all nodes have failed.
                 None => return Err(last_error),
             },
             () = tokio::time::sleep(HEAD_START), if nodes.peek().is_some() => {}
