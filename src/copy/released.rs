@@ -98,7 +98,8 @@ impl Job {
     }
 }
 
-/// Translates schema ids through fixed maps, with one entry for each topic.
+/// Translates schema ids through fixed maps, with one entry for each topic. `Ok(None)` leaves the record as it is: the
+/// topic has no map for that side, the data has no schema id, or the id is the same in the target.
 impl SchemaTranslator for Vec<SchemaIds> {
     fn new_id(&self, topic: usize, side: Side, record: &Record<'_>) -> std::result::Result<Option<u32>, String> {
         let ids = self.get(topic).and_then(|ids| match side {

@@ -110,6 +110,22 @@ pub(super) struct Shift<'a> {
     pub assigned: Vec<AssignedPartition<'a>>,
 }
 
+/// The slots whose partitions one producer writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum ProducerScope {
+    AllSlots,
+    Slot(i32),
+}
+
+impl ProducerScope {
+    fn covers(self, slot: i32) -> bool {
+        match self {
+            Self::AllSlots => true,
+            Self::Slot(only) => only == slot,
+        }
+    }
+}
+
 /// Leads the records of a source partition to its writer.
 struct Route<'a> {
     topic: &'a MirroredTopic,
@@ -137,7 +153,8 @@ fn add_routes<'a>(
     }
 }
 
-/// The share of [`QUEUE_KIB`] that the pieces take. It is capped, because a semaphore never grants more than its total.
+/// The share of [`QUEUE_KIB`] that the pieces (batches for the target) take. It is capped, because a semaphore never
+/// grants more than its total.
 fn queue_kib_of(pieces: &[Piece]) -> u32 {
     let kib = pieces.iter().map(|piece| piece.size() / 1024 + 1).sum::<usize>();
     u32::try_from(kib).unwrap_or(u32::MAX).min(QUEUE_KIB)
@@ -188,10 +205,9 @@ impl<'a> Shift<'a> {
         let (sync_sender, sync_receiver) = mpsc::channel(SYNC_BACKLOG);
         let mut routes = Routes::new();
         let mut writers = Vec::new();
-        while let Some((slot, mut producer)) = producers.pop_first() {
-            // A producer without a slot writes all partitions.
+        while let Some((scope, mut producer)) = producers.pop_first() {
             let writer_partitions: Vec<_> = partitions
-                .extract_if(.., |progress| slot.is_none_or(|slot| slot == progress.assigned.slot))
+                .extract_if(.., |progress| scope.covers(progress.assigned.slot))
                 .collect();
             for progress in &writer_partitions {
                 producer.expect_topic(&progress.assigned.remote, progress.assigned.topic.ids.target);
@@ -256,11 +272,11 @@ impl<'a> Shift<'a> {
         }));
     }
 
-    /// Starts the producers, and returns them by slot. The key `None` stands for all slots.
+    /// Starts the producers, and returns them by the slots that they write.
     ///
     /// With exactly-once, each slot needs a transactional producer of its own, because slots move between processes.
     /// A connector's task, and a flow without exactly-once, use a single producer.
-    async fn start_producers(&self) -> Result<BTreeMap<Option<i32>, Producer>> {
+    async fn start_producers(&self) -> Result<BTreeMap<ProducerScope, Producer>> {
         let client = self.flow.target.producer().await?;
         let start = |transactional_id: Option<String>| {
             let identity = match transactional_id {
@@ -274,10 +290,11 @@ impl<'a> Shift<'a> {
             Producer::start(client.clone(), options)
         };
 
-        if !self.flow.is_exactly_once || self.flow.host.is_some() {
+        let is_connector_task = self.flow.host.is_some();
+        if !self.flow.is_exactly_once || is_connector_task {
             let transactional_id = self.flow.host.as_ref().and_then(|host| host.transactional_id.clone());
             let producer = start(transactional_id).await?;
-            return Ok(BTreeMap::from([(None, producer)]));
+            return Ok(BTreeMap::from([(ProducerScope::AllSlots, producer)]));
         }
 
         // MirrorMaker 2's tasks have transactional ids of the same form. So its ACLs also cover kt, and starting these
@@ -285,7 +302,7 @@ impl<'a> Shift<'a> {
         let producers = self.slots.iter().map(async |slot| {
             let transactional_id = format!("{}-{}-{slot}", self.flow.group_id, self.flow.connector());
             let producer = start(Some(transactional_id)).await?;
-            Ok((Some(*slot), producer))
+            Ok((ProducerScope::Slot(*slot), producer))
         });
         join_all(producers).await.into_iter().collect()
     }
@@ -321,8 +338,9 @@ impl<'a> Shift<'a> {
                         self.context.survey_now.notify_one();
                     }
                 }
-                // Without topic ids, a new shift could not tell that the stored positions belong to the deleted topic.
-                // Only this shift knows that, so it keeps running.
+                // A recreated topic normally ends the shift, in the next arm. But without topic ids, a new shift could
+                // not tell that the stored positions belong to the deleted topic. Only this shift knows that, so it
+                // keeps running.
                 Event::Recreated(change) if change.topic_id.is_nil() => {
                     tracing::warn!("{flow}: {change}");
                     self.context.survey_now.notify_one();

@@ -47,7 +47,7 @@ pub fn read(registry: &Client, topic: &mut Topic) -> Result {
 }
 
 /// Registers the schemas of a topic for its copy, which is called `name`. Returns the mapping of the schema ids, and
-/// the changes to the registry. A dry run only returns the changes.
+/// the changes to the registry. A dry run registers nothing, and returns the changes that it would make.
 ///
 /// # Errors
 /// The registry rejects a schema, or does not respond.
@@ -74,6 +74,8 @@ pub fn write(
 /// Maps the source's schema ids of one subject to the target's. Returns `None` if the target has none of the schemas.
 fn id_mapping(catalog: &Catalog, target_versions: &TargetVersions, subject: &str) -> Option<HashMap<u32, u32>> {
     let mut ids = HashMap::new();
+
+    // Both lists have the same order. `in_target` is `None` for a schema that a dry run has not registered.
     for (schema, in_target) in catalog.schemas.iter().zip(target_versions) {
         if schema.subject == subject
             && let Some(in_target) = in_target
