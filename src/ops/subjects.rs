@@ -9,15 +9,18 @@ use kt_schemas::record::{Dialect, Encoder};
 /// # Errors
 /// The registry does not respond.
 pub fn list(registry: &Client) -> Result<Vec<Version>, ClientError> {
-    registry.latest(false)
+    let includes_deleted = false;
+    registry.latest(includes_deleted)
 }
 
 /// One version of a subject, with the subject's other version numbers and its compatibility level.
 #[derive(Clone, Debug)]
 pub struct Subject {
+    /// The version that was asked for.
     pub shown: Version,
     /// The version to compare `shown` with.
     pub other: Option<Version>,
+    /// The numbers of the subject's versions.
     pub numbers: Vec<i64>,
     /// `None` if the registry does not report it.
     pub compatibility: Option<String>,
@@ -67,7 +70,8 @@ pub fn encoder(registry: &Client, subject: &str) -> Result<Encoder, ClientError>
 #[doc(hidden)]
 pub fn version_of(registry: &Client, subject: &str, id: &str) -> Option<Version> {
     let id = id.parse().map_or_else(|_| SchemaId::Guid(id.to_owned()), SchemaId::Id);
-    registry
-        .look_up(subject, &registry.text_of(&id, Some(subject)).ok()?, false)
-        .ok()
+    let schema = registry.text_of(&id, Some(subject)).ok()?;
+
+    let normalize = false;
+    registry.look_up(subject, &schema, normalize).ok()
 }

@@ -73,6 +73,7 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
+/// Turns a `NotFound` error into `Ok(None)`.
 fn if_found<T>(response: Result<T, Error>) -> Result<Option<T>, Error> {
     match response {
         Err(e) if e.kind == ErrorKind::NotFound => Ok(None),

@@ -16,9 +16,9 @@ pub enum To<'a> {
     Offset(i64),
     /// The first record at or after a time in milliseconds, or the end if there is none.
     Time(i64),
-    /// These offsets, or the end where there is none.
+    /// The committed offsets, or the end in a partition without one.
     Current(&'a Committed),
-    /// These offsets, moved by a number.
+    /// The committed offsets plus a number, which may be negative.
     Shifted(&'a Committed, i64),
 }
 

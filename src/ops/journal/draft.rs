@@ -15,11 +15,20 @@ use super::{Journal, Line, Origin, VERSION, append, error_with_path};
 use crate::identity::Identity;
 use crate::plan::Edit;
 
+/// Where a draft writes its next line.
+#[derive(Debug)]
+enum Output {
+    Journal(Journal),
+    /// There is no journal, for this reason. The first write reports it.
+    Unavailable(String),
+    /// Nothing more is written, because a failure has been reported or the entry is closed.
+    Stopped,
+}
+
 /// The entry of a running command. Its file is created with the first step.
 #[derive(Debug)]
 pub struct Draft {
-    /// The journal, or the reason why there is none. `None` once a failure has been reported, or the entry is closed.
-    journal: Option<Result<Journal, String>>,
+    output: Output,
     origin: Origin,
     user: Option<String>,
     /// The cluster id and the topic ids that have been read since the last line. They are written with the next line.
@@ -37,7 +46,7 @@ pub struct Draft {
 impl Draft {
     pub fn new(journal: Journal, origin: Origin) -> Self {
         Self {
-            journal: Some(Ok(journal)),
+            output: Output::Journal(journal),
             origin,
             user: ["USER", "USERNAME", "LOGNAME"]
                 .into_iter()
@@ -63,16 +72,19 @@ impl Draft {
     /// Creates a draft without a journal. Its first step fails with the reason `why`.
     pub fn nowhere(why: String) -> Self {
         Self {
-            journal: Some(Err(why)),
+            output: Output::Unavailable(why),
             ..Self::new(Journal::at(""), Origin::default())
         }
     }
 
     /// Ends the entry, and returns its number. If all steps were rejected, removes its file and returns `None`.
     pub(crate) fn close(&mut self) -> Option<u64> {
-        let (Some(Ok(journal)), Some((id, _))) = (self.journal.take(), self.file.take()) else {
+        let output = std::mem::replace(&mut self.output, Output::Stopped);
+        let (Output::Journal(journal), Some((id, _))) = (output, self.file.take()) else {
             return None;
         };
+
+        // A step without a response may have taken effect.
         if self.has_changed || self.is_in_step {
             return Some(id);
         }
@@ -127,6 +139,7 @@ impl Draft {
 
     /// Writes which edits of the current step were rejected.
     pub(crate) fn end_step(&mut self, is_refused: &[bool]) -> Result<(), String> {
+        // `begin_step` does not write a step without edits, so such a step gets no response line either.
         if !std::mem::take(&mut self.is_in_step) {
             return Ok(());
         }
@@ -137,22 +150,24 @@ impl Draft {
     }
 
     fn write(&mut self, line: &Line) -> Result<(), String> {
-        let Some(journal) = self.journal.take() else {
-            return Ok(());
-        };
-
-        // On an error, `self.journal` stays `None`, so that the failure is reported only once.
         let warning =
             |why: String| format!("the journal cannot be written, so kt undo will not know this change: {why}");
-        let journal = journal.map_err(warning)?;
+
+        // On an error, the output stays `Stopped`, so that the failure is reported only once.
+        let journal = match std::mem::replace(&mut self.output, Output::Stopped) {
+            Output::Journal(journal) => journal,
+            Output::Unavailable(why) => return Err(warning(why)),
+            Output::Stopped => return Ok(()),
+        };
         if let Err(e) = self.write_to(&journal, line) {
             return Err(warning(error_with_path(journal.dir(), &e).to_string()));
         }
 
-        self.journal = Some(Ok(journal));
+        self.output = Output::Journal(journal);
         Ok(())
     }
 
+    /// Appends a line to the entry's file. The first call creates the file, and writes its `Start` line.
     fn write_to(&mut self, journal: &Journal, line: &Line) -> io::Result<()> {
         let file = match &mut self.file {
             Some((_, file)) => file,

@@ -35,6 +35,7 @@ impl Json {
     /// The bytes are not one JSON value, or nested deeper than [`MAX_DEPTH`].
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut nesting = Nesting::default();
+        // Each level takes at least one byte, so short input needs no scan.
         if bytes.len() > MAX_DEPTH && bytes.iter().any(|byte| nesting.take(*byte) > MAX_DEPTH) {
             return Err(format!("it is nested deeper than {MAX_DEPTH} levels"));
         }
@@ -86,9 +87,12 @@ pub struct Nesting {
 impl Nesting {
     /// Returns the depth after this byte. An open string counts as one level.
     pub fn take(&mut self, byte: u8) -> usize {
+        let follows_backslash = std::mem::take(&mut self.is_escaped);
+
         match byte {
-            _ if std::mem::take(&mut self.is_escaped) => {}
-            b'"' => self.is_in_string ^= true,
+            // An escaped byte, such as the quote of `\"`, neither opens nor closes anything.
+            _ if follows_backslash => {}
+            b'"' => self.is_in_string = !self.is_in_string,
             b'\\' => self.is_escaped = self.is_in_string,
             b'[' | b'{' if !self.is_in_string => self.depth += 1,
             b']' | b'}' if !self.is_in_string => self.depth = self.depth.saturating_sub(1),
@@ -108,7 +112,8 @@ impl Jq {
             .load(&arena, File { code, path: () })
             .map_err(describe_syntax_error)?;
 
-        // jaq's own `fromjson` is replaced by one that enforces `MAX_DEPTH`.
+        // jaq's own `fromjson` is replaced by one that enforces `MAX_DEPTH`. In jaq's API, `v(0)` declares a function
+        // without arguments, and `bome` turns one result into a stream of results.
         let from_json = native::run::<JustLut<Val>>(("fromjson", native::v(0), |(_, input)| {
             let parsed = match &input {
                 Val::TStr(text) => Json::parse(text).map(|json| json.0),

@@ -38,7 +38,7 @@ pub struct Judge {
     is_share: bool,
     has_members: bool,
     /// Whether its consumers assign their own partitions, as Flink's do, so that it never has members.
-    is_simple: bool,
+    assigns_own_partitions: bool,
     /// The topics that are assigned to the members. `None` unless the group is stable and has an assignment.
     assigned_topics: Option<HashSet<Arc<str>>>,
     /// Whether an offset may be a marker or an aborted record.
@@ -123,7 +123,7 @@ impl Judge {
             now_ms,
             is_share: group.is_share(),
             has_members: !group.members.is_empty(),
-            is_simple: group.protocol_type.is_empty(),
+            assigns_own_partitions: group.protocol_type.is_empty(),
             assigned_topics: has_stable_assignment.then_some(assigned),
             may_have_transactions,
         }
@@ -147,6 +147,7 @@ impl Judge {
         };
         let log = facts.log.clone().unwrap_or_default();
 
+        // The arms that `return` are final. The others still go through the check for a topic that the group has left.
         let ruling = match (facts.has_caught_up(), facts.committed) {
             (Truth::Unknown(UnknownPosition::NoEnd), _) => return Ruling::unknown(Cause::NoEnd),
             (Truth::Unknown(UnknownPosition::BeyondEnd { offset, end }), _) => {
@@ -180,6 +181,8 @@ impl Judge {
             0 => None,
             _ => evidence.record_time_ms(next),
         };
+        // These offsets after the committed one hold nothing to read, such as markers. They are part of the reported
+        // lag, but the verdict ignores them.
         let skipped = next - row.offset;
         let mut ruling = Ruling {
             lag: Some(evidence.reported_lag.unwrap_or(log.end - row.offset).max(lost)),
@@ -196,7 +199,7 @@ impl Judge {
     }
 
     /// Whether a group without members has stopped committing while its lag grows. Burrow's rules notice a stop only
-    /// after as much time as the window spans, which can be days.
+    /// after as much time as the known commits span, which can be days.
     fn is_abandoned(&self, row: &PartitionLag, lag: i64) -> bool {
         let Some(last) = row.commits.last() else {
             return false;
@@ -212,12 +215,15 @@ impl Judge {
             .is_none_or(|pause_ms| self.now_ms - last.time_ms > (2 * pause_ms).max(ALLOWED_PAUSE_WITHOUT_MEMBERS_MS));
 
         // A group whose consumers never join has no members even while they run, so its commit must also be overdue.
-        !self.has_members && has_grown && (is_overdue || !self.is_simple)
+        !self.has_members && has_grown && (is_overdue || !self.assigns_own_partitions)
     }
 
-    /// Applies Burrow's rules, but ignores a stall or a warning that rests on a single commit. `skipped` counts the
-    /// offsets after the committed one that hold no readable record, such as transaction markers.
+    /// Applies Burrow's rules, with two corrections. A stall or a warning that rests on a single commit is ignored, and
+    /// a group that the rules accept still gets a warning if it stays behind.
+    ///
+    /// `skipped` counts the offsets after the committed one that hold no readable record, such as transaction markers.
     fn verdict_by_commits(&self, row: &PartitionLag, evidence: &Evidence<'_>, skipped: i64, lag: i64) -> Verdict {
+        // A share group has no commits that could show a stop, so a backlog without a member counts as one.
         if self.is_share && row.member.is_none() && lag > self.rules.allowed_lag {
             return Verdict::Stop;
         }
@@ -266,8 +272,10 @@ impl Judge {
     }
 
     /// Overrides the verdict from the commit history with the user's age thresholds, lost records and missing evidence.
+    ///
+    /// Recent unread records first reset the verdict to `Ok`. Of the overrides after that, the first that applies wins.
     fn apply_overrides(&self, mut ruling: Ruling, readable: i64, evidence: &Evidence<'_>) -> Ruling {
-        // A limit has no effect if the age is unknown.
+        // An unknown age is neither recent enough nor too old.
         let is_recent_enough = matches!((ruling.lag_ms, self.allowed_lag_ms), (Some(age), Some(limit)) if age <= limit);
         let is_too_old = matches!((ruling.lag_ms, self.max_lag_ms), (Some(age), Some(limit)) if age > limit);
 
@@ -275,6 +283,8 @@ impl Judge {
             ruling.verdict = Verdict::Ok;
             ruling.cause = None;
         }
+
+        // If records were also lost, the next override reports that as the cause instead of the age.
         if let Some(limit_ms) = self.max_lag_ms
             && is_too_old
             && ruling.lost == 0
@@ -304,6 +314,7 @@ impl Judge {
             return ruling.with_verdict(Verdict::Unknown, Cause::SearchTimedOut);
         }
 
+        // The user has set a limit on the age, which cannot be checked if the age is unknown.
         if self.max_lag_ms.is_some() && ruling.lag_ms.is_none() && ruling.verdict < Verdict::Unknown {
             return ruling.with_verdict(Verdict::Unknown, Cause::NoAge);
         }

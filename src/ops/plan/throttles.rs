@@ -46,8 +46,8 @@ pub struct Move {
     pub destinations: BTreeSet<i32>,
 }
 
-/// Combines the `current` reassignments and the `proposed` ones, like Kafka's `calculateProposedMoveMap`. `now` has the
-/// replicas of the partitions that are not moving yet.
+/// Combines the reassignments that are in progress (`current`) and the `proposed` ones, like Kafka's
+/// `calculateProposedMoveMap`. `now` has the replicas of the partitions that are not moving yet.
 pub fn moves(
     current: &[(TopicPartition, PartitionReassignment)],
     proposed: &[(TopicPartition, Vec<i32>)],
@@ -65,6 +65,7 @@ pub fn moves(
         moves.insert(partition.clone(), Move { sources, destinations });
     }
 
+    // A proposal replaces the destinations of a move in progress, but the data still comes from that move's sources.
     for (partition, replicas) in proposed {
         let sources: BTreeSet<i32> = match moves.get(partition) {
             Some(movement) => movement.sources.clone(),
@@ -98,18 +99,20 @@ pub fn topic_throttles(moves: &BTreeMap<TopicPartition, Move>) -> BTreeMap<&str,
         .collect()
 }
 
-fn broker(id: i32) -> AlterConfigs {
+fn alter_broker(id: i32) -> AlterConfigs {
     AlterConfigs::new(ConfigResource::new(ResourceType::Broker, id.to_string()))
 }
 
-fn topic(name: &str) -> AlterConfigs {
+fn alter_topic(name: &str) -> AlterConfigs {
     AlterConfigs::new(ConfigResource::new(ResourceType::Topic, name))
 }
 
 /// Marks the replicas that move as throttled.
 pub fn on_topics(moves: &BTreeMap<TopicPartition, Move>) -> Plan<AlterConfigs> {
     let marks = topic_throttles(moves).into_iter();
-    Plan::of(marks.map(|(name, (leaders, followers))| topic(name).set(LEADERS, leaders).set(FOLLOWERS, followers)))
+    Plan::of(
+        marks.map(|(name, (leaders, followers))| alter_topic(name).set(LEADERS, leaders).set(FOLLOWERS, followers)),
+    )
 }
 
 /// Limits the brokers involved in the moves to `rate` bytes per second.
@@ -121,9 +124,10 @@ pub fn on_brokers(moves: &BTreeMap<TopicPartition, Move>, rate: i64) -> Plan<Alt
     rates(&ids.copied().collect(), rate)
 }
 
+/// Limits the brokers `ids` to `rate` bytes per second, both as leaders and as followers.
 pub(crate) fn rates(ids: &BTreeSet<i32>, rate: i64) -> Plan<AlterConfigs> {
     let limit = |id: &i32| {
-        broker(*id)
+        alter_broker(*id)
             .set(LEADER_RATE, rate.to_string())
             .set(FOLLOWER_RATE, rate.to_string())
     };
@@ -132,12 +136,21 @@ pub(crate) fn rates(ids: &BTreeSet<i32>, rate: i64) -> Plan<AlterConfigs> {
 
 /// Limits moves between the directories of these brokers to `rate` bytes per second.
 pub fn on_dirs(brokers: &BTreeSet<i32>, rate: i64) -> Plan<AlterConfigs> {
-    Plan::of(brokers.iter().map(|id| broker(*id).set(DIR_RATE, rate.to_string())))
+    Plan::of(
+        brokers
+            .iter()
+            .map(|id| alter_broker(*id).set(DIR_RATE, rate.to_string())),
+    )
 }
 
 /// Removes all limits of these brokers.
 pub fn off_brokers(brokers: &[i32]) -> Plan<AlterConfigs> {
-    let clear = |id: &i32| broker(*id).delete(LEADER_RATE).delete(FOLLOWER_RATE).delete(DIR_RATE);
+    let clear = |id: &i32| {
+        alter_broker(*id)
+            .delete(LEADER_RATE)
+            .delete(FOLLOWER_RATE)
+            .delete(DIR_RATE)
+    };
     Plan::of(brokers.iter().map(clear))
 }
 
@@ -146,6 +159,6 @@ pub fn off_topics<'a>(topics: impl IntoIterator<Item = &'a str>) -> Plan<AlterCo
     Plan::of(
         topics
             .into_iter()
-            .map(|name| topic(name).delete(LEADERS).delete(FOLLOWERS)),
+            .map(|name| alter_topic(name).delete(LEADERS).delete(FOLLOWERS)),
     )
 }

@@ -1,10 +1,10 @@
 //! Finds matching records in timestamp order, the newest or the oldest first. A search can stop at any moment, and a
 //! later search resumes exactly there (see [`Search::rest`]).
 //!
-//! The search merges the partitions. It reads a range of offsets from each partition, called a step, and buffers the
-//! matches. Each step is four times as large as the one before, up to a limit. A buffered match is returned once no
-//! other partition can have a match that comes first: each of them has a buffered match too, is exhausted, or has been
-//! read past the match's timestamp. Within a partition, matches always come in offset order.
+//! The search merges the partitions. In one *step*, it reads a range of offsets from each partition that needs it, and
+//! buffers the matches. Each step is four times as large as the one before, up to a limit. A buffered match is returned
+//! once no other partition can have a match that comes first: each of them has a buffered match too, is exhausted, or
+//! has been read past the match's timestamp. Within a partition, matches always come in offset order.
 //!
 //! For example, with the newest first, partition 0 has a match at 10:05 and partition 1 has been read back to 10:07
 //! without one. Partition 1 may still have a match at 10:06, so it is read further before anything is returned.
@@ -58,9 +58,9 @@ struct Cursor<T> {
 
 /// What the current step has found in one partition.
 #[derive(Debug)]
-struct Step<T> {
+struct PartitionStep<T> {
     /// The partition's index in `Search::cursors`.
-    cursor: usize,
+    cursor_index: usize,
     offsets: Range<i64>,
     /// The matches in ascending offset order.
     matches: VecDeque<BufferedMatch<T>>,
@@ -74,7 +74,7 @@ struct Step<T> {
 #[derive(Debug)]
 struct RunningStep<T> {
     reader: Reader,
-    steps: HashMap<TopicPartition, Step<T>>,
+    by_partition: HashMap<TopicPartition, PartitionStep<T>>,
 }
 
 #[derive(Debug)]
@@ -163,8 +163,8 @@ impl<T> Search<T> {
         selection: &Selection,
         keep: &dyn Fn(&Record<'_>, &Received<'_>) -> T,
     ) -> Result<Found<T>, ApiError> {
-        let Some(RunningStep { reader, steps }) = &mut self.current_step else {
-            return self.next_match_or_step();
+        let Some(RunningStep { reader, by_partition }) = &mut self.current_step else {
+            return self.next_match_or_start_step();
         };
 
         match reader.next().await? {
@@ -174,13 +174,13 @@ impl<T> Search<T> {
                     chunk.reveal_aborted();
                 }
                 self.read_in_step += chunk.offsets().end - chunk.offsets().start;
-                if let Some(step) = steps.get_mut(chunk.partition()) {
+                if let Some(step) = by_partition.get_mut(chunk.partition()) {
                     step.add(&chunk, (selection, self.times), self.order, self.max_matches, keep)?;
                 }
             }
             Event::End => {
-                for step in std::mem::take(steps).into_values() {
-                    self.cursors[step.cursor].finish_step(step, self.order);
+                for step in std::mem::take(by_partition).into_values() {
+                    self.cursors[step.cursor_index].finish_step(step, self.order);
                 }
                 self.current_step = None;
                 self.read_in_step = 0;
@@ -191,7 +191,7 @@ impl<T> Search<T> {
 
     /// Returns the next match if no partition can have one that comes first. Otherwise starts a step in the partitions
     /// that can.
-    fn next_match_or_step(&mut self) -> Result<Found<T>, ApiError> {
+    fn next_match_or_start_step(&mut self) -> Result<Found<T>, ApiError> {
         let best = self.best_buffered_match();
         let best_rank = best.map(|(rank, _)| rank);
 
@@ -222,7 +222,7 @@ impl<T> Search<T> {
         self.step_size = size * 4;
 
         let mut spans = Vec::new();
-        let mut steps = HashMap::new();
+        let mut by_partition = HashMap::new();
         for index in indexes {
             let Cursor { partition, unread, .. } = &self.cursors[index];
             let offsets = match self.order {
@@ -235,19 +235,19 @@ impl<T> Search<T> {
                 start: offsets.start,
                 end: Some(offsets.end),
             });
-            let step = Step {
-                cursor: index,
+            let step = PartitionStep {
+                cursor_index: index,
                 offsets,
                 matches: VecDeque::new(),
                 has_overflowed: false,
                 reached_ms: None,
             };
-            steps.insert(partition.clone(), step);
+            by_partition.insert(partition.clone(), step);
         }
 
         let has_end = true;
         let reader = Reader::of_spans(self.partitions.clone(), spans, has_end)?;
-        self.current_step = Some(RunningStep { reader, steps });
+        self.current_step = Some(RunningStep { reader, by_partition });
         Ok(())
     }
 }
@@ -262,7 +262,7 @@ impl Order {
     }
 }
 
-impl<T> Step<T> {
+impl<T> PartitionStep<T> {
     /// Collects the matches of a chunk. If there are more than `max_matches`, it keeps those that come first in
     /// `order`.
     fn add(
@@ -273,19 +273,12 @@ impl<T> Step<T> {
         max_matches: usize,
         keep: &dyn Fn(&Record<'_>, &Received<'_>) -> T,
     ) -> Result<(), ApiError> {
-        // A step is always read forwards. With the newest first, the search has reached the step's oldest record, which
-        // is in the first chunk. With the oldest first, it reaches a newer time with each chunk. The chunk's first
-        // record is close enough for that, because an earlier timestamp only makes the search read further.
-        if order == Order::OldestFirst || self.reached_ms.is_none() {
-            chunk.visit(&mut |record| {
-                self.reached_ms = Some(record.received.timestamp.ms().unwrap_or(-1));
-                ControlFlow::Break(())
-            })?;
-        }
+        self.update_reached_ms(chunk, order)?;
 
         scan::matches(chunk, wanted, &mut |raw, decoded| {
             if self.matches.len() == max_matches {
                 self.has_overflowed = true;
+                // A step is read forwards. So this match displaces the oldest one, or it and all later ones must wait.
                 match order {
                     Order::NewestFirst => drop(self.matches.pop_front()),
                     Order::OldestFirst => return ControlFlow::Break(()),
@@ -299,6 +292,21 @@ impl<T> Step<T> {
             });
             ControlFlow::Continue(())
         })
+    }
+
+    /// Notes how far in time the step gets with this chunk.
+    ///
+    /// A step is always read forwards. With the newest first, the search has reached the step's oldest record, which is
+    /// in the first chunk. With the oldest first, it reaches a newer time with each chunk. The chunk's first record is
+    /// close enough for that, because an earlier timestamp only makes the search read further.
+    fn update_reached_ms(&mut self, chunk: &Chunk, order: Order) -> Result<(), ApiError> {
+        if order == Order::OldestFirst || self.reached_ms.is_none() {
+            chunk.visit(&mut |record| {
+                self.reached_ms = Some(record.received.timestamp.ms().unwrap_or(-1));
+                ControlFlow::Break(())
+            })?;
+        }
+        Ok(())
     }
 }
 
@@ -317,7 +325,7 @@ impl<T> Cursor<T> {
     ///
     /// For example, a step from the oldest record reads the offsets 0 to 99, and has room only for the matches at 5 and
     /// 40. The next step then starts at 41, not at 100.
-    fn finish_step(&mut self, step: Step<T>, order: Order) {
+    fn finish_step(&mut self, step: PartitionStep<T>, order: Order) {
         self.buffered = match order {
             Order::NewestFirst => step.matches.into_iter().rev().collect(),
             Order::OldestFirst => step.matches,

@@ -18,6 +18,7 @@ use crate::plan::topics::Definition;
 /// What a `cluster.yaml` says about its cluster.
 #[derive(Clone, Debug)]
 struct Cluster {
+    /// The file and line of its `clusterID`.
     place: Place,
     /// Its name, environment and region.
     meta: [String; 3],
@@ -44,6 +45,20 @@ impl Cluster {
             meta: ["name", "environment", "region"].map(|key| text(node.get("meta").get(key)).unwrap_or_default()),
             id: text(node.get("spec").get("clusterID")).filter(|id| !id.is_empty()),
         }
+    }
+
+    /// Fails unless the `meta` of a topic or ACL file names this cluster, environment and region.
+    fn check_meta(&self, meta: Node<'_>) -> Result<(), Fault> {
+        for (key, expected) in ["cluster", "environment", "region"].into_iter().zip(&self.meta) {
+            let actual = meta.get(key).optional_text()?.unwrap_or_default();
+            if actual != expected {
+                return Err(meta.get(key).fault(format!(
+                    "{key} is '{actual}', but '{expected}' in {}",
+                    self.place.file.display()
+                )));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -85,6 +100,8 @@ impl Clusters {
     }
 }
 
+/// Adds the topic or the ACLs of one document to `desired`. A cluster document adds nothing itself: [`Clusters`] reads
+/// it, for the check of the other documents.
 pub fn read(node: Node<'_>, clusters: &mut Clusters, desired: &mut DesiredState) -> Result<(), Fault> {
     let meta = node.allow_only_keys(&["meta", "spec"])?.get("meta");
     let spec = node.get("spec");
@@ -103,15 +120,7 @@ pub fn read(node: Node<'_>, clusters: &mut Clusters, desired: &mut DesiredState)
     ])?;
 
     if let Some(cluster) = clusters.for_document(node)? {
-        for (key, expected) in ["cluster", "environment", "region"].into_iter().zip(&cluster.meta) {
-            let actual = meta.get(key).optional_text()?.unwrap_or_default();
-            if actual != expected {
-                return Err(meta.get(key).fault(format!(
-                    "{key} is '{actual}', but '{expected}' in {}",
-                    cluster.place.file.display()
-                )));
-            }
-        }
+        cluster.check_meta(meta)?;
         if let Some(id) = &cluster.id {
             desired.cluster_id = Some((cluster.place.clone(), id.clone()));
         }
@@ -182,6 +191,7 @@ fn topic_configs(spec: Node<'_>) -> Result<BTreeMap<String, String>, Fault> {
     let mut configs = common::configs(spec.get("settings"))?;
 
     let retention = spec.get("retentionMinutes");
+    // `retentionMinutes: 0` counts as not set.
     if let Some(minutes @ 1..) = retention.number_at_least(0_i32)? {
         if configs.contains_key("retention.ms") {
             return Err(retention.fault("retention.ms is in the settings, too; keep one of them"));

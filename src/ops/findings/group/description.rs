@@ -73,14 +73,14 @@ impl fmt::Display for Cause {
                 partition,
                 offset,
                 transactional_id,
-            } => write_blockage(f, partition, *offset, transactional_id.as_deref()),
+            } => write_open_transaction(f, partition, *offset, transactional_id.as_deref()),
             Self::YoungTransaction {
                 partition,
                 offset,
                 transactional_id,
                 age_ms,
             } => {
-                write_blockage(f, partition, *offset, transactional_id.as_deref())?;
+                write_open_transaction(f, partition, *offset, transactional_id.as_deref())?;
                 write!(f, " It has been open for only {}.", rough_duration(*age_ms))
             }
             Self::Evicted { limit_ms, ago_ms } => write!(
@@ -90,13 +90,13 @@ impl fmt::Display for Cause {
                 rough_duration(*ago_ms),
                 rough_duration(*limit_ms)
             ),
-            Self::HeldTransaction { partition, offset } => write_blockage(f, partition, *offset, None),
-            Self::PendingOffsets { partition } => write_pending(f, partition),
+            Self::HeldTransaction { partition, offset } => write_open_transaction(f, partition, *offset, None),
+            Self::PendingOffsets { partition } => write_pending_offset(f, partition),
             Self::PendingTransaction {
                 partition,
                 transactional_id,
             } => {
-                write_pending(f, partition)?;
+                write_pending_offset(f, partition)?;
                 write!(f, " It is probably that of '{transactional_id}'.")
             }
             Self::SharedGroupId { partition } => write!(
@@ -186,13 +186,13 @@ impl fmt::Display for Cause {
     }
 }
 
-fn write_blockage(
+fn write_open_transaction(
     f: &mut fmt::Formatter<'_>,
     partition: &TopicPartition,
     offset: i64,
-    id: Option<&str>,
+    transactional_id: Option<&str>,
 ) -> fmt::Result {
-    let owner = id.map(|id| format!(" of '{id}'")).unwrap_or_default();
+    let owner = transactional_id.map(|id| format!(" of '{id}'")).unwrap_or_default();
 
     write!(
         f,
@@ -200,7 +200,7 @@ fn write_blockage(
     )
 }
 
-fn write_pending(f: &mut fmt::Formatter<'_>, partition: &TopicPartition) -> fmt::Result {
+fn write_pending_offset(f: &mut fmt::Formatter<'_>, partition: &TopicPartition) -> fmt::Result {
     write!(
         f,
         "An open transaction has the group's next offset in {partition}, so no consumer can start there."

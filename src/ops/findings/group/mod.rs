@@ -83,17 +83,10 @@ pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis 
     let mut found = all_causes(evidence, ignored);
     found.sort();
 
-    // Skipping a record loses it, so that is not offered beside another explanation, even an ignored one.
-    let explanations = found.iter().filter(|cause| cause.stops_whole_group()).count();
-    for cause in &mut found {
-        let other_explanations = explanations - usize::from(cause.stops_whole_group());
-        if other_explanations > 0 {
-            cause.forbid_skip();
-        }
-    }
+    forbid_skips_if_explained_otherwise(&mut found);
 
     // The symptoms of an ignored cause stay, because the group is stuck all the same.
-    let (ignored, mut causes): (Vec<_>, Vec<_>) = found.into_iter().partition(|cause| ignored.has_cause(cause));
+    let (ignored_causes, mut causes): (Vec<_>, Vec<_>) = found.into_iter().partition(|cause| ignored.has_cause(cause));
     if causes.iter().any(Cause::stops_whole_group) {
         causes.retain(|cause| !cause.is_symptom());
     }
@@ -104,7 +97,24 @@ pub(crate) fn diagnose(evidence: &Evidence<'_>, ignored: &Ignored) -> Diagnosis 
         causes.retain(|cause| !cause.may_follow_from_acls() || matches!(cause, Cause::NoMembers { .. }));
     }
 
-    Diagnosis { causes, ignored }
+    Diagnosis {
+        causes,
+        ignored: ignored_causes,
+    }
+}
+
+/// The remedy for some causes is to skip a record, which loses it. That remedy is not offered if another cause stops
+/// the whole group, even one that the user ignores, because the record may then not be at fault.
+fn forbid_skips_if_explained_otherwise(causes: &mut [Cause]) {
+    let explanations = causes.iter().filter(|cause| cause.stops_whole_group()).count();
+
+    for cause in causes {
+        // A cause does not count against itself: a crash loop keeps its skip if nothing else stops the group.
+        let other_explanations = explanations - usize::from(cause.stops_whole_group());
+        if other_explanations > 0 {
+            cause.forbid_skip();
+        }
+    }
 }
 
 fn all_causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
@@ -147,6 +157,7 @@ fn all_causes(evidence: &Evidence<'_>, ignored: &Ignored) -> Vec<Cause> {
     causes
 }
 
+/// The cause for an offset commit that is part of an open transaction. Consumers cannot start in that partition.
 fn pending_offsets(evidence: &Evidence<'_>) -> Option<Cause> {
     let partition = evidence.observation.pending_offsets.clone()?;
 

@@ -8,7 +8,8 @@
 //! - A partition "stands still" if records are waiting in it and its committed offset does not advance.
 //! - A "pause" is the time between two commits.
 //! - A "rewind" is a commit of a lower offset than the one before. Repeated rewinds are a "retry loop": the consumer
-//!   fails on a record, seeks back, and fails again.
+//!   fails on a record, seeks back, and fails again. The loop's "end" is the offset from which the consumer seeks back,
+//!   and its "start" is the offset to which it seeks.
 
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ pub const LONGEST_COMMIT_INTERVAL_MS: i64 = 10 * 60 * 1000;
 /// How late a commit may be. A consumer commits only at the first poll after its interval.
 const COMMIT_JITTER_MS: i64 = 3000;
 
-/// A retry loop has ended once the offset has not gone back for this long.
+/// A retry loop is over once the offset has not gone back for this long.
 const RETRY_LOOP_TIMEOUT_MS: i64 = 30_000;
 
 /// The usual pause between commits is the median of this many recent pauses.
@@ -128,7 +129,8 @@ impl Progress<'_> {
         self.observed?.start_if_never_committed
     }
 
-    /// The offset that the group does not get past.
+    /// The offset that the group does not get past. That is the committed offset, unless the group has never committed
+    /// or is in a retry loop. A loop's end is preferred to its start, because the consumer does get as far as the end.
     pub fn position(&self) -> i64 {
         self.start_if_never_committed()
             .or(self.retry_loop_end())
@@ -154,7 +156,7 @@ impl Progress<'_> {
         let Some(observed) = self.observed else {
             // `Stall` means that the consumer keeps committing the same offset, and `Stop` that it no longer commits.
             return matches!(self.row.verdict, Verdict::Stall | Verdict::Stop)
-                || self.has_long_been_silent()
+                || self.has_group_long_been_silent()
                 || self.retry_loop_start().is_some();
         };
 
@@ -172,16 +174,17 @@ impl Progress<'_> {
     /// Whether the partition has a member and an old unread record, and the group has not committed for a whole poll
     /// interval. `row.verdict` is too slow for this case: it follows the rules of the lag monitor Burrow, which notice
     /// a stop only after as much time as the known commits span, and that can be days.
-    fn has_long_been_silent(&self) -> bool {
+    fn has_group_long_been_silent(&self) -> bool {
         let (Some(last_commit_ms), Some(record_age_ms)) = (self.last_commit_of_group_ms, self.row.lag_ms) else {
             return false;
         };
-        let silence_ms = self.now_ms - last_commit_ms;
+        let group_silence_ms = self.now_ms - last_commit_ms;
 
-        self.row.member.is_some() && silence_ms > MAX_POLL_INTERVAL_MS && record_age_ms > MAX_POLL_INTERVAL_MS
+        self.row.member.is_some() && group_silence_ms > MAX_POLL_INTERVAL_MS && record_age_ms > MAX_POLL_INTERVAL_MS
     }
 
-    /// Whether the offset stopped advancing in the first half of the observation.
+    /// Whether the offset stopped advancing in the first half of the observation, and the next record has waited for
+    /// longer than a normal pause since then.
     fn has_stopped_early(&self) -> bool {
         let (Some(observed), Some(normal_pause_ms)) = (self.observed, self.longest_normal_pause_ms()) else {
             return false;
@@ -192,7 +195,7 @@ impl Progress<'_> {
     }
 
     /// Whether the consumer works through a backlog: its offset advances, and at least as much is left as it has just
-    /// consumed.
+    /// consumed. A lag of a single offset is no backlog.
     pub(super) fn is_catching_up(&self) -> bool {
         if !self.has_lag() || self.stands_still() {
             return false;
@@ -280,7 +283,8 @@ impl Progress<'_> {
         since_reached_ms.min(self.row.lag_ms.unwrap_or(i64::MAX))
     }
 
-    /// How long the group has stood still. An observation without progress counts in full.
+    /// How long the group has stood still: as long as the next record has been waiting, and at least for the whole
+    /// observation. That minimum does not apply if the offset has stopped early, because it may have advanced at first.
     pub(super) fn standstill_ms(&self) -> i64 {
         match self.observed {
             Some(observed) if !self.has_stopped_early() => self.waiting_ms().max(observed.duration_ms),
@@ -304,7 +308,7 @@ impl Progress<'_> {
             .is_some_and(|silence_ms| silence_ms < LONGEST_COMMIT_INTERVAL_MS)
     }
 
-    /// The time since the last commit.
+    /// The time since the last commit in this partition.
     fn silence_ms(&self) -> Option<i64> {
         Some(self.now_ms - self.row.commits.last()?.time_ms)
     }

@@ -9,6 +9,7 @@
 //! 3. `complete_history` adds the current offsets of one group where the log has not supplied its commits.
 //!
 //! `Tracker::commit_log` is the reader of the log, or `Err` with the time at which the log turned out to be unreadable.
+//! `Tracker::connect` has the settings for reading the log. Without them, the log is never read.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -26,6 +27,7 @@ use crate::lag::{Cause, Group, PartitionLag, Report, Rules, survey};
 impl TrackedGroup {
     /// Applies one entry of the log to the state of its group.
     fn apply_log_entry(&mut self, entry: &LogEntry, report: &Report, rules: &Rules) {
+        // Rebalances and changes of members concern the whole group. All other events concern one partition.
         match &entry.event {
             GroupEvent::Rebalance(generation, topics) => return self.generations.add(*generation, topics),
             GroupEvent::Member(change) => return self.generations.add_member_change(change),
@@ -39,6 +41,7 @@ impl TrackedGroup {
 
         let tp = TopicPartition::new(topic.name.clone(), entry.partition);
         match entry.event {
+            // These events have been handled above.
             GroupEvent::Rebalance(..) | GroupEvent::Member(_) => {}
             GroupEvent::Abort => {
                 self.aborted.insert(tp);
@@ -182,10 +185,12 @@ impl Tracker {
     pub(super) async fn add_rows_found_only_in_log(&mut self, groups: &mut [Group], report: &Report) {
         let unlisted = self.groups.values().flat_map(|state| &state.unlisted);
         let unlisted: BTreeSet<String> = unlisted.map(|tp| tp.topic.to_string()).collect();
+        // An unlisted topic was either deleted or is hidden by ACLs. If the check fails, all count as hidden.
         let hidden = hidden_topics(&self.admin, &unlisted).await.unwrap_or(unlisted);
         let other_topics = self.other_topics_with_aborts(report).await;
 
         for group in groups.iter_mut().filter(|group| group.state.is_some()) {
+            // The entries of topics and partitions that no longer exist are dropped.
             let state = self.groups.entry(group.name.clone()).or_default();
             state.unlisted.retain(|tp| hidden.contains(&*tp.topic));
             state
@@ -214,8 +219,9 @@ impl Tracker {
         found.map(|(report, _)| report).unwrap_or_default()
     }
 
-    /// Adds the current offsets to the windows where the log has not supplied them, and drops the rows of forgotten
-    /// partitions. Returns whether the group's history consists only of such samples.
+    /// Adds the current offsets to the windows where the log has not supplied them, and drops the rows of the
+    /// partitions that the user has removed from the reports until their next commit (`is_forgotten`). Returns whether
+    /// the group's history consists only of samples.
     ///
     /// Without the log, a partition with a member is assumed to commit in every round, even if its offset is unchanged.
     pub(super) fn complete_history(&mut self, group: &mut Group, report: &Report) -> bool {
@@ -232,8 +238,8 @@ impl Tracker {
         }
 
         let state = self.groups.entry(group.name.clone()).or_default();
+        let is_sampled = known_since_ms.is_none();
 
-        // A window is forgotten if the user has removed its partition from the reports until the next commit.
         group.partitions.retain_mut(|row| {
             let window = state.windows.entry(row.partition.clone()).or_default();
             let Some(offset) = row.committed() else {
@@ -241,25 +247,26 @@ impl Tracker {
             };
             window.end_of_log(&self.options.rules);
 
-            let last = window.commits.last().map(|last| last.offset);
+            let last_offset = window.commits.last().map(|last| last.offset);
             let offset = match share_group_position(row, report) {
                 // The position of a share group is only derived, and must not look like a rewind.
-                Some(position) => position.max(last.unwrap_or(offset)),
+                Some(position) => position.max(last_offset.unwrap_or(offset)),
                 None => offset,
             };
 
-            let has_moved = last != Some(offset);
+            let has_moved = last_offset != Some(offset);
+            let is_assumed_to_commit = row.member.is_some() && !window.is_forgotten;
             match known_since_ms {
                 // The log has no commit for this partition, so the last one is older than the part that was read.
                 Some(since_ms) if window.commits.is_empty() => window.add(offset, since_ms, &self.options.rules),
                 // The log has not supplied the group's commits, so this round's offset is a sample.
-                None if has_moved || (row.member.is_some() && !window.is_forgotten) => {
+                None if has_moved || is_assumed_to_commit => {
                     window.add(offset, report.time_ms, &self.options.rules);
                 }
                 Some(_) | None => {}
             }
 
-            if known_since_ms.is_none() && has_moved {
+            if is_sampled && has_moved {
                 state.commits += 1;
             }
             !window.is_forgotten
@@ -270,7 +277,7 @@ impl Tracker {
         if group.findings.subscribed.is_empty() {
             group.findings.last_subscribed.clone_from(&state.generations.topics);
         }
-        known_since_ms.is_none()
+        is_sampled
     }
 }
 

@@ -59,6 +59,7 @@ pub(super) async fn confirm<C: Change>(admin: &Admin, accepted: &Accepted<C>) ->
         let _ = timeout(DIAGNOSIS_LIMIT + admin.time_to_connect(), diagnosis).await;
     }
 
+    // A new topic or partition must not only be listed, but also have its configs and leaders.
     new_topics::check(
         admin,
         &accepted.edits,
@@ -98,7 +99,8 @@ async fn first_observations<C: Change>(admin: &Admin, accepted: &Accepted<C>, br
             continue;
         }
 
-        if observations.is_empty() {
+        let is_first_response = observations.is_empty();
+        if is_first_response {
             let grace_period = GRACE_PERIOD.max(started.elapsed() * ROUND_TRIPS_TO_CONNECT);
             deadline = deadline.min(Instant::now() + grace_period);
         }
@@ -112,6 +114,9 @@ fn is_unanswered(observation: &Observation) -> bool {
 }
 
 /// Combines what the brokers show of the change at index `change`. It holds only if every broker shows it.
+///
+/// A broker that lacks the change is only behind if another broker shows it. If none does, the result is
+/// `Doubt::NotShown`, which [`diagnose`] follows up. A silent broker is named only if there is no other doubt.
 fn combine(brokers: &[i32], observations: &Observations, change: usize) -> Confirmation {
     let is_shown_anywhere = observations
         .values()
@@ -138,6 +143,9 @@ fn is_not_shown(confirmation: &Confirmation) -> bool {
 
 /// Decides whether the changes that no broker shows have failed. That takes a broker that has caught up with the
 /// controller. Without one, the changes remain unconfirmed.
+///
+/// A ZooKeeper cluster has no metadata log that could prove this. There, any broker is asked, and only the changes that
+/// every broker shows without delay are decided.
 async fn diagnose<C: Change>(
     admin: &Admin,
     accepted: &Accepted<C>,
@@ -145,13 +153,13 @@ async fn diagnose<C: Change>(
     confirmations: &mut [Confirmation],
 ) {
     let progress = metadata_log::wait_for_any(admin, brokers).await;
-    let up_to_date_broker = match progress {
+    let broker_to_ask = match progress {
         Progress::CaughtUp(id) => admin.at_broker(id),
         Progress::NoMetadataLog => admin.once(),
         Progress::Unknown => return,
     };
 
-    for (confirmation, observation) in confirmations.iter_mut().zip(accepted.observe(&up_to_date_broker).await) {
+    for (confirmation, observation) in confirmations.iter_mut().zip(accepted.observe(&broker_to_ask).await) {
         let Observation::Differs(Mismatch(edits)) = observation else {
             continue;
         };
@@ -161,7 +169,7 @@ async fn diagnose<C: Change>(
         }
 
         // A config that is not set as requested still holds if it inherits the requested value.
-        *confirmation = match configs::not_in_effect(&up_to_date_broker, edits).await {
+        *confirmation = match configs::not_in_effect(&broker_to_ask, edits).await {
             Ok(unmet) if unmet.is_empty() => Confirmation::Holds,
             Ok(unmet) => Confirmation::DoesNotHold(Mismatch(unmet)),
             Err(e) => Confirmation::NotConfirmed(e.into()),

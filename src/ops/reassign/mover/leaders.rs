@@ -23,7 +23,7 @@ use crate::reassign::state::{ClusterState, Liveness};
 const ELECTION_LIMIT: Duration = Duration::from_secs(10);
 const PARTITIONS_PER_ELECTION: usize = 1000;
 
-/// An election is not repeated if the preferred replica already leads, or if the partition is gone.
+/// Whether a failed election is repeated. It is, unless the preferred replica already leads or the partition is gone.
 fn needs_retry(e: &ApiError) -> bool {
     !matches!(
         e.code,
@@ -32,8 +32,10 @@ fn needs_retry(e: &ApiError) -> bool {
 }
 
 impl Mover<'_> {
-    /// Holds elections until the demoted brokers lead no partition, and fails if that cannot be reached. A demoted
-    /// broker may also lead a partition that was not moved, because another replica was already the preferred one.
+    /// Holds elections until the demoted brokers lead no partition, and fails if that cannot be reached.
+    ///
+    /// Elections for the moved partitions are not enough. If demoted broker 1 leads a partition with the replicas
+    /// `[2, 1]`, broker 2 is already preferred, so the partition is not moved, but it still needs an election.
     #[boxed]
     pub(super) async fn demote(&mut self) -> Result<(), Stop> {
         let demoted = &self.options.demoted;

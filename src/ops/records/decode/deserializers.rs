@@ -38,6 +38,7 @@ impl Deserializers {
     }
 }
 
+/// Removes and returns the deserializer that the property `name` sets, unless it is one for strings or bytes.
 fn take_deserializer(props: &mut Properties, name: &str) -> Result<Option<Configured>, Unusable> {
     use Deserializer::{ByteArray, ByteBuffer, String};
 
@@ -97,6 +98,7 @@ impl Decoder for Deserializers {
         Ok(())
     }
 
+    /// Adds the format of each deserialized part to an exported record.
     fn write_labels(&self, raw: &Received<'_>, _: &Received<'_>, out: &mut Vec<u8>) {
         for (part, deserializer, data) in [("key", self.key, raw.key), ("value", self.value, raw.value)] {
             if let Some(format) = data.and(deserializer).and_then(format_of) {
@@ -118,6 +120,7 @@ fn format_of(deserializer: Configured) -> Option<&'static str> {
         Some(Deserializer::Short) => Primitive::Short.name(),
         Some(Deserializer::Integer) => Primitive::Int.name(),
         Some(Deserializer::Long) => Primitive::Long.name(),
+        // An import cannot encode any other text again. That includes windowed keys, for which `plain` is `None`.
         _ => json::DISPLAY_FORMAT,
     })
 }
