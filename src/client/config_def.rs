@@ -288,7 +288,7 @@ pub fn validate(props: &Properties, client: Client) -> Result<(), ApiError> {
     for key in KEYS.iter().filter(|k| k.clients.overlaps(client)) {
         if let Some(value) = props.get(key.name) {
             let parsed = config_def::parse(key.name, key.ty, key.valid, value.trim());
-            let checked = parsed.and_then(|_| check_mode(key.name, value.trim()));
+            let checked = parsed.and_then(|_| check_with_own_validator(key.name, value.trim()));
             checked.map_err(|e| ApiError::config(e.0))?;
             java_class::check(key.name, value)?;
         }
@@ -301,8 +301,8 @@ pub fn invalid(name: &str, value: &str, why: &str) -> ApiError {
     ApiError::config(ConfigError::invalid(name, value, why).0)
 }
 
-/// Checks the keys that have a validator of their own.
-fn check_mode(name: &str, value: &str) -> Result<(), ConfigError> {
+/// Checks the keys whose rule the table cannot express. Kafka has a separate validator class for each of them.
+fn check_with_own_validator(name: &str, value: &str) -> Result<(), ConfigError> {
     let rule = match name {
         "auto.offset.reset" if OffsetReset::parse(value).is_none() => {
             "The value must be either 'earliest', 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'."

@@ -81,7 +81,8 @@ impl Ledger {
         // A start such as `Earliest` has no offset yet, so whichever offset arrives first is the expected one.
         let expected = previous.next.offset().unwrap_or(offsets.start);
 
-        // The log was truncated. A range never returns an offset twice, so the partition ends here.
+        // If earlier offsets arrive than expected, the log was truncated. A range never returns an offset twice, so
+        // the partition ends here.
         let is_range = previous.end.is_some();
         if is_range && offsets.start < expected {
             self.skip_from(partition, expected, Cause::Truncated);
@@ -226,7 +227,8 @@ impl Ledger {
         matches!(self.coverage, Coverage::Topics | Coverage::Pattern)
     }
 
-    /// Moves the existing positions in a topic to its current incarnation.
+    /// Moves the existing positions in a topic to its current incarnation, and drops those of partitions that no longer
+    /// exist. With [`Policy::SkipNothing`], a recreated or newly added partition restarts at its earliest offset.
     fn update_positions(&mut self, change: &Change, new_partitions: &Range<i32>) {
         for partition in self.partitions_of(change) {
             let Some(position) = self.positions.get_mut(&partition) else {
@@ -247,8 +249,9 @@ impl Ledger {
             }
             position.incarnation = position.incarnation.max(change.incarnation);
 
-            // A recreated topic may have fewer partitions than before.
-            let is_gone = is_outdated && partition.partition >= new_partitions.end;
+            // A recreated topic may have fewer partitions than before. The position is dropped only if the consumer
+            // would find the partition again when it is added later.
+            let is_gone = is_outdated && partition.partition >= change.topic.partitions;
             if is_gone && self.reads_new_partitions() {
                 self.positions.remove(&partition);
             }

@@ -30,8 +30,8 @@ impl Observer {
     }
 }
 
-/// Returns the offline partitions of a coordinator's internal topic. The result is empty if the user lacks the
-/// permission to describe the topic.
+/// Returns the offline partitions of a coordinator's internal topic. The result is empty if no command listens for
+/// the warning, or if the user lacks the permission to describe the topic.
 pub(crate) async fn offline_partitions(admin: &Admin, topic: &str) -> Vec<TopicPartition> {
     if !admin.observer().has_listener() {
         return Vec::new();

@@ -27,7 +27,7 @@ pub fn brief<T: Display>(items: &[T]) -> String {
     }
 }
 
-/// Describes the root cause of a retriable error in plain words.
+/// Describes the root cause of a retriable error in plain words. In a phrase such as "it is down", "it" is the broker.
 pub fn obstacle(error: &ApiError) -> String {
     let cause = error.chain().last().unwrap_or(error);
     let text = cause.text();

@@ -54,7 +54,7 @@ impl Destination {
         })
     }
 
-    /// Limits batches to the default of `batch.size`.
+    /// Limits batches to the default of `batch.size` in Java's producer, unless the topic's limit is lower.
     #[doc(hidden)]
     #[must_use]
     pub fn with_default_batch_size(self) -> Self {

@@ -90,15 +90,19 @@ impl Producer {
                 queue.inquiry = Some(inquiry_reason);
                 Decision::Retry(cause)
             }
-            // The lost request may still arrive, so the batches stay in doubt, and keep their numbers.
+            // The retry goes ahead. Even if the log lacks the batches now, the lost request may still arrive. So they
+            // stay in doubt and keep their sequence numbers, by which the broker recognizes a duplicate.
             (Finding::RetryIsSafe, _) | (Finding::Absent(_), InquiryReason::Retry) => Decision::Continue,
-            // The partition has none of the batches, so they may be split or get new sequence numbers again.
+            // The partition has none of the batches, and they will not be retried as they are. So the doubt ends, and
+            // they may be split or get new sequence numbers again.
             (Finding::Absent(proof), InquiryReason::Rejected(_) | InquiryReason::Recreated) => {
                 queue.clear_doubt(&proof);
                 Decision::Continue
             }
             (Finding::Stored(stored), inquiry_reason) => {
                 queue.mark_stored(&stored);
+
+                // The log has batches of this producer, but the first batch of the queue is not among them.
                 if queue.first_if_written().is_none() {
                     let search_error = ApiError::kafka("its log has other batches with their sequence numbers");
                     return self.proceed_without_evidence(partition, inquiry_reason, &search_error);
@@ -148,14 +152,17 @@ impl Producer {
     }
 
     /// Handles a rejection after which the producer would normally split or renumber the batches. That is not safe
-    /// while one is in doubt, so an inquiry comes first. If batches have been skipped, an inquiry has already failed.
+    /// while one is in doubt, so an inquiry comes first.
     pub(super) fn on_rejection_in_doubt(&mut self, partition: &TopicPartition, cause: ApiError) -> Decision {
         let queue = self.queue(partition);
-        if queue.skipped_count() > 0 && is_out_of_order(&cause) {
-            return self.skip_rejected_batch(partition, &cause);
-        }
+
+        // Batches are skipped only after an inquiry has found no evidence, so another inquiry would not help.
         if queue.skipped_count() > 0 {
-            return unknown_outcome(partition, cause.code, &describe_rejected_retry(&cause), None);
+            return if is_out_of_order(&cause) {
+                self.skip_rejected_batch(partition, &cause)
+            } else {
+                unknown_outcome(partition, cause.code, &describe_rejected_retry(&cause), None)
+            };
         }
 
         queue.inquiry = Some(InquiryReason::Rejected(cause));
@@ -166,6 +173,7 @@ impl Producer {
     /// no later batch can prove that the skipped batch was written, the outcome is unknown.
     fn skip_rejected_batch(&mut self, partition: &TopicPartition, cause: &ApiError) -> Decision {
         let queue = self.queue(partition);
+        // The rejected batch is the first one after those that were skipped before.
         let index = queue.skipped_count();
 
         // The next batch can prove the write only if the leader has stored it, or may have.

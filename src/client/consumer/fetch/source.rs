@@ -44,7 +44,8 @@ use crate::net::router::Reuse;
 
 /// How long to read from a preferred replica before the leader chooses again (`metadata.max.age.ms` by default).
 const REPLICA_LEASE: Duration = Duration::from_secs(300);
-/// If no request is at the broker for longer, a topic may have been deleted and created again without an error.
+/// The longest pause between two fetches after which the logs need no check. In a longer pause, a topic may be deleted
+/// and created again, and no fetch would get an error for the missing topic.
 const MAX_PAUSE_WITHOUT_CHECK: Duration = Duration::from_millis(200);
 
 pub(super) struct BrokerFetcher {
@@ -181,6 +182,8 @@ impl BrokerFetcher {
     /// Sends a Fetch request. After a retriable failure, hands all cursors back for a new lookup and returns `None`.
     pub async fn send_fetch(&mut self, request: FetchRequest) -> Result<Option<PartitionResponses>, ApiError> {
         let admin = &self.context.admin;
+
+        // The connection may have been closed, or have been idle for so long that a gateway has dropped it.
         let Some(conn) = self.conn.as_ref().filter(|conn| admin.is_usable(conn)) else {
             let cursors = std::mem::take(&mut self.cursors);
             self.context.retry_later(clear_preferred_replicas(cursors), None);
@@ -276,6 +279,7 @@ impl BrokerFetcher {
 
     /// Fetches once, moves the cursors, and delivers the records.
     async fn fetch(&mut self) -> Result<(), ApiError> {
+        // `check_logs` may have handed all cursors back.
         if self.cursors.is_empty() {
             return Ok(());
         }
@@ -342,6 +346,8 @@ impl BrokerFetcher {
         by_outcome: &mut CursorsByOutcome,
         received: &mut Vec<Fetched>,
     ) {
+        // A check of the log holds only for the fetch directly after it. From here on, the log is merely assumed to
+        // stay the same, for as long as the fetches do not pause.
         cursor.log_identity = LogIdentity::Assumed;
 
         match outcome {
@@ -449,18 +455,18 @@ impl BrokerFetcher {
 
         // In a fetch by name, a diverging log or an offset out of range may really be a recreated topic. So they only
         // count if the log was checked just before this fetch.
-        let is_unverified = self.fetches_by_name() && cursor.log_identity != LogIdentity::Verified;
+        let may_be_recreated = self.fetches_by_name() && cursor.log_identity != LogIdentity::Verified;
         let diverges = data.diverging_epoch.end_offset >= 0;
         let preferred_replica = data.preferred_read_replica.0;
 
         match ErrorCode::from(data.error_code) {
             ErrorCode::NONE if preferred_replica >= 0 => Ok(Outcome::Redirected(preferred_replica)),
-            ErrorCode::NONE if diverges && is_unverified => Ok(Outcome::NeedsLogCheck),
+            ErrorCode::NONE if diverges && may_be_recreated => Ok(Outcome::NeedsLogCheck),
             ErrorCode::NONE if diverges => self.divergence_outcome(&data, cursor),
             ErrorCode::NONE => self.records_outcome(data, cursor),
             // Only the leader knows whether the offset is really out of range.
             ErrorCode::OFFSET_OUT_OF_RANGE if cursor.preferred_replica.is_some() => Ok(Outcome::NeedsLookup),
-            ErrorCode::OFFSET_OUT_OF_RANGE if is_unverified => Ok(Outcome::NeedsLogCheck),
+            ErrorCode::OFFSET_OUT_OF_RANGE if may_be_recreated => Ok(Outcome::NeedsLogCheck),
             ErrorCode::OFFSET_OUT_OF_RANGE => self.context.out_of_range_reset(cursor).map(Outcome::Reset),
             ErrorCode::CORRUPT_MESSAGE => Err(corrupt(
                 &cursor.partition,

@@ -27,6 +27,7 @@ use crate::producer::statistics::Obstacles;
 /// The receivers of the events, shared by the producer and the event thread.
 pub(super) struct EventSinks {
     pub buffer: Buffer,
+    /// Receives the delivery reports.
     pub reports: Arc<dyn Reports>,
     /// Whether the caller has asked to take back the unsent records. Records that librdkafka purges are then reported
     /// as withdrawn. Otherwise a purge means that the process got a signal, and the records are reported as failed.
@@ -38,6 +39,7 @@ pub(super) struct EventSinks {
 #[derive(Default)]
 struct LatestStatistics {
     statistics: Statistics,
+    /// The highest estimate so far, because a single estimate is too low while records wait in the queue.
     retried_records: u64,
 }
 
@@ -59,9 +61,9 @@ impl EventSinks {
     /// Waits for librdkafka's next statistics. After `timeout`, returns the last ones.
     pub fn next_statistics(&self, timeout: Duration) -> Statistics {
         let mut latest = self.latest.lock();
-        let reports_before = latest.statistics.reports;
+        let updates_before = latest.statistics.reports;
 
-        let is_old = |latest: &mut LatestStatistics| latest.statistics.reports == reports_before;
+        let is_old = |latest: &mut LatestStatistics| latest.statistics.reports == updates_before;
         self.statistics_arrived.wait_while_for(&mut latest, is_old, timeout);
         latest.statistics.clone()
     }
@@ -110,10 +112,10 @@ const POLL_TIMEOUT_MS: i32 = 100;
 impl EventThread {
     pub fn start(producer: Arc<Client>, sinks: Arc<EventSinks>) -> std::io::Result<Self> {
         let stop = Arc::new(AtomicBool::new(false));
-        let stopped = stop.clone();
+        let should_stop = stop.clone();
         let thread = std::thread::Builder::new().name("deliveries".into()).spawn(move || {
             let queue = NativeQueue::main(&producer);
-            while !stopped.load(Ordering::Relaxed) {
+            while !should_stop.load(Ordering::Relaxed) {
                 if let Some(event) = queue.poll(POLL_TIMEOUT_MS) {
                     event.handle(&producer, &sinks);
                 }
@@ -130,7 +132,7 @@ impl Drop for EventThread {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
-            // Panics only if the receiver of the reports did. That panic has already been printed.
+            // The thread panics only if the receiver of the reports does. That panic has already been printed.
             let _ = thread.join();
         }
     }
@@ -198,7 +200,7 @@ impl NativeEvent {
 
     fn handle_statistics(&self, sinks: &EventSinks) {
         // SAFETY: the event lives as long as `self`, and its text as long as the event.
-        let json = unsafe { text(rdkafka_sys::rd_kafka_event_stats(self.0.as_ptr())) };
+        let json = unsafe { copy_c_string(rdkafka_sys::rd_kafka_event_stats(self.0.as_ptr())) };
         let Some(json) = json else { return };
         // A report that does not parse is skipped, because a later librdkafka may change the format.
         let Ok(report) = serde_json::from_str::<serde_json::Value>(&json) else {
@@ -215,7 +217,10 @@ impl NativeEvent {
         // SAFETY: the event lives as long as `self`, and its text as long as the event.
         let (code, reason) = unsafe {
             let code = rdkafka_sys::rd_kafka_event_error(self.0.as_ptr());
-            (code, text(rdkafka_sys::rd_kafka_event_error_string(self.0.as_ptr())))
+            (
+                code,
+                copy_c_string(rdkafka_sys::rd_kafka_event_error_string(self.0.as_ptr())),
+            )
         };
         let reason = reason.unwrap_or_default();
         producer.context().error(KafkaError::Global(code.into()), reason.trim());
@@ -224,7 +229,7 @@ impl NativeEvent {
 
 /// # Safety
 /// `text` is null or null-terminated.
-unsafe fn text(text: *const std::ffi::c_char) -> Option<String> {
+unsafe fn copy_c_string(text: *const std::ffi::c_char) -> Option<String> {
     // SAFETY: guaranteed by the caller.
     (!text.is_null()).then(|| unsafe { CStr::from_ptr(text) }.to_string_lossy().into_owned())
 }

@@ -154,6 +154,8 @@ impl NativeProducer {
         size: usize,
         wake_sender: &mut bool,
     ) -> Result<usize, ApiError> {
+        // The bound includes a batch header and the largest possible overhead of a record. In an open batch, the record
+        // needs only the typical overhead.
         let record_bytes = size - record_size::OVERHEAD + TYPICAL_RECORD_OVERHEAD;
 
         loop {
@@ -173,6 +175,7 @@ impl NativeProducer {
 
             // The open batch is full. Closing it may switch the sticky partition, so the loop then chooses again.
             let bytes = if self.shared.is_compressing() {
+                // Compression is slow, so the sender may use the accumulator meanwhile.
                 MutexGuard::unlocked(accumulator, || self.shared.build(full))
             } else {
                 full.build_without_checksum()

@@ -64,12 +64,13 @@ struct Connected {
     /// As in Java, keyless records *stick* to one partition for about a batch. This is how many more bytes of them go
     /// to the current partition.
     sticky_bytes_left: usize,
-    /// The topic as of the last refresh.
-    last_seen: Arc<Topic>,
+    /// The topic as of the last [`Connected::refresh`], so that the next one notices a recreated topic. It cannot
+    /// use `destination.topic`, because a switch of the sticky partition also updates that.
+    topic_at_last_refresh: Arc<Topic>,
     /// The records up to this line were partitioned for a deleted topic that had another number of partitions.
     last_mispartitioned_line: Option<u64>,
     was_recreated: bool,
-    /// The number of partitions when the stream connected.
+    /// The number of partitions when the stream connected. With another number, keys hash to other partitions.
     first_partition_count: usize,
 }
 
@@ -121,7 +122,7 @@ impl Connected {
             return;
         };
 
-        let before = std::mem::replace(&mut self.last_seen, topic.clone());
+        let before = std::mem::replace(&mut self.topic_at_last_refresh, topic.clone());
         if is_other_topic(before.id, topic.id) {
             self.was_recreated = true;
             if before.partitions() != topic.partitions() {
@@ -204,7 +205,7 @@ impl Stream {
 
         self.connected = Some(Connected {
             producer,
-            last_seen: destination.topic.clone(),
+            topic_at_last_refresh: destination.topic.clone(),
             last_mispartitioned_line: None,
             was_recreated: false,
             first_partition_count: partitions,
@@ -223,8 +224,8 @@ impl Stream {
         }
     }
 
-    /// Like [`Stream::send`], for as many records as there is room for, and at least one. Returns how many it has
-    /// taken.
+    /// Like [`Stream::send`], for as many records as there is room for, and at least one. `lines` has the line of each
+    /// record. Returns how many records it has taken.
     pub async fn send_some<'a>(&mut self, partition: Option<i32>, records: &[KeyAndValue<'a>], lines: &[u64]) -> usize {
         let outgoing = |(key, value): KeyAndValue<'a>| OutgoingRecord {
             partition,
@@ -381,6 +382,7 @@ impl Stream {
                 connected.producer.time_out();
                 batches.close_all();
             }
+            // The producer has made progress, and may have outcomes of batches or newer metadata.
             progress = connected.producer.next(), if !connected.producer.is_idle() => {
                 connected.refresh(batches);
                 if let Progress::Done(outcomes) = progress {
@@ -400,7 +402,8 @@ impl Stream {
         }
     }
 
-    /// Waits until every record has its outcome. Returns false if there are failures to take first.
+    /// Waits until every record has its outcome. Returns false if there are failures or receipts to take first. The
+    /// caller then takes them, and flushes again.
     pub async fn flush(&mut self) -> bool {
         self.batches.close_all();
 

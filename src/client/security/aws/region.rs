@@ -31,7 +31,8 @@ pub(super) fn in_host(host: &str) -> Option<String> {
     None
 }
 
-/// Returns the region from the environment variables, or else from the current profile, or else from `profile`.
+/// Returns the region from the environment variables, or else from the profile that AWS's tools use by default.
+/// `profile`, which the user may have named for the credentials, is only the last resort.
 pub(super) fn configured(context: &Context, profile: Option<&str>) -> Option<String> {
     if let Some(region) = resolve(SharedConfig::new(), context) {
         return Some(region);
