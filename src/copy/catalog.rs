@@ -72,12 +72,13 @@ pub trait SchemaTranslator: Debug {
     }
 }
 
-/// Which schemas the records of a topic use, beyond the current versions of the topic's subjects.
+/// How the schemas that the records of a topic need differ from the live versions of the topic's own subjects, such as
+/// `orders-value`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Usage {
     /// The ids that were found in records, other than those of the topic's own subjects.
     pub ids: BTreeSet<(Side, u32)>,
-    /// By subject and id, the schemas that records need, but that must not become versions of their subject.
+    /// The subject and id of each retired schema. Records may need it, but it must not become a version of its subject.
     pub retired: BTreeSet<(String, u32)>,
 }
 
@@ -90,16 +91,17 @@ pub struct Catalog {
 }
 
 impl Schema {
+    /// The subject and the id, by which [`Usage::retired`] lists a schema.
     pub(crate) fn key(&self) -> (String, u32) {
         (self.subject.clone(), self.id)
     }
 }
 
 impl Catalog {
-    pub(crate) fn of(topic: &Topic, facts: &TopicDetails) -> Self {
+    pub(crate) fn of(topic: &Topic, details: &TopicDetails) -> Self {
         Self {
             schemas: topic.schemas.clone().unwrap_or_default(),
-            usage: facts.usage.clone(),
+            usage: details.usage.clone(),
         }
     }
 

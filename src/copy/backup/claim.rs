@@ -28,7 +28,8 @@ pub(super) struct Claim {
 }
 
 impl Claim {
-    /// Stores the manifest with a new run number, on the condition that it still has the revision `expected_revision`.
+    /// Takes the lock, if the store has locks, and stores the manifest with a new run number, on the condition that it
+    /// still has the revision `expected_revision`. Refuses a bucket whose server ignores that condition.
     ///
     /// An earlier writer can then no longer commit, so unlisted files that were found before this call can be deleted.
     pub fn take(store: Arc<dyn Store>, manifest: &mut Manifest, expected_revision: Option<&Revision>) -> Result<Self> {
@@ -44,6 +45,7 @@ impl Claim {
         // now, and the server must reject a second write with it.
         if lock.is_none() {
             match store_with_new_run_number() {
+                // The server has rejected the write, as it should.
                 Err(Error::Overtaken(_)) => {}
                 Err(e) => return Err(e),
                 Ok(_) => {

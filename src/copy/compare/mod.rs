@@ -91,7 +91,8 @@ struct ClusterSnapshot {
 }
 
 impl Source {
-    /// Narrows `requested` down for a backup, which only offers configs and groups if it has them for all these topics.
+    /// Returns those `requested` parts, such as configs and groups, that this side can be asked for. A cluster offers
+    /// all of them. A backup offers configs or groups only if it has stored them for all of these topics that it has.
     #[doc(hidden)]
     pub fn offers(&self, names: &[String], mut requested: With) -> With {
         if let Kind::Backup(backup) = &self.0 {
@@ -359,12 +360,13 @@ impl<'a> Comparison<'a> {
         let missing = alignment.unmatched[SOURCE];
         let mut extra = alignment.unmatched[TARGET];
 
-        // The leading records are those that the target has before the first common record. They may be copies that the
-        // source has deleted since. But if the source starts at offset 100, it has had at most 100 older records, so
-        // with more than that, the leading records count as a difference.
+        // The leading records are those that the target has before the first common record. They are no difference if
+        // they can be copies of records that the source has deleted since. A source that starts at offset 100 has had
+        // at most 100 older records, so 101 leading records cannot all be such copies, and count as extra records.
         let leading_count = alignment.leading.count;
         let max_older_records = logs[SOURCE].range.offsets.start.unsigned_abs();
-        if (1..=max_older_records).contains(&leading_count) {
+        let may_be_older_copies = (1..=max_older_records).contains(&leading_count);
+        if may_be_older_copies {
             self.watcher.tell(&format!(
                 "partition {name}: the target has {leading_count} records before the first that is compared"
             ));
@@ -374,14 +376,14 @@ impl<'a> Comparison<'a> {
 
         let mut differences = Vec::new();
         if is_compacted && missing.count + extra.count > 0 {
-            let keys = keys::count_differing(logs).await?;
-            if keys == 0 {
+            let differing_keys = keys::count_differing(logs).await?;
+            if differing_keys == 0 {
                 self.watcher.tell(&format!(
                     "partition {name} is compacted differently, and every key has the same last record"
                 ));
                 return Ok(differences);
             }
-            differences.push(format!("{keys} keys have another last record in the target"));
+            differences.push(format!("{differing_keys} keys have another last record in the target"));
         }
 
         for (Tally { count, first }, has, lacks) in [(missing, "source", "target"), (extra, "target", "source")] {

@@ -55,6 +55,8 @@ pub(super) async fn check(
 
         for overlap in topic_overlaps {
             let conflicts = match find_conflicts(overlap, keeps_newer).await {
+                // Without the permission to read, the copy can still go on with a hazard. But `--newer-keys keep` has
+                // to know which records to skip, so it fails.
                 Err(Error::Kafka(e)) if e.is_authorization() && !keeps_newer => {
                     hazards.push(Hazard::UnknownKeys(topic.clone()));
                     break;
@@ -89,6 +91,7 @@ pub(super) async fn check(
 }
 
 /// Compares the records of one partition by key. Each pass covers as many key hashes as fit into memory.
+/// [`Conflicts::outdated`] stays empty unless `collects_offsets` is set.
 async fn find_conflicts(overlap: &Overlap<'_>, collects_offsets: bool) -> Result<Conflicts> {
     let mut conflicts = Conflicts::default();
     let mut next_hash = Some(0);
@@ -121,7 +124,7 @@ async fn find_conflicts(overlap: &Overlap<'_>, collects_offsets: bool) -> Result
 /// Reads the target's last record of each key, by key hash. It covers the hashes from `first_hash` on, as many as fit
 /// into memory, and also returns the last hash that it covers.
 async fn last_target_records(overlap: &Overlap<'_>, first_hash: u64) -> Result<(HashMap<u64, TargetRecord>, u64)> {
-    let mut values = HashMap::new();
+    let mut by_key_hash = HashMap::new();
     let mut last_hash = u64::MAX;
 
     let mut digests = overlap.target.open_tolerantly()?;
@@ -131,7 +134,7 @@ async fn last_target_records(overlap: &Overlap<'_>, first_hash: u64) -> Result<(
         }
 
         if overlap.foreign.contains(digest.offset) {
-            values.insert(
+            by_key_hash.insert(
                 digest.key,
                 TargetRecord {
                     timestamp: digest.timestamp,
@@ -141,17 +144,17 @@ async fn last_target_records(overlap: &Overlap<'_>, first_hash: u64) -> Result<(
             );
         } else {
             // A known copy has written the last record of this key so far, so there is no foreign value to protect.
-            values.remove(&digest.key);
+            by_key_hash.remove(&digest.key);
         }
 
-        if values.len() >= MAX_KEYS {
+        if by_key_hash.len() >= MAX_KEYS {
             // The table is full, so the upper half of the hashes is left to a later pass.
             last_hash = first_hash.midpoint(last_hash);
 
             // The table is rebuilt, because removing entries in place would leave deletion markers that make it grow.
-            let kept: Vec<_> = values.drain().filter(|(hash, _)| *hash <= last_hash).collect();
-            values.extend(kept);
+            let kept: Vec<_> = by_key_hash.drain().filter(|(hash, _)| *hash <= last_hash).collect();
+            by_key_hash.extend(kept);
         }
     }
-    Ok((values, last_hash))
+    Ok((by_key_hash, last_hash))
 }

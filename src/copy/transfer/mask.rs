@@ -65,7 +65,8 @@ fn find<'a>(json: &'a RawValue, steps: &[Step], found: &mut Vec<&'a str>) -> ser
                 find(item, rest, found)?;
             }
         }
-        // A path descends into an array even without `[]`, so that no field escapes the mask.
+        // `[]` visits each item of an array. So does a field name, so that no field escapes the mask: `value.a.b` also
+        // finds `b` in `{"a":[{"b":1}]}`.
         Step::Each | Step::Field(_) if text.starts_with('[') => {
             let item_steps = if matches!(step, Step::Each) { rest } else { steps };
             for item in serde_json::from_str::<Vec<&RawValue>>(text)? {
@@ -74,6 +75,7 @@ fn find<'a>(json: &'a RawValue, steps: &[Step], found: &mut Vec<&'a str>) -> ser
         }
         // For the same reason, `[]` treats any other value as an array of one item.
         Step::Each => find(json, rest, found)?,
+        // The value is of another type than the step needs, so the path does not exist here.
         Step::Field(_) | Step::Index(_) => {}
     }
     Ok(())

@@ -26,6 +26,7 @@ impl Flow {
 
         flow.target.use_worker_clients(&host);
         flow.target.validate()?;
+        // The heartbeat connector only writes to the target, so it needs no settings for the source.
         if role != Role::Heartbeat {
             flow.source.validate()?;
         }

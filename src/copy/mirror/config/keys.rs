@@ -49,8 +49,8 @@ const SILENTLY_IGNORED: &[&str] = &[
     "tasks.max",
 ];
 
-/// Whether `key` is `name`, with or without a prefix.
-fn is_key(key: &str, name: &str) -> bool {
+/// Whether `key` is `name`, with or without a prefix such as `a->b.`.
+fn has_name(key: &str, name: &str) -> bool {
     key.strip_suffix(name)
         .is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
 }
@@ -86,7 +86,8 @@ impl Keys {
         self.props.get(key)
     }
 
-    /// Returns the entries whose keys start with `prefix`, with the prefix removed, if `accepts` the rest of the key.
+    /// Returns the entries whose keys start with `prefix`, with the prefix removed, and marks them as used. `accepts`
+    /// selects among them by the rest of the key.
     pub fn with_prefix(&self, prefix: &str, accepts: impl Fn(&str) -> bool) -> Properties {
         let mut entries = Vec::new();
         for (key, _) in self.props.iter() {
@@ -126,11 +127,11 @@ impl Keys {
     pub fn refuse_classes(&self) -> Result {
         const ADVICE: &str = "Remove the setting, or use Apache Kafka's own script.";
         for (key, value) in self.props.iter() {
-            if is_key(key, "transforms") && !value.is_empty() {
+            if has_name(key, "transforms") && !value.is_empty() {
                 let why = format!("kt mirrors records as they are, and runs no transforms. {ADVICE}");
                 return Err(config_def::invalid(key, value, &why));
             }
-            let Some((_, built_in)) = CLASSES.iter().find(|(name, _)| is_key(key, name)) else {
+            let Some((_, built_in)) = CLASSES.iter().find(|(name, _)| has_name(key, name)) else {
                 continue;
             };
             // The lookup marks the key as used.
@@ -150,7 +151,7 @@ impl Keys {
         let needs_no_warning = |key: &str| {
             looked_up.contains(key)
                 || key.starts_with("config.providers")
-                || SILENTLY_IGNORED.iter().any(|name| is_key(key, name))
+                || SILENTLY_IGNORED.iter().any(|name| has_name(key, name))
         };
         let keys = self.props.iter().map(|(key, _)| key);
         keys.filter(|key| !needs_no_warning(key)).map(str::to_owned).collect()
@@ -233,8 +234,9 @@ impl Scope<'_> {
         }
 
         // The cap of over a century keeps an `Instant` from overflowing when the interval is added to it.
-        let seconds = u64::try_from(seconds.min(u32::MAX.into())).ok();
-        Ok(seconds.map(Duration::from_secs))
+        let capped_seconds = seconds.min(u32::MAX.into());
+        let unless_negative = u64::try_from(capped_seconds).ok();
+        Ok(unless_negative.map(Duration::from_secs))
     }
 
     pub fn patterns(&self, name: &str, default: &str) -> Result<Arc<[JavaRegex]>> {
