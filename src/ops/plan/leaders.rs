@@ -28,7 +28,7 @@ pub struct Candidate {
     partition: TopicPartition,
     leader: Option<i32>,
     /// The preferred replica. `None` in an unclean election, where the controller chooses the leader.
-    successor: Option<i32>,
+    preferred_leader: Option<i32>,
     /// False if the preferred replica is not in sync.
     is_possible: bool,
 }
@@ -52,21 +52,21 @@ impl ElectLeaders {
             for info in topic?.partitions {
                 let partition = TopicPartition::new(name.as_str(), info.partition);
                 let leader = info.leader.map(|node| node.id);
-                let successor = if self.election == ElectionType::Preferred {
+                let preferred_leader = if self.election == ElectionType::Preferred {
                     info.replicas.first().map(|node| node.id)
                 } else {
                     None
                 };
 
-                let has_other_than_preferred = successor.is_some() && leader != successor;
-                let is_needed = leader.is_none() || has_other_than_preferred;
+                let is_led_by_other_replica = preferred_leader.is_some() && leader != preferred_leader;
+                let is_needed = leader.is_none() || is_led_by_other_replica;
                 let is_selected = selected.as_ref().is_none_or(|selected| selected.contains(&partition));
                 if is_needed && is_selected {
-                    let is_possible = successor.is_none_or(|id| info.isr.iter().any(|node| node.id == id));
+                    let is_possible = preferred_leader.is_none_or(|id| info.isr.iter().any(|node| node.id == id));
                     candidates.push(Candidate {
                         partition,
                         leader,
-                        successor,
+                        preferred_leader,
                         is_possible,
                     });
                 }
@@ -107,7 +107,9 @@ impl Change for ElectLeaders {
 
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit> {
         let edit = |candidate: &Candidate| {
-            let after = candidate.successor.map_or(State::Unknown, |id| State::Is(id.into()));
+            let after = candidate
+                .preferred_leader
+                .map_or(State::Unknown, |id| State::Is(id.into()));
             Edit::new(
                 Resource::other("leader", &candidate.partition),
                 Some(State::of(candidate.leader)),
@@ -118,7 +120,8 @@ impl Change for ElectLeaders {
             return candidates.iter().map(edit).collect();
         }
 
-        // An unknown successor marks an unclean election, which is announced as a risk to records.
+        // Without the present state, one edit stands for the whole election. An unknown new leader marks an unclean
+        // election, which is announced as a risk to records.
         let after = if self.election == ElectionType::Preferred {
             State::Is("preferred".into())
         } else {

@@ -54,10 +54,12 @@ pub struct Definition {
 }
 
 impl Definition {
+    /// Converts the definition to the state of a topic in an [`Edit`].
     pub fn state(&self) -> State {
         State::of(serde_json::to_value(self).ok())
     }
 
+    /// The reverse of [`Self::state`]. Returns `None` if the state holds no definition.
     pub fn in_state(state: &State) -> Option<Self> {
         match state {
             State::Is(value) => Self::deserialize(value).ok(),
@@ -267,7 +269,7 @@ impl AddPartitions {
         usize::try_from(self.partitions.total_count).unwrap_or(0)
     }
 
-    async fn create(admin: &Admin, changes: &[Self], validate_only: bool) -> Each<()> {
+    async fn create_partitions(admin: &Admin, changes: &[Self], validate_only: bool) -> Each<()> {
         let mut done = Vec::new();
         for request in split_into_requests(changes, Self::total_count) {
             let increases: Vec<_> = request
@@ -292,13 +294,14 @@ impl Change for AddPartitions {
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
-        Self::create(admin, changes, false).await
+        Self::create_partitions(admin, changes, false).await
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<usize, ApiError>]) -> Each<()> {
-        Self::create(admin, changes, true).await
+        Self::create_partitions(admin, changes, true).await
     }
 
+    /// The broker also responds with `INVALID_PARTITIONS` if the topic already has the requested number of partitions.
     async fn made_already(&self, admin: &Admin, error: &ApiError) -> Option<()> {
         if error.code != ErrorCode::INVALID_PARTITIONS {
             return None;
@@ -338,12 +341,14 @@ impl Change for DeleteTopic {
         done
     }
 
+    /// Kafka cannot validate a deletion, so the result is predicted from whether the topic exists.
     async fn dry_run(_: &Admin, _: &[Self], present: &[Result<Self::Present, ApiError>]) -> Each<()> {
         let outcomes = present.iter().map(|topic| match topic {
             Ok(None) => Err(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into()),
-            Err(e) if !e.is_not_offered() => Err(e.clone()),
+            Ok(Some(_)) => Ok(()),
             // A cluster that does not describe configs still deletes topics.
-            Ok(Some(_)) | Err(_) => Ok(()),
+            Err(e) if e.is_not_offered() => Ok(()),
+            Err(e) => Err(e.clone()),
         });
 
         outcomes.collect()

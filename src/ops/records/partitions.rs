@@ -181,7 +181,7 @@ impl Partitions {
         })
     }
 
-    /// Whether the pattern matches no topic.
+    /// Whether no topic was found, as when a [`Topics::Matching`] pattern matches none.
     pub fn has_no_topic(&self) -> bool {
         self.topics.is_empty()
     }
@@ -249,6 +249,7 @@ impl Partitions {
         self.open_transactions = ends.open_transactions;
         let ends = self.skip_timed_out(ends.responses)?;
 
+        // A partition that has just been skipped must not be reported a second time for its start offset.
         starts.retain(|(partition, _)| ends.contains_key(partition));
         let starts = self.skip_timed_out(starts)?;
 
@@ -271,6 +272,8 @@ impl Partitions {
         }
 
         self.included.retain(|partition| offsets.contains_key(partition));
+
+        // Each remaining partition has responded, so it has a leader now and gets the normal timeout.
         self.offline.clear();
         Ok(offsets)
     }

@@ -26,7 +26,7 @@ pub struct Lane {
     pub admin: Admin,
     is_idempotent: bool,
     /// The producer id and epoch for partitions that have none yet.
-    id: Option<(i64, i16)>,
+    id_and_epoch: Option<(i64, i16)>,
     /// The id, the epoch and the sequence number of each partition's next batch.
     next: HashMap<TopicPartition, NextBatch>,
 }
@@ -36,7 +36,7 @@ impl Lane {
         Self {
             admin,
             is_idempotent,
-            id: None,
+            id_and_epoch: None,
             next: HashMap::new(),
         }
     }
@@ -44,7 +44,7 @@ impl Lane {
     /// Limits the lane's memory. Call it only while no request is in flight.
     pub fn tidy(&mut self) {
         if self.next.len() > MAX_PARTITIONS {
-            self.id = None;
+            self.id_and_epoch = None;
             self.next = HashMap::new();
         }
     }
@@ -58,9 +58,9 @@ impl Lane {
         let next = match self.next.get(partition) {
             Some(next) => *next,
             None => {
-                let (producer_id, producer_epoch) = match self.id {
-                    Some(id) => id,
-                    None => *self.id.insert(self.admin.new_producer().await?),
+                let (producer_id, producer_epoch) = match self.id_and_epoch {
+                    Some(known) => known,
+                    None => *self.id_and_epoch.insert(self.admin.new_producer().await?),
                 };
                 let first = NextBatch {
                     producer_id,
@@ -92,6 +92,6 @@ impl Lane {
     /// batch would have the same sequence number, and the broker could discard it as a duplicate.
     pub fn forget(&mut self, partition: &TopicPartition) {
         self.next.remove(partition);
-        self.id = None;
+        self.id_and_epoch = None;
     }
 }

@@ -69,6 +69,8 @@ pub(super) async fn add_all(admin: &Admin, status: &mut Status) {
         Err(e) if admin.tolerates(&e) => {}
         Err(e) => status.unknown.push(("reassignments", e)),
     }
+
+    // This comes after the reassignments, because a replica that is still being added does not count as missing.
     let with_leader = status.evidence.degraded.iter().filter(|degraded| degraded.has_leader);
     status.under_replicated = with_leader.map(|degraded| degraded.partition.clone()).collect();
 
@@ -127,7 +129,7 @@ enum TopicVisibility {
 async fn visibility(admin: &Admin, status: &Status) -> Result<TopicVisibility, ApiError> {
     let disks = &status.disks;
     let has_seen_disks = disks.error.is_none() && !disks.all.is_empty();
-    let mut unlisted: BTreeSet<String> = disks.topic_sizes.iter().map(|(name, _)| name.clone()).collect();
+    let mut candidates: BTreeSet<String> = disks.topic_sizes.iter().map(|(name, _)| name.clone()).collect();
 
     // The disks name every topic, but managed clusters do not show them, and neither does a broker that is down. The
     // names in Deny ACLs are then the other candidates for hidden topics.
@@ -136,11 +138,11 @@ async fn visibility(admin: &Admin, status: &Status) -> Result<TopicVisibility, A
         let denied = denied_names(admin, AclResourceType::Topic).await.unwrap_or_default();
 
         // A Metadata request that names an internal topic would create it.
-        unlisted.extend(denied.into_iter().filter(|name| !topic_name::is_internal(name)));
+        candidates.extend(denied.into_iter().filter(|name| !topic_name::is_internal(name)));
     }
-    unlisted.retain(|name| !status.evidence.topics.contains_key(name));
+    candidates.retain(|name| !status.evidence.topics.contains_key(name));
 
-    let hidden = lag::hidden_topics(admin, &unlisted).await?;
+    let hidden = lag::hidden_topics(admin, &candidates).await?;
     if !hidden.is_empty() {
         Ok(TopicVisibility::Hidden(hidden))
     } else if has_seen_disks || may_describe_all_topics(admin).await? {
@@ -203,7 +205,7 @@ impl Status {
             }
 
             for entry in entries.into_iter().filter(is_throttle) {
-                // Only the source of the first throttle is recorded.
+                // The source of the first throttle decides whether the suggested command has `--broker-defaults`.
                 if self.throttles.is_empty() {
                     self.evidence.has_default_throttle = entry.source == ConfigSource::DynamicDefaultBrokerConfig;
                 }
@@ -217,14 +219,18 @@ impl Status {
         let mut first_error = None;
 
         for (name, min_isr) in described {
-            match (min_isr, self.evidence.topics.get_mut(&name)) {
-                (Ok(min_isr), Some(topic)) => topic.min_isr = min_isr,
-                // A topic may have been deleted since it was listed.
-                (Err(e), _) if e.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {
+            match min_isr {
+                Ok(min_isr) => {
+                    if let Some(topic) = self.evidence.topics.get_mut(&name) {
+                        topic.min_isr = min_isr;
+                    }
+                }
+                // The topic has been deleted since it was listed.
+                Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
+                Err(e) => {
                     self.evidence.unread_min_isrs.push(name);
                     first_error.get_or_insert(e);
                 }
-                _ => {}
             }
         }
         self.unknown.extend(first_error.map(|e| (MIN_ISR, e)));

@@ -46,13 +46,14 @@ pub(crate) const HANGING_MS: i64 = 15 * 60 * 1000;
 /// The request timeout for a cluster that is known to be unhealthy, where some requests get no response.
 const UNHEALTHY_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The parts of [`Status::unknown`] that need DescribeConfigs.
+/// The name in [`Status::unknown`] for the brokers' configs. Reading them needs DescribeConfigs.
 #[doc(hidden)]
 pub const BROKER_CONFIGS: &str = "broker configs and throttles";
+/// The name in [`Status::unknown`] for the topics' `min.insync.replicas`. Reading it needs DescribeConfigs.
 #[doc(hidden)]
 pub const MIN_ISR: &str = "min.insync.replicas";
 
-/// The part of [`Status::unknown`] that needs Describe on all topics.
+/// The name in [`Status::unknown`] for the complete list of topics. Reading it needs Describe on all topics.
 pub(crate) const TOPICS: &str = "topics";
 
 /// The state of a cluster.
@@ -79,7 +80,8 @@ pub struct Status {
     pub throttles: Vec<(String, String)>,
     /// The groups whose lag is known, the furthest behind first.
     pub groups: Vec<GroupLag>,
-    /// All groups: first those whose lag is unknown, and then the others in the order of `groups`.
+    /// The full details of all groups, which `groups` summarizes. Those whose lag is unknown come first, and then the
+    /// others in the order of `groups`.
     #[doc(hidden)]
     pub lags: Vec<lag::Group>,
     #[doc(hidden)]
@@ -212,11 +214,11 @@ async fn gather(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Re
     let timeouts = Timeouts::new(admin, wait);
 
     // The check of the transactions starts when it gets the partitions that have a leader.
-    let (report_partitions, partitions) = oneshot::channel();
-    // These two are sent only if the cluster is unhealthy: a signal to the check of the groups, and the partitions
-    // whose leaders respond to the check of the transactions.
-    let (report_unhealthy, is_unhealthy) = oneshot::channel();
-    let (report_reachable, reachable_if_unhealthy) = oneshot::channel();
+    let (partitions_sender, partitions) = oneshot::channel();
+    // The next two channels are used only if the cluster is unhealthy. The check of the groups then gets a signal.
+    let (unhealthy_sender, is_unhealthy) = oneshot::channel();
+    // The check of the transactions then gets the partitions whose leaders respond.
+    let (reachable_sender, reachable_if_unhealthy) = oneshot::channel();
 
     // This client keeps the cached leaders for the whole status, so that a slow network causes no second lookup.
     let caching_admin = admin.with_leader_max_age(timeouts.groups);
@@ -225,7 +227,7 @@ async fn gather(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Re
     let transaction_check =
         async { Ok(hanging::read(&caching_admin, timeouts, partitions, reachable_if_unhealthy).await) };
     let cluster_check = async {
-        let on_metadata = |partitions| drop(report_partitions.send(partitions));
+        let on_metadata = |partitions| drop(partitions_sender.send(partitions));
         let (mut status, reachable) = nodes::check(admin, &brokers, timeouts, on_metadata).await?;
 
         let mut admin = caching_admin.clone();
@@ -233,8 +235,8 @@ async fn gather(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Re
             admin = admin.with_timeout(timeouts.when_unhealthy);
 
             // A check that has ended no longer listens.
-            let _ = report_unhealthy.send(());
-            let _ = report_reachable.send(reachable);
+            let _ = unhealthy_sender.send(());
+            let _ = reachable_sender.send(reachable);
         }
 
         details::add_all(&admin, &mut status).await;
@@ -242,10 +244,11 @@ async fn gather(admin: &Admin, wait: Option<Duration>, groups: Groups<'_>) -> Re
         Ok::<_, ApiError>(status)
     };
 
-    let (report, blocked, mut status) = try_join3(group_check, transaction_check, cluster_check).await?;
+    let (lag_report, blocked_by_transactions, mut status) =
+        try_join3(group_check, transaction_check, cluster_check).await?;
 
-    status.add_blocked(admin, blocked);
-    match report {
+    status.add_blocked(admin, blocked_by_transactions);
+    match lag_report {
         Ok(report) => status.add_groups(report),
         Err(e) => status.unknown.push(("groups", e)),
     }

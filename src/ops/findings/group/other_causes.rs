@@ -119,10 +119,11 @@ impl OtherCause {
     }
 }
 
-/// Adds the faults that the cluster had at the start of the observation, or has at its end.
+/// Adds the faults that the cluster has at the end of the observation, or `JustRecovered` if it had some only at the
+/// start. Also notes whether a fault at either time may have kept transactions from ending.
 pub fn add_cluster_faults(evidence: &mut Evidence<'_>, at_start: &Status, at_end: &Status, ignored: &Ignored) {
-    let mut found = faults(at_end, ignored);
-    if found.is_empty() && !faults(at_start, ignored).is_empty() {
+    let mut found = node_and_write_faults(at_end, ignored);
+    if found.is_empty() && !node_and_write_faults(at_start, ignored).is_empty() {
         found.push(OtherCause::JustRecovered);
     }
     evidence.observation.other_causes.extend(found);
@@ -143,7 +144,7 @@ pub fn node_faults(cluster: &Status, ignored: &Ignored) -> Vec<OtherCause> {
     causes.collect()
 }
 
-fn faults(cluster: &Status, ignored: &Ignored) -> Vec<OtherCause> {
+fn node_and_write_faults(cluster: &Status, ignored: &Ignored) -> Vec<OtherCause> {
     let mut causes = node_faults(cluster, ignored);
 
     for finding in write_failures(cluster, ignored) {
@@ -164,7 +165,7 @@ fn cluster_may_block_transactions(cluster: &Status, ignored: &Ignored) -> bool {
     transaction_log_fault(cluster, ignored).is_some() || !node_faults(cluster, ignored).is_empty()
 }
 
-/// The topics that could refuse writes without this user seeing it.
+/// Returns causes for the topics that could refuse writes without this user seeing it.
 pub fn unchecked_writes(cluster: &Status, visibility: Visibility, ignored: &Ignored) -> Vec<OtherCause> {
     let facts = &cluster.evidence;
     let mut causes = Vec::new();
@@ -176,8 +177,8 @@ pub fn unchecked_writes(cluster: &Status, visibility: Visibility, ignored: &Igno
         .map(|degraded| &*degraded.partition.topic)
         .collect();
 
-    // These are the topics whose `min.insync.replicas` could not be read. Since Kafka 3.7, a partition with all
-    // replicas in sync takes writes whatever that setting is. Older brokers enforce any value.
+    // A `min.insync.replicas` that could not be read matters only where it could refuse writes. Since Kafka 3.7, a
+    // partition with all replicas in sync takes writes whatever that setting is. Older brokers enforce any value.
     let mut unread = facts.unread_min_isrs.clone();
     unread.retain(|name| facts.enforces_any_min_isr || topics_with_lagging_replicas.contains(name.as_str()));
     unread.retain(|name| !ignored.has_topic(name));
@@ -204,6 +205,7 @@ pub fn unchecked_writes(cluster: &Status, visibility: Visibility, ignored: &Igno
 
 /// Reports subscribed topics that do not exist. Some applications cannot run without all their topics.
 pub fn missing_topics(group: &Group, report: &Report, ignored: &Ignored) -> Option<OtherCause> {
+    // If all topics of the group are missing, that is reported as the cause itself, as `Cause::MissingTopics`.
     if group.reads_only_missing_topics() || ignored.ids.contains(&Id::MissingTopic) {
         return None;
     }

@@ -20,7 +20,8 @@ const RECENT_MS: i64 = 10 * 60 * 1000;
 /// An application may be away for this long while it restarts.
 pub(super) const RESTART_ALLOWANCE_MS: i64 = 2 * 60 * 1000;
 
-/// For this long, a usual pause, or the backlog of another partition, explains a lack of progress.
+/// A partition that has a harmless reason to wait, such as a usual pause or the backlog of another partition, counts as
+/// waiting only after this time.
 const HARMLESS_WAIT_MS: i64 = 3 * 60 * 1000;
 
 /// A generation that another one has followed, so that its duration is known.
@@ -59,7 +60,8 @@ pub(super) fn rebalance_loop(evidence: &Evidence<'_>) -> Option<Cause> {
         return Some(Cause::PollIntervalExceeded { times, limit_ms });
     }
 
-    // A group without commits may just have nothing to read.
+    // A partition without a commit counts as waiting although it may have nothing to read. So without the evidence of
+    // the poll interval, some partition must be known to have lag.
     if !evidence.unignored_partitions().any(Progress::has_lag) {
         return None;
     }
@@ -153,11 +155,12 @@ fn waiting_since_ms(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
         return Some(progress.last_commit_of_group_ms.unwrap_or(i64::MIN));
     }
 
-    // An offset in a topic that the group no longer reads never advances.
+    // Only unread records can wait. An offset in a topic that the group no longer reads never advances.
     if row.lag? == 0 || progress.is_no_longer_read {
         return None;
     }
 
+    // An open transaction explains the wait by itself, however often the group rebalances.
     if matches!(progress.next, Some(Next::OpenTransaction { .. })) {
         return None;
     }
@@ -181,7 +184,8 @@ fn waiting_since_ms(evidence: &Evidence<'_>, progress: &Progress<'_>) -> Option<
 }
 
 /// Counts the generations with members. A generation in which the group is larger or smaller than ever before is not
-/// counted, because that is scaling. So the member counts 1, 2, 3, 4 count as no rebalance, and 1, 0, 1, 0, 1 as two.
+/// counted, because that is scaling. So the member counts 1, 2, 3, 4 count as no rebalance. The counts 1, 0, 1, 0, 1
+/// count as two: the first generation never counts, because it has nothing to be compared with.
 fn count_rebalances(generations: &[Generation]) -> usize {
     let mut fewest_members = usize::MAX;
     let mut most_members = 0;

@@ -94,12 +94,15 @@ impl Racks {
     /// Whether these replicas are spread over the racks as evenly as possible.
     pub fn is_spread(&self, replicas: &[usize]) -> bool {
         let min_per_rack = self.min_per_rack(replicas.len());
-        // For each replica, how many of the replicas before it are in the same rack.
+
+        // A replica's rank is the number of replicas before it in the same rack, so a rack with n replicas has the
+        // ranks 0 to n - 1. Replicas in the racks A, B, A, C have the ranks 0, 0, 1, 0.
         let ranks = (0..replicas.len()).map(|index| self.count_in_rack(&replicas[..index], replicas[index]));
 
+        // The rank `min_per_rack` is the one extra replica that a rack may have. The lower ranks make up its minimum.
         let is_no_rack_overfull = ranks.clone().all(|rank| rank <= min_per_rack);
-        let has_every_rack_its_minimum =
-            ranks.filter(|rank| *rank < min_per_rack).count() == self.replicas_to_fill(min_per_rack);
+        let replicas_within_minimum = ranks.filter(|rank| *rank < min_per_rack).count();
+        let has_every_rack_its_minimum = replicas_within_minimum == self.replicas_to_fill(min_per_rack);
         is_no_rack_overfull && has_every_rack_its_minimum
     }
 
@@ -129,6 +132,9 @@ impl Racks {
 
         // Each iteration gives one share to the group of racks `by_size[start..end]`. It chooses the `end` at which the
         // group's forced load per broker is highest, because no other rack can relieve that group.
+        //
+        // In the module's example, `forced` is [0, 60, 120, 180]. The smallest one, two and three racks would hold
+        // 60/1, 120/3 and 180/6 per broker. So the first group is the smallest rack alone, with a share of 60.
         let mut share_of_rack = vec![Share { total: 0, brokers: 1 }; by_size.len()];
         let mut start = 0;
         while start < by_size.len() {
