@@ -111,6 +111,7 @@ impl Restore {
         configs.retain(|key, _| known_configs.contains(key) && !is_never_copied(key));
         configs.extend(UNLIMITED_RETENTION.map(|(key, value)| (key.to_owned(), value.to_owned())));
 
+        // Only a compacted topic has a retention time for tombstones.
         let was_compacted = self.backup.facts(&topic.name).tombstone_ms().is_some();
         if was_compacted || topic.name == crate::SCHEMAS_TOPIC {
             configs
@@ -160,20 +161,12 @@ impl Restore {
             }
         }
 
-        // A backup has no transaction markers, so a log may end before the offset that groups have committed. An empty
-        // batch, like those that compaction leaves, restores the original end offset.
+        // A backup has no transaction markers, so a log may end before the offset that groups have committed.
         for OffsetRange { partition, offsets } in &ranges {
-            if log_ends[partition] >= offsets.end {
-                continue;
+            if log_ends[partition] < offsets.end {
+                let batch = empty_batch_before(offsets.end);
+                logs.append(&partition.named(&self.topics), batch).map_err(refused)?;
             }
-
-            let empty = RecordBatchBuilder::new(BatchOptions {
-                base_offset: offsets.end - 1,
-                ..BatchOptions::default()
-            });
-            let last_offset_delta = 0;
-            let batch = empty.build_ending_at(last_offset_delta);
-            logs.append(&partition.named(&self.topics), batch).map_err(refused)?;
         }
         Ok(shortfalls)
     }
@@ -198,6 +191,16 @@ impl Restore {
         }
         by_group
     }
+}
+
+/// Builds a batch without records, like those that compaction leaves. Appending it makes a log end at `end_offset`.
+fn empty_batch_before(end_offset: i64) -> Bytes {
+    let empty = RecordBatchBuilder::new(BatchOptions {
+        base_offset: end_offset - 1,
+        ..BatchOptions::default()
+    });
+    let last_offset_delta = 0;
+    empty.build_ending_at(last_offset_delta)
 }
 
 #[cfg(feature = "schemas")]

@@ -167,7 +167,7 @@ impl Prepared {
         self.listing = self.store.list()?;
 
         for name in &self.names {
-            // One flag for each file of the topic, in the order of the manifest.
+            // The views borrow the manifest, so the files can be marked only after all of them have been checked.
             let mut damage_flags = Vec::new();
             for view in self.manifest.views(name) {
                 for (segment, offsets) in view.files() {
@@ -186,13 +186,7 @@ impl Prepared {
             }
 
             if let Some(stored) = self.manifest.topics.get_mut(name) {
-                let segments = stored
-                    .partitions
-                    .iter_mut()
-                    .flat_map(|partition| &mut partition.segments);
-                for (segment, is_damaged) in segments.zip(damage_flags) {
-                    segment.is_damaged = is_damaged;
-                }
+                mark_damaged_files(stored, damage_flags);
             }
         }
         Ok(())
@@ -214,6 +208,7 @@ impl Prepared {
         }
 
         match segment.open(&*self.store, &view.name) {
+            // The file could be read. The inner error is the flaw that the check has found in it, if any.
             Ok(checked) => Ok(checked.err()),
             // A file in archive storage cannot be read, so only its size is checked.
             Err(Error::Archived(_)) => Ok(size_flaw),
@@ -246,7 +241,7 @@ impl Prepared {
             packing.recipients.clone_from(recipients);
         }
 
-        // Packing an empty part tests the keys before anything is written.
+        // Packing empty data shows whether the encryption keys are valid, before anything is written.
         packing
             .pack(Vec::new())
             .map_err(|e| refused(format!("--encrypt-to: {e}")))?;
@@ -308,6 +303,7 @@ impl Prepared {
             .collect();
         record_plan(&mut manifest, &names, read_plan)?;
 
+        // Leftover files are cleared only in the partitions that this run backs up.
         let run_partitions: HashSet<_> = read_plan
             .to_read
             .accounts
@@ -328,6 +324,18 @@ impl Prepared {
             watcher.tell(&warning);
         }
         Ok(writer)
+    }
+}
+
+/// `damage_flags` has one flag for each file of the topic, in the order of the manifest.
+fn mark_damaged_files(stored: &mut StoredTopic, damage_flags: Vec<bool>) {
+    let segments = stored
+        .partitions
+        .iter_mut()
+        .flat_map(|partition| &mut partition.segments);
+
+    for (segment, is_damaged) in segments.zip(damage_flags) {
+        segment.is_damaged = is_damaged;
     }
 }
 
@@ -363,7 +371,8 @@ fn record_plan(manifest: &mut Manifest, names: &[String], read_plan: &ReadPlan) 
     for offline in SourcePartition::all(topics).filter(is_offline) {
         let stored = manifest.topics.entry(names[offline.topic].clone()).or_default();
         let partition = &mut stored.partitions[offline.number as usize];
-        if partition.account.began_ms.is_none() {
+        let was_never_read = partition.account.began_ms.is_none();
+        if was_never_read {
             partition.goal = partition.goal.max(1);
         }
     }
@@ -380,6 +389,8 @@ impl StoredTopic {
     fn update(&mut self, topic: &Topic, details: &TopicDetails) -> Result {
         let old = std::mem::take(&mut self.source);
         let new = topic.clone();
+
+        // The offsets stay as they are, because they describe the backup. Groups and schemas are merged below.
         self.source = Topic {
             partitions: old.partitions,
             configs: new.configs.or(old.configs),

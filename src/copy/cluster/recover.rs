@@ -62,6 +62,7 @@ fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, TargetEnd>, n
             continue;
         };
         if position.target_next >= *end_offset {
+            // The target has gained nothing, so no batch that was in flight has arrived.
             continue;
         }
 
@@ -101,6 +102,7 @@ fn confirm_batches(ledger: &mut Ledger, key: PartitionKey, fetched: &FetchedBatc
         let position = &ledger.state.positions[&key];
         let records = i64::from(header.last_offset_delta) + 1;
 
+        // The batch must be the next one that the ledger has recorded as sent.
         let is_expected = position.find_sent(records).is_some() && header.base_sequence == position.sequence;
         if !is_expected {
             let partition = &fetched.partition;

@@ -6,7 +6,8 @@
 //! in the target would skip two records.
 //!
 //! An `Alignment` has matched the records of the two sides. Its `equal_before` counts the common records before an
-//! offset, and its *leading* records are those that the target has before the first common record.
+//! offset. Before the first common record, the target may also have *older* records, which the source has deleted or
+//! compacted, or which the compared range excludes. The alignment calls those `leading`.
 
 use std::ops::Range;
 
@@ -23,45 +24,19 @@ pub(super) fn differences(
     alignment: &Alignment,
     source_topic: &Topic,
 ) -> Vec<String> {
-    let [source_offsets, target_offsets] = compared;
     let mut differences = Vec::new();
 
     for source_commit in source_commits {
         let group = source_commit.group;
-        let Some(target_commit) = target_commits
+        let target_commit = target_commits
             .iter()
-            .find(|target_commit| target_commit.kind == source_commit.kind && target_commit.group == group)
-        else {
-            differences.push(format!("group '{group}' has no offset in the target"));
-            continue;
-        };
+            .find(|target_commit| target_commit.kind == source_commit.kind && target_commit.group == group);
 
-        let is_beyond_target_end = target_commit.offset > target_offsets.end;
-        let is_beyond_source_end = source_commit.offset > source_offsets.end;
-        if is_beyond_target_end && !is_beyond_source_end {
-            differences.push(format!(
-                "group '{group}' has offset {} in the target, beyond the end at {}, so it would skip or repeat records",
-                target_commit.offset, target_offsets.end
-            ));
-            continue;
-        }
-
-        let [read_in_source, read_in_target] = records_read(
-            alignment,
-            source_offsets.start,
-            source_commit.offset,
-            target_commit.offset,
-        );
-        if read_in_source != read_in_target {
-            let verb = if read_in_target > read_in_source {
-                "skip"
-            } else {
-                "repeat"
-            };
-            let records = count(read_in_target.abs_diff(read_in_source) as usize, "record");
-            differences.push(format!("group '{group}' would {verb} {records} in the target"));
-        } else if source_commit.metadata.is_some() && source_commit.metadata != target_commit.metadata {
-            differences.push(format!("group '{group}' has different offset metadata in the target"));
+        match target_commit {
+            Some(target_commit) => {
+                differences.extend(compare_commits(source_commit, target_commit, compared, alignment));
+            }
+            None => differences.push(format!("group '{group}' has no offset in the target")),
         }
     }
 
@@ -85,33 +60,61 @@ pub(super) fn differences(
     differences
 }
 
-/// Counts the records that a group has read in the source and in the target. Only the difference is meaningful: it is
-/// the number of records that the group would skip or repeat after moving to the target.
-fn records_read(alignment: &Alignment, source_start: i64, source_offset: i64, target_offset: i64) -> [u64; 2] {
-    // Before the first common record, the target may have *older* records, which the source has deleted or compacted,
-    // or which the compared range excludes. The group may still have some of them ahead of it on each side. For
-    // example, the target has 0..150, and the source only 100..150. A group at 90 in the source has 10 older records
-    // ahead of it. At 80 in the target it has 20, so it would repeat 10.
+/// Returns a message if the two commits of one group differ in their position or in their metadata.
+fn compare_commits(
+    source_commit: &Commit<'_>,
+    target_commit: &Commit<'_>,
+    [source_offsets, target_offsets]: [&Range<i64>; 2],
+    alignment: &Alignment,
+) -> Option<String> {
+    let group = source_commit.group;
+
+    let is_beyond_target_end = target_commit.offset > target_offsets.end;
+    let is_beyond_source_end = source_commit.offset > source_offsets.end;
+    if is_beyond_target_end && !is_beyond_source_end {
+        return Some(format!(
+            "group '{group}' has offset {} in the target, beyond the end at {}, so it would skip or repeat records",
+            target_commit.offset, target_offsets.end
+        ));
+    }
+
+    // The *lead* is the number of records by which the group is further in the target than in the source. After moving
+    // to the target, the group would skip that many records, or repeat them if the lead is negative.
+    let common_read_in_source = alignment.equal_before(SOURCE, source_commit.offset) as i64;
+    let common_read_in_target = alignment.equal_before(TARGET, target_commit.offset) as i64;
+    let older_lead = lead_in_older_records(
+        alignment,
+        source_offsets.start,
+        source_commit.offset,
+        target_commit.offset,
+    );
+    let lead = common_read_in_target - common_read_in_source + older_lead;
+
+    if lead != 0 {
+        let verb = if lead > 0 { "skip" } else { "repeat" };
+        let records = count(lead.unsigned_abs() as usize, "record");
+        return Some(format!("group '{group}' would {verb} {records} in the target"));
+    }
+
+    if source_commit.metadata.is_some() && source_commit.metadata != target_commit.metadata {
+        return Some(format!("group '{group}' has different offset metadata in the target"));
+    }
+    None
+}
+
+/// Returns how many older records a group would skip in the target. A negative number counts those it would repeat.
+///
+/// For example, the target has 0..150, and the source only 100..150. A group at 90 in the source has 10 older records
+/// ahead of it. At 80 in the target it has 20, so it would repeat 10, and the result is -10.
+fn lead_in_older_records(alignment: &Alignment, source_start: i64, source_offset: i64, target_offset: i64) -> i64 {
     let common_start = alignment.first_equal.unwrap_or(source_start);
-    let older_unread_in_source = u64::try_from(common_start - source_offset).unwrap_or(0);
+    let unread_in_source = (common_start - source_offset).max(0);
     // `leading_from` counts, for each committed offset, the target's older records at or after it.
-    let older_unread_in_target = alignment.leading_from[&target_offset];
+    let unread_in_target = alignment.leading_from[&target_offset] as i64;
+    let lead = unread_in_source - unread_in_target;
 
-    let older_repeated = older_unread_in_target.saturating_sub(older_unread_in_source);
-
-    // `older_unread_in_source` counts offsets, not records. It only proves that records would be skipped if the target
-    // has a record for each of the older offsets, from 0 up to the first common one.
+    // `unread_in_source` counts offsets, and some of them may never have held a record. So it only proves that records
+    // would be skipped if the target has a record for each older offset, from 0 up to the first common one.
     let has_all_older = alignment.leading.count == common_start.unsigned_abs();
-    let older_skipped = if has_all_older {
-        older_unread_in_source.saturating_sub(older_unread_in_target)
-    } else {
-        0
-    };
-
-    // An older record that the group would repeat is added to the source's count. One that it would skip is added to
-    // the target's.
-    [
-        alignment.equal_before(SOURCE, source_offset) + older_repeated,
-        alignment.equal_before(TARGET, target_offset) + older_skipped,
-    ]
+    if lead > 0 && !has_all_older { 0 } else { lead }
 }

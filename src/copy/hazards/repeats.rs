@@ -44,13 +44,15 @@ pub(super) async fn check(job: &JobOptions, overlaps: &[Overlap<'_>]) -> Result<
     Ok(hazards)
 }
 
+/// Whether any sampled partition of one topic has a record on both sides.
 async fn has_common_record(partitions: &[Overlap<'_>]) -> Result<bool> {
     for overlap in partitions.iter().take(SAMPLED_PARTITIONS) {
-        match compare_samples(overlap).await {
-            // A user with Write permission on a target may lack Read permission.
-            Err(Error::Kafka(e)) if e.is_authorization() => break,
+        match samples_intersect(overlap).await {
+            Ok(true) => return Ok(true),
             Ok(false) => {}
-            result => return result,
+            // A user with Write permission on a target may lack Read permission. The copy then runs without this check.
+            Err(Error::Kafka(e)) if e.is_authorization() => break,
+            Err(e) => return Err(e),
         }
     }
     Ok(false)
@@ -58,7 +60,7 @@ async fn has_common_record(partitions: &[Overlap<'_>]) -> Result<bool> {
 
 /// Whether samples of both sides have a record in common. Either side may have deleted its oldest records, so the
 /// samples begin at the later of their first timestamps.
-async fn compare_samples(overlap: &Overlap<'_>) -> Result<bool> {
+async fn samples_intersect(overlap: &Overlap<'_>) -> Result<bool> {
     let mut from_ms = i64::MIN;
     for log in [&overlap.source, &overlap.target] {
         let Some(first) = log.open_tolerantly()?.next().await? else {

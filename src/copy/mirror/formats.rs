@@ -150,10 +150,10 @@ pub(super) struct Position {
     /// A [`Trail`]. MirrorMaker 2 ignores the field, and drops it when it stores the next position.
     #[serde(rename = "kt.trail", skip_serializing_if = "Option::is_none")]
     pub trail: Option<String>,
-    /// The leader epoch of the last record that was copied. Connect allows no nested fields, so its end is separate.
+    /// The leader epoch of the last record that was copied.
     #[serde(rename = "kt.epoch", skip_serializing_if = "Option::is_none")]
     pub epoch: Option<i32>,
-    /// The offset after that record.
+    /// The offset after that record. It belongs with `epoch`, but Connect allows no nested fields in a position.
     #[serde(rename = "kt.epoch.end", skip_serializing_if = "Option::is_none")]
     pub epoch_end: Option<i64>,
 }

@@ -347,18 +347,22 @@ impl Source {
                 end: if follows { None } else { Some(range.offsets.end) },
             })
             .collect();
-        let indexes: BTreeSet<_> = ranges.iter().map(|range| range.partition.topic).collect();
+        let topic_indexes: BTreeSet<_> = ranges.iter().map(|range| range.partition.topic).collect();
 
-        let stream = match &self.0 {
-            _ if spans.is_empty() && !follows => None,
-            Kind::Cluster(cluster) => {
-                let read_topics: Vec<_> = indexes.iter().map(|&index| &topics[index]).collect();
-                Some(cluster.read(spans, &read_topics, scope, READ_COMMITTED)?)
-            }
-            Kind::Backup(backup) => Some(Stream::Backup(backup.read(spans))),
+        let has_nothing_to_read = spans.is_empty() && !follows;
+        let stream = if has_nothing_to_read {
+            None
+        } else {
+            Some(match &self.0 {
+                Kind::Cluster(cluster) => {
+                    let read_topics: Vec<_> = topic_indexes.iter().map(|&index| &topics[index]).collect();
+                    cluster.read(spans, &read_topics, scope, READ_COMMITTED)?
+                }
+                Kind::Backup(backup) => Stream::Backup(backup.read(spans)),
+            })
         };
 
-        let indexes = indexes
+        let indexes = topic_indexes
             .into_iter()
             .map(|index| (topics[index].name.clone(), index))
             .collect();
