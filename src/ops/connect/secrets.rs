@@ -29,11 +29,11 @@ const HARMLESS_LAST_WORDS: [&str; 21] = [
     "class", "dir", "enable", "enabled", "endpoint", "field", "file", "location", "method", "mode", "ms", "name",
     "path", "provider", "region", "seconds", "size", "source", "type", "uri", "url",
 ];
-/// The endings of other secret keys, with the separators removed.
+/// The endings of other secret keys, with the separators removed: `datadog.api.key` ends with `apikey`.
 #[rustfmt::skip] // a table
-const SECRET_ENDINGS: [&str; 16] = [
-    "accesskey", "accountkey", "authorization", "encryptionkey", "jaasconfig", "keyfile", "keystorekey", "licensekey",
-    "license", "privatekey", "pwd", "saskey", "sharedkey", "sslkey", "subscriptionkey", "userinfo",
+const SECRET_ENDINGS: [&str; 17] = [
+    "accesskey", "accountkey", "apikey", "authorization", "encryptionkey", "jaasconfig", "keyfile", "keystorekey",
+    "licensekey", "license", "privatekey", "pwd", "saskey", "sharedkey", "sslkey", "subscriptionkey", "userinfo",
 ];
 /// A secret shorter than this could be part of another word. In a text, it is hidden only where it stands alone.
 const UNMISTAKABLE_BYTES: usize = 12;
@@ -63,8 +63,9 @@ pub fn is_secret_key(key: &str) -> bool {
     let joined = words.concat();
     let last = words.last().copied().unwrap_or_default();
     let has_secret_word = SECRET_WORDS.iter().any(|word| key.contains(word)) && !HARMLESS_LAST_WORDS.contains(&last);
-    let has_secret_ending = joined.ends_with("apikey") || SECRET_ENDINGS.iter().any(|end| joined.ends_with(end));
+    let has_secret_ending = SECRET_ENDINGS.iter().any(|end| joined.ends_with(end));
 
+    // `pass` counts only as a whole word, so that `DB_PASS` is secret, but `bypass` is not.
     has_secret_word || last == "pass" || has_secret_ending
 }
 

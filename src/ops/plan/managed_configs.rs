@@ -1,7 +1,8 @@
 //! Finds the topic configs that a hosted service does not let its users change.
 //!
-//! A service may accept a config and then drop it, or set a config on every topic and let nobody change it. Apache
-//! Kafka does neither. Both cases are detected with probes: requests with `validate_only`, which change nothing.
+//! A service may accept a config without storing it (a *dropped* config), or set a config on every topic and let nobody
+//! change it (a *fixed* config). Apache Kafka does neither. Both cases are detected with *probes*: requests with
+//! `validate_only`, which change nothing.
 //!
 //! `kt apply` calls [`remove_from_changes`], so that such configs do not show as a difference in every run. `kt undo`
 //! calls [`remove_from_new_topics`], so that they do not keep it from creating a deleted topic again.
@@ -21,6 +22,12 @@ const VALIDATE_ONLY: bool = true;
 /// For each config key, the topics from whose changes it was removed.
 pub(crate) type TopicsByConfig = BTreeMap<String, BTreeSet<String>>;
 
+/// Changes of a single config, grouped by its key. Each key needs its own request, which can name a topic only once.
+type Probes = BTreeMap<String, Vec<AlterConfigs>>;
+
+/// The cluster's response to a probe.
+type Validation = Result<(), ApiError>;
+
 #[derive(Debug, Default)]
 pub(crate) struct ManagedConfigs {
     /// The configs that the cluster accepts, but does not store.
@@ -31,6 +38,20 @@ pub(crate) struct ManagedConfigs {
 
 /// Removes the operations that set a dropped config or delete a fixed one.
 pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterConfigs>) -> ManagedConfigs {
+    let managed = find_managed(admin, changes).await;
+
+    for configs in [&managed.dropped, &managed.fixed] {
+        for AlterConfigs { resource, ops } in changes.iter_mut() {
+            let is_managed = |key: &str| configs.get(key).is_some_and(|topics| topics.contains(&resource.name));
+            ops.retain(|op| !is_managed(&op.name));
+        }
+    }
+    changes.retain(|change| !change.ops.is_empty());
+    managed
+}
+
+/// Probes which of the configs in `changes` are dropped or fixed.
+async fn find_managed(admin: &Admin, changes: &[AlterConfigs]) -> ManagedConfigs {
     let mut managed = ManagedConfigs::default();
     let mut may_be_dropped = Probes::new();
     let mut may_be_fixed = Probes::new();
@@ -52,8 +73,8 @@ pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterCo
         }
     }
 
-    // Kafka describes these configs even if they are not set. So if a cluster does not describe one but accepts the
-    // probe, it must be dropping the config.
+    // Apache Kafka describes these configs even if they are not set. So a cluster that does not describe one, but
+    // accepts the probe, must be dropping the config.
     for (key, probes) in may_be_dropped {
         let topics = validate_and_list_topics(admin, probes, Result::is_ok).await;
         managed.dropped.insert(key, topics);
@@ -64,15 +85,8 @@ pub(crate) async fn remove_from_changes(admin: &Admin, changes: &mut Vec<AlterCo
         managed.fixed.insert(key, topics);
     }
 
-    for configs in [&mut managed.dropped, &mut managed.fixed] {
-        configs.retain(|_, topics| !topics.is_empty());
-
-        for AlterConfigs { resource, ops } in changes.iter_mut() {
-            let is_managed = |key: &str| configs.get(key).is_some_and(|topics| topics.contains(&resource.name));
-            ops.retain(|op| !is_managed(&op.name));
-        }
-    }
-    changes.retain(|change| !change.ops.is_empty());
+    managed.dropped.retain(|_, topics| !topics.is_empty());
+    managed.fixed.retain(|_, topics| !topics.is_empty());
     managed
 }
 
@@ -91,11 +105,6 @@ async fn topics_with_fixed_config(admin: &Admin, key: &str, probes: Vec<AlterCon
     validate_and_list_topics(admin, empty_changes.collect(), Result::is_ok).await
 }
 
-/// Changes of a single config, grouped by its key. Each key needs its own request, which can name a topic only once.
-type Probes = BTreeMap<String, Vec<AlterConfigs>>;
-
-type Validation = Result<(), ApiError>;
-
 /// Has the cluster validate the probes, and returns those whose result satisfies `is_kept`.
 async fn validate_and_keep(
     admin: &Admin,
@@ -111,6 +120,7 @@ async fn validate_and_keep(
         .collect()
 }
 
+/// Like [`validate_and_keep`], but returns only the names of the probes' topics.
 async fn validate_and_list_topics(
     admin: &Admin,
     probes: Vec<AlterConfigs>,
@@ -162,6 +172,7 @@ pub(super) async fn remove_from_new_topics(admin: &Admin, topics: &mut [NewTopic
         let mut accepted = topic.clone();
         accepted.configs.clear();
         if refuses_topic(admin, &accepted).await {
+            // The cluster rejects the topic even without configs, so they are not the cause.
             continue;
         }
 

@@ -60,6 +60,7 @@ async fn forbidden_topics(admin: &Admin, edits: &[Edit]) -> BTreeSet<String> {
         }
     }
 
+    // A permission on the cluster can allow the deletion of topics, so the refusal is then no longer certain.
     let deletes_topics = edits.iter().any(|edit| matches!(edit.thing, Resource::Topic { .. }));
     if deletes_topics && !forbidden.is_empty() && may_have_all_on_cluster(admin).await {
         forbidden.clear();

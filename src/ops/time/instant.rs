@@ -19,10 +19,12 @@ pub fn parse_instant(text: &str) -> Option<DateTime<Utc>> {
         return Some(midnight);
     }
 
+    // ISO 8601 allows `24:00:00` for the end of a day, but chrono does not parse it.
     let clock = rest.strip_prefix(['T', ' '])?;
     let (since_midnight, zone) = match clock.strip_prefix("24:00:00") {
         Some(zone) => (TimeDelta::days(1), zone),
         None => {
+            // The formats are `10:30:00.123`, with an optional fraction, and `10:30`.
             let (time, zone) = ["%T%.f", "%R"]
                 .iter()
                 .find_map(|format| NaiveTime::parse_and_remainder(clock, format).ok())?;
@@ -35,12 +37,24 @@ pub fn parse_instant(text: &str) -> Option<DateTime<Utc>> {
 
 /// Parses what follows the time of day: nothing, `Z`, `UTC`, `+02`, `+0200`, `+02:00` or `+02:00[Europe/Athens]`.
 fn offset_of(zone: &str) -> Option<TimeDelta> {
-    let offset: chrono::FixedOffset = match zone.split('[').next()?.trim_start() {
-        "" if zone.is_empty() => return Some(TimeDelta::zero()),
-        "Z" | "UTC" => return Some(TimeDelta::zero()),
-        hours if hours.len() == "+02".len() => format!("{hours}00").parse().ok()?,
-        offset if offset.len() <= "+02:00".len() => offset.parse().ok()?,
-        _ => return None,
+    if zone.is_empty() {
+        return Some(TimeDelta::zero());
+    }
+
+    let without_name = zone.split('[').next()?.trim_start();
+    if matches!(without_name, "Z" | "UTC") {
+        return Some(TimeDelta::zero());
+    }
+    // A longer text is not just an offset, but perhaps the rest of a log line.
+    if without_name.len() > "+02:00".len() {
+        return None;
+    }
+
+    let lacks_minutes = without_name.len() == "+02".len();
+    let offset: chrono::FixedOffset = if lacks_minutes {
+        format!("{without_name}00").parse().ok()?
+    } else {
+        without_name.parse().ok()?
     };
     Some(TimeDelta::seconds(offset.local_minus_utc().into()))
 }

@@ -38,9 +38,12 @@ const MAX_OTHER_BYTES: usize = 4 << 20;
 #[derive(Debug, Default)]
 pub struct Loaded {
     pub files: Vec<File>,
+    /// The errors that stop the apply.
     pub faults: Vec<Fault>,
+    /// The files and directories that kt has not understood, but that may define resources.
     pub unread_inputs: Vec<UnreadInput>,
-    /// The faults of files that seem unrelated to Kafka. They are reported only if nothing else could be read.
+    /// The faults of saved plans, and of unparsable files that do not evidently define Kafka resources. Unlike
+    /// `faults`, they are reported only if no other file has a document that kt recognizes.
     pub unparsed: Vec<Fault>,
 }
 
@@ -56,6 +59,7 @@ pub fn canonical(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
+/// Returns a place that refers to a file, and to no line in it.
 fn whole_file(path: &Path) -> Place {
     Place {
         file: path.into(),
@@ -109,6 +113,8 @@ fn read_stdin() -> Result<(PathBuf, String), Fault> {
 }
 
 impl Loaded {
+    /// Reads and parses the files at or below `paths`.
+    ///
     /// # Errors
     /// A path does not exist or has no YAML or JSON file, or all files are empty.
     pub fn of(paths: &[PathBuf]) -> Result<Self, Fault> {
@@ -181,6 +187,8 @@ impl Loaded {
                 .push(whole_file(path).fault("it is a saved plan; use --from-plan"));
             return;
         }
+
+        // An empty file and a Helm chart are valid YAML, but may stand for definitions that kt does not see.
         if text.is_empty() {
             let advice =
                 "it is empty, which may mean that the tool that wrote it failed; write a comment in it, or remove it";
@@ -194,15 +202,19 @@ impl Loaded {
                 .push(foreign::may_define_anything(whole_file(path), advice));
         }
 
-        let fault = match parse(path, text) {
-            Ok(file) => return self.files.push(file),
-            Err(fault) => fault,
-        };
-
-        // The file cannot be parsed. How serious that is depends on what its text suggests.
-        if !foreign::kinds_in_text(text).is_empty() || kustomize::is_file(path) {
-            return self.faults.push(fault);
+        match parse(path, text) {
+            Ok(file) => self.files.push(file),
+            Err(fault) => self.add_unparsable(path, text, fault),
         }
+    }
+
+    /// Records a file that cannot be parsed. How serious that is depends on what its text suggests.
+    fn add_unparsable(&mut self, path: &Path, text: &str, fault: Fault) {
+        if !foreign::kinds_in_text(text).is_empty() || kustomize::is_file(path) {
+            self.faults.push(fault);
+            return;
+        }
+
         let lower = text.to_lowercase();
         let may_be_about_kafka = ["kafka", "topic", "jikkou", "include"]
             .iter()
@@ -241,7 +253,9 @@ fn inspect_other_format(path: &Path) -> Option<UnreadInput> {
                 format!("it cannot be read: {e}"),
             ));
         }
-        bytes => bytes.ok()?,
+        // Any other file that cannot be read is ignored, for example one that is too large.
+        Err(_) => return None,
+        Ok(bytes) => bytes,
     };
     let text = text::decode(&bytes).ok().filter(|text| !saved::is_plan(text))?;
     let kinds = foreign::kinds_in_text(&text);
@@ -253,6 +267,7 @@ fn inspect_other_format(path: &Path) -> Option<UnreadInput> {
     })
 }
 
+/// Reads and parses a single file.
 pub fn load(path: &Path) -> Result<File, Fault> {
     parse(path, &text::read_file(path).map_err(|e| Fault(e.to_string()))?)
 }
@@ -287,6 +302,7 @@ pub fn parse_json(path: &Path, text: &str) -> Result<File, Fault> {
     Ok((file.clone(), yaml::parse(&file, text)?))
 }
 
+/// Parses a text as JSON if `path` has that extension, and otherwise as YAML.
 pub fn parse(path: &Path, text: &str) -> Result<File, Fault> {
     if is_json(path) {
         return parse_json(path, text);

@@ -9,8 +9,8 @@
 //! A *row* is one partition of one group, and its *window* holds its recent commits. A *monitor* is a tracker that runs
 //! many rounds, and a *quick check* is one that looks only for stuck groups.
 //!
-//! Verdicts are ordered: `Ok` and `Warn` are below `Err`, and `Stop`, `Stall` and `Rewind` are above it. An unknown lag
-//! is `None`, which is less than any `Some`.
+//! Verdicts are ordered: `Ok`, `Warn` and `Unknown` are below `Err`. Above it are those of a stuck consumer: `Stop`,
+//! `Stall` and `Rewind`. An unknown lag is `None`, which is less than any `Some`.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -54,11 +54,24 @@ struct Candidate<'r> {
     urgency: Urgency,
 }
 
+/// How much depends on the next unread record of a row. The most urgent variant comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    /// A threshold needs the record's age, or the verdict needs to know that the lag is not just transaction markers or
+    /// aborted records. The download budget does not apply.
+    Required,
+    /// The verdict is not OK.
+    InTrouble,
+    /// The verdict is OK, and the search only adds the record's age to the report.
+    OnlyForAge,
+}
+
 impl Tracker {
     /// Sets the lag and the verdict of every row.
     pub(super) async fn judge(&mut self, groups: &mut [Group], earlier_ends: &EarlierEnds, report: &Report) {
+        // A cluster creates `__transaction_state` when a producer first uses transactions, but ACLs may hide the topic.
         let may_have_transactions = report.visibility.lacks_topics || report.topic(TRANSACTION_STATE).is_some();
-        let judge = |group| {
+        let new_judge = |group| {
             Judge::new(
                 group,
                 self.options.rules,
@@ -67,20 +80,23 @@ impl Tracker {
                 may_have_transactions,
             )
         };
-        let judges: Vec<Judge> = groups.iter().map(judge).collect();
+        let judges: Vec<Judge> = groups.iter().map(new_judge).collect();
 
         let mut rows = Vec::new();
         for (group_index, group) in groups.iter_mut().enumerate() {
             for (row_index, row) in group.partitions.iter_mut().enumerate() {
                 // A row that already has a cause, such as a hidden topic, keeps its unknown lag.
-                if !group.findings.causes.contains_key(&row.partition) {
-                    rows.push(RowRef {
-                        group: group_index,
-                        partition: row_index,
-                        reported_lag: row.lag,
-                        least_end: self.add_lags_of_commits(&group.name, row, earlier_ends, report),
-                    });
+                if group.findings.causes.contains_key(&row.partition) {
+                    continue;
                 }
+
+                self.add_lags_of_commits(&group.name, row, earlier_ends, report);
+                rows.push(RowRef {
+                    group: group_index,
+                    partition: row_index,
+                    reported_lag: row.lag,
+                    least_end: self.lowest_recent_end(&group.name, row, earlier_ends, report),
+                });
             }
         }
 
@@ -139,6 +155,7 @@ impl Tracker {
         (covers_offset && is_not_deleted).then_some(unread)
     }
 
+    /// Has the judge rule on one row, and stores the ruling in the row and in the group's findings.
     fn judge_row(&self, row: &RowRef, group: &mut Group, judge: &Judge, report: &Report) {
         let partition_lag = &mut group.partitions[row.partition];
         let window = self
@@ -186,6 +203,7 @@ impl Tracker {
     /// Looks up, by record timestamps, where lagging partitions ended at times before the first round.
     pub(super) async fn earlier_ends(&self, groups: &[Group], report: &Report) -> EarlierEnds {
         let times = self.times_to_look_up(groups, report);
+        // A request has up to one lookup for each partition, so more partitions mean fewer requests in flight.
         let in_flight = (LOOKUPS_AT_ONCE / times.len().max(1)).clamp(1, MAX_IN_FLIGHT);
         let requests = spread_over_requests(times);
 
@@ -269,25 +287,17 @@ impl Tracker {
         found
     }
 
-    /// Copies the window's commits into a row, each with the lag at its time if that is known. Returns the lowest of
-    /// the recent end offsets.
-    fn add_lags_of_commits(
-        &mut self,
-        group: &str,
-        row: &mut PartitionLag,
-        earlier: &EarlierEnds,
-        report: &Report,
-    ) -> Option<i64> {
-        let window = self.groups.get_mut(group)?.windows.get_mut(&row.partition)?;
+    /// Copies the window's commits into a row, each with the lag at its time if that is known.
+    fn add_lags_of_commits(&mut self, group: &str, row: &mut PartitionLag, earlier: &EarlierEnds, report: &Report) {
+        let state = self.groups.get_mut(group);
+        let Some(window) = state.and_then(|state| state.windows.get_mut(&row.partition)) else {
+            return;
+        };
         let end = report.partition(&row.partition).and_then(|partition| partition.end);
         let Some((end, ends)) = end.zip(self.ends.get(&row.partition)) else {
+            // Without end offsets, no further lag can be computed.
             row.commits = window.commits.clone();
-            return None;
-        };
-        let looked_up_end_at = |time_ms: i64| {
-            let next_record = earlier.get(&(row.partition.clone(), time_ms))?;
-            // If no record has arrived since that time, the end was where it is now.
-            Some(next_record.unwrap_or(end))
+            return;
         };
 
         for index in 0..window.commits.len() {
@@ -297,7 +307,10 @@ impl Tracker {
             }
 
             // An end offset below the offset that was committed at that time shows that the timestamps are wrong.
-            let from_timestamps = || looked_up_end_at(commit.time_ms).filter(|end_then| *end_then >= commit.offset);
+            let from_timestamps = || {
+                looked_up_end(earlier, &row.partition, commit.time_ms, end)
+                    .filter(|end_then| *end_then >= commit.offset)
+            };
             let from_earlier_rounds = ends.at(commit.time_ms);
             // A commit at the present end had no lag, whenever it was made.
             let if_caught_up = (commit.offset >= end).then_some(commit.offset);
@@ -307,13 +320,30 @@ impl Tracker {
             }
         }
 
+        row.commits = window.commits.clone();
+    }
+
+    /// Returns the lowest end offset that a row's partition has had recently. A consumer that has committed at least
+    /// this offset has recently been at the end, so it is idle, not stopped.
+    fn lowest_recent_end(
+        &self,
+        group: &str,
+        row: &PartitionLag,
+        earlier: &EarlierEnds,
+        report: &Report,
+    ) -> Option<i64> {
+        let has_window = self.groups.get(group)?.windows.contains_key(&row.partition);
+        if !has_window {
+            return None;
+        }
+        let present_end = report.partition(&row.partition)?.end?;
+        let oldest_seen_end = self.ends.get(&row.partition)?.oldest().map(|(_, end)| end);
+
+        // The end at `RECENT_MS` ago is looked up only for a partition that is assigned to a member.
         let recent_end = match row.member {
-            Some(_) => looked_up_end_at(report.time_ms - RECENT_MS),
+            Some(_) => looked_up_end(earlier, &row.partition, report.time_ms - RECENT_MS, present_end),
             None => None,
         };
-        let oldest_seen_end = ends.oldest().map(|(_, end)| end);
-
-        row.commits = window.commits.clone();
         [oldest_seen_end, recent_end].into_iter().flatten().min()
     }
 
@@ -425,6 +455,13 @@ impl Tracker {
     }
 }
 
+/// Returns the end offset that a partition had at `time_ms`, if the lookup by timestamp has found it.
+fn looked_up_end(earlier: &EarlierEnds, partition: &TopicPartition, time_ms: i64, present_end: i64) -> Option<i64> {
+    let next_record = earlier.get(&(partition.clone(), time_ms))?;
+    // If no record has arrived since that time, the end was where it is now.
+    Some(next_record.unwrap_or(present_end))
+}
+
 /// Adds the times at which a row needs the end offset of its partition, unless `ends` has it from earlier rounds.
 fn add_unknown_times(times: &mut BTreeSet<i64>, row: &PartitionLag, commits: &[Commit], ends: &Ends, now_ms: i64) {
     let recent_ms = now_ms - RECENT_MS;
@@ -461,7 +498,7 @@ fn spread_over_requests(times: BTreeMap<&TopicPartition, BTreeSet<i64>>) -> Vec<
     requests
 }
 
-/// Keeps at most [`MAX_READS_FOR_AGE`] of the healthy rows, whose records would be read only to learn their age.
+/// Keeps at most [`MAX_READS_FOR_AGE`] of the rows whose verdict is OK, whatever their urgency, and all other rows.
 fn limit_reads_for_age(candidates: &mut Vec<Candidate<'_>>, groups: &[Group]) {
     let mut reads_for_age = 0;
 
@@ -490,14 +527,4 @@ fn require_backlog_ages(group: &Group, candidates: &mut [Candidate<'_>]) {
             candidate.urgency = Urgency::Required;
         }
     }
-}
-
-/// How much depends on the next record of a row.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Urgency {
-    /// A threshold needs its age, or a verdict needs to know that it is no marker and not aborted. No budget applies.
-    Required,
-    /// The verdict is not OK.
-    InTrouble,
-    OnlyForAge,
 }

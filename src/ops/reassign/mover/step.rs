@@ -27,13 +27,13 @@ pub(super) struct Task {
     pub phase: Vec<Move>,
     /// The phases that have not been started.
     pub pending: VecDeque<Vec<Move>>,
-    /// Where partitions must be at the end.
+    /// The replicas that partitions must have at the end. Each phase adds its targets when it finishes.
     pub expected: Assignment,
     /// The topics as they were when the moves began.
     pub identity: Identity,
-    /// The topics that have been created again since. They are not moved.
+    /// The topics that have been deleted and created again since. They are not moved.
     pub replaced: BTreeSet<String>,
-    /// From now on, the goal is to leave nothing running.
+    /// Whether the mover has given up its goal, and now only cancels the moves of the current phase.
     pub is_stopping: bool,
 }
 
@@ -52,7 +52,7 @@ pub(super) enum Step {
     FinishPhase,
     /// Cancel these moves. Each partition returns to the given replicas.
     Cancel(Assignment),
-    /// An obstacle that counts only if it lasts, because a broker may just be behind the controller.
+    /// Read the state again. The obstacle counts only if it lasts, because a broker may just be behind the controller.
     Recheck(Obstacle),
     Abort(Obstacle),
     /// Finish stopping, and leave these moves running, because they cannot be cancelled safely.
@@ -142,7 +142,36 @@ pub(super) fn next_step(task: &Task, options: &Options<'_>, state: &ClusterState
         return step_while_stopping(task, state);
     }
 
-    // The moves of deleted or recreated topics are dropped first.
+    if let Some(skip) = skip_gone_topics(task, state) {
+        return skip;
+    }
+
+    if !task.phase.is_empty() {
+        return watch_phase(&task.phase, state);
+    }
+    if let Some(obstacle) = missing_brokers(task.pending.iter().flatten(), state) {
+        return Step::Abort(obstacle);
+    }
+
+    // No phase is running, so all running moves were started elsewhere. They would share the throttle, so the mover
+    // waits for them, except for those that need a dead broker: they copy nothing, and may never end.
+    let others = state
+        .moving
+        .keys()
+        .filter(|partition| !state.is_blocked(partition))
+        .count();
+    if others > 0 {
+        return Step::WaitForOthers(others);
+    }
+
+    match task.pending.front() {
+        Some(moves) => start(moves, state),
+        None => verify(task, options, state),
+    }
+}
+
+/// Returns [`Step::Skip`] if any topic of the current moves has been deleted, or deleted and created again.
+fn skip_gone_topics(task: &Task, state: &ClusterState) -> Option<Step> {
     let topics = task.current().into_iter().flatten().map(|planned| &planned.topic);
     let deleted: BTreeSet<_> = topics
         .clone()
@@ -153,28 +182,11 @@ pub(super) fn next_step(task: &Task, options: &Options<'_>, state: &ClusterState
         .filter(|topic| task.identity.is_replaced(topic, &state.identity))
         .cloned()
         .collect();
-    if !deleted.is_empty() || !replaced.is_empty() {
-        return Step::Skip { deleted, replaced };
-    }
 
-    if !task.phase.is_empty() {
-        return watch_phase(&task.phase, state);
+    if deleted.is_empty() && replaced.is_empty() {
+        return None;
     }
-    if let Some(obstacle) = missing_brokers(task.pending.iter().flatten(), state) {
-        return Step::Abort(obstacle);
-    }
-
-    // Other moves would share the throttle. One that waits for a dead broker copies nothing, and may never end.
-    let others = state
-        .moving
-        .keys()
-        .filter(|partition| !state.is_blocked(partition))
-        .count();
-    match task.pending.front() {
-        _ if others > 0 => Step::WaitForOthers(others),
-        Some(moves) => start(moves, state),
-        None => verify(task, options, state),
-    }
+    Some(Step::Skip { deleted, replaced })
 }
 
 /// The next step while stopping: cancel what is safe to cancel, and then leave the rest.
@@ -214,6 +226,7 @@ fn watch_phase(phase: &[Move], state: &ClusterState) -> Step {
         };
     }
 
+    // No move of the phase is running any more, so each partition should be at its target.
     let elsewhere = phase
         .iter()
         .filter(|planned| !state.is_at(&planned.topic_partition(), &planned.to));
@@ -264,6 +277,7 @@ pub(super) fn start(phase: &[Move], state: &ClusterState) -> Step {
         let Some(now) = state.placement(&partition) else {
             return Step::Recheck(Obstacle::Outdated(partition));
         };
+        // The partition must be where the plan has found it, or else at its target or on the way there.
         let is_as_planned = now.target == planned.from || now.target == planned.to;
         if !is_as_planned {
             return Step::Recheck(Obstacle::Outdated(partition));

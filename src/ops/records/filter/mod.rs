@@ -57,11 +57,11 @@ struct Condition {
     is_negated: bool,
 }
 
-/// Whether a record that passes is going to be tested again. A record with an unknown result is counted for the notes
-/// at the end, and must be counted only once.
+/// The round of filtering. Some records are filtered twice: first to preselect them, and again when they are shown. A
+/// record with an unknown result is counted for the notes at the end, and must be counted in only one of the rounds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pass {
-    /// A record that passes is tested again later, so only a rejected one is counted now.
+    /// An accepted record is tested again later, so only a rejected one is counted now.
     Preselection,
     Final,
 }
@@ -96,7 +96,7 @@ enum Test {
     Jq(Jq),
 }
 
-/// Finds the fields at a path.
+/// A path into JSON, which finds the fields there. It can find several, as `items[].price` does.
 #[derive(Debug)]
 struct Fields {
     /// The path, applied to the whole key or value.
@@ -106,7 +106,7 @@ struct Fields {
     split_path: Option<(String, Jq)>,
     /// A fast test that rejects most records without parsing them.
     prefilter: Option<Box<Prefilter>>,
-    /// Empty if the user has written the path in jq's language.
+    /// The path as a list of steps. It is empty if `is_jq` is set.
     steps: Vec<Step>,
     /// Whether the user has written the path in jq's language.
     is_jq: bool,
@@ -115,7 +115,8 @@ struct Fields {
 impl Fields {
     /// Like `results`, but skips the errors, and returns nothing if the bytes are not JSON.
     fn values(&self, json: &[u8]) -> impl Iterator<Item = Json> {
-        self.results(json).into_iter().flatten().flatten()
+        let results = self.results(json).into_iter().flatten();
+        results.filter_map(Result::ok)
     }
 
     /// Returns the fields at the path. A missing field is null. Returns `None` if the bytes are not JSON.
@@ -223,6 +224,7 @@ impl Filter {
         )
     }
 
+    /// Remembers whether any record has had the filter's field, for the note of [`Self::unseen_fields`].
     fn note_field_presence(&self, record: &Received<'_>) {
         if !self.has_seen_field.load(Relaxed) {
             self.was_tried.store(true, Relaxed);
@@ -240,7 +242,7 @@ impl Filter {
         Self::shows(filters, record, Pass::Final)
     }
 
-    /// Like [`Self::test_all`], for either pass over a record.
+    /// Like [`Self::test_all`], in the round of filtering that `pass` names.
     pub(super) fn shows(filters: &[Self], record: &Received<'_>, pass: Pass) -> Result<bool, String> {
         filters.iter().for_each(|filter| filter.note_field_presence(record));
 
@@ -258,7 +260,8 @@ impl Filter {
     /// a reason along would slow down every record.
     #[cold]
     fn shows_despite_unknown(filters: &[Self], record: &Received<'_>, pass: Pass) -> Result<bool, String> {
-        let (filter, reason) = match Self::evaluate_all(filters, record) {
+        // All filters are evaluated again, because a later one may still reject the record.
+        let (unknown_filter, reason) = match Self::evaluate_all(filters, record) {
             Truth::Yes => return Ok(true),
             Truth::No => return Ok(false),
             Truth::Unknown((filter, reason @ Reason::CostlyRegex)) => return Err(filter.explain(record, &reason)),
@@ -270,9 +273,10 @@ impl Filter {
             |filter: &Self| matches!(filter.evaluate(record), Truth::Unknown(unevaluated) if !unevaluated.best_guess);
         let is_shown = !filters.iter().any(is_hidden_by);
 
-        if pass == Pass::Final || !is_shown {
-            filter.unevaluated.fetch_add(1, Relaxed);
-            filter
+        let is_tested_again = pass == Pass::Preselection && is_shown;
+        if !is_tested_again {
+            unknown_filter.unevaluated.fetch_add(1, Relaxed);
+            unknown_filter
                 .first_unevaluated
                 .get_or_init(|| format!("{}: {reason}", place_of(record)));
         }
