@@ -81,7 +81,8 @@ async fn handle_requests(mut stream: impl AsyncRead + AsyncWrite + Unpin, script
     }
 }
 
-/// Answers ApiVersions with all APIs of this build, and Metadata with one broker at `host:port`.
+/// Answers ApiVersions with all APIs of this build, and Metadata with one broker at `host:port`. Returns `None` for
+/// any other request, which the script then answers itself.
 pub(crate) fn one_broker(request: &ScriptedRequest, host: &str, port: u16) -> Option<Reply> {
     match request.key {
         ApiKey::ApiVersions => Some(request.answer(&versions())),
@@ -102,6 +103,7 @@ pub(crate) fn one_broker(request: &ScriptedRequest, host: &str, port: u16) -> Op
     }
 }
 
+/// An ApiVersions response that offers every API and version of this build.
 pub(crate) fn versions() -> ApiVersionsResponse {
     let keys = (0..100).filter_map(|key| ApiKey::try_from(key).ok()).map(|key| {
         let range = key.versions();

@@ -104,8 +104,10 @@ impl Admin {
                 ));
             }
         }
-        let mut items = ResultsByKey::new(items);
-        Ok(targets.iter().map(|(tp, _)| items.take(tp)).collect())
+
+        // The results are returned in the order of `targets`.
+        let mut by_partition = ResultsByKey::new(items);
+        Ok(targets.iter().map(|(tp, _)| by_partition.take(tp)).collect())
     }
 
     /// Kafka: `listPartitionReassignments`, for the given partitions or all. Sorted by partition.

@@ -66,5 +66,6 @@ fn empty_group(name: &str) -> GroupDescription {
         .with_group_id(GroupId(text(name)))
         .with_group_state(text(GroupState::Empty.name()));
 
-    classic_description(&group, View::default().node_or_placeholder(-1))
+    let unknown_coordinator = View::default().node_or_placeholder(-1);
+    classic_description(&group, unknown_coordinator)
 }

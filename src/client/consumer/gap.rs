@@ -12,6 +12,7 @@ use crate::wording;
 pub enum Gap {
     /// Whole partitions, whose offsets are unknown.
     Partitions { all: Vec<TopicPartition>, why: String },
+    /// A range of offsets of one partition.
     Offsets {
         partition: TopicPartition,
         offsets: Range<i64>,
@@ -34,6 +35,7 @@ pub enum Cause {
     Deleted,
     /// The log ends before the last skipped offset.
     Truncated,
+    /// The offsets belonged to a topic that has since been deleted and created again.
     Recreated,
     /// The leader refuses or does not respond, or the caller gave up.
     Unavailable(String),

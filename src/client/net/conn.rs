@@ -74,6 +74,7 @@ impl ConnSettings {
         Self::with_security(config, ConnSecurity::read(&config.props))
     }
 
+    /// Wraps an error of `security` in the two exceptions in which Java's admin client reports it.
     fn with_security(config: &ClientConfig, security: Result<ConnSecurity, ApiError>) -> Result<Self, ApiError> {
         let security = security.map_err(|e| {
             let network = ApiError::kafka("Failed to create new NetworkClient").caused_by(e);
@@ -108,6 +109,7 @@ impl ConnSecurity {
         Ok(conn_security)
     }
 
+    /// Like [`Self::from_props`], but does not obtain a token or ticket, and so never waits for one.
     fn read(props: &Properties) -> Result<Self, ApiError> {
         let security = Security::from_props(props)?;
         let tls = security.tls.map(|material| material.client_config()).transpose()?;
@@ -443,6 +445,7 @@ impl Conn {
         self.call_within(request, version, timeout.into()).await
     }
 
+    /// Like [`Self::call`], but `timeouts` can also set a deadline.
     pub(crate) async fn call_within<R: Request>(
         &self,
         request: &R,
@@ -531,28 +534,35 @@ async fn connect_tls(
         .map_err(|e| io_error(&e))
 }
 
-/// Tries each address that the name resolves to, in order (`client.dns.lookup=use_all_dns_ips`).
+/// Opens a TCP connection, directly or as `route` diverts it, and logs the attempt.
 pub(crate) async fn connect_tcp(route: &Route, address: &Address, timeout: Duration) -> Result<TcpStream, ApiError> {
     request_log::write(format_args!("{address} connecting"));
 
-    let connected = connect_by(route, address, timeout).await;
+    let connected = if route.diverts(address) {
+        connect_diverted(route, address, timeout).await
+    } else {
+        connect_to_any_ip(address, timeout).await
+    };
     connected.inspect_err(|e| request_log::write(format_args!("{}", e.text())))
 }
 
-async fn connect_by(route: &Route, address: &Address, timeout: Duration) -> Result<TcpStream, ApiError> {
-    if route.diverts(address) {
-        let connected = tokio::time::timeout(timeout, route.connect(address)).await;
-        let connected = connected.map_err(|_| unreachable(address, "timed out"))?;
-        return connected.map_err(|e| {
-            if route.is_rejected() {
-                // The proxy has rejected the password, so this error must not be retriable.
-                ApiError::kafka(e.to_string())
-            } else {
-                unreachable(address, &e.to_string())
-            }
-        });
-    }
+/// Connects through the tunnel or the address map of `route`.
+async fn connect_diverted(route: &Route, address: &Address, timeout: Duration) -> Result<TcpStream, ApiError> {
+    let connected = tokio::time::timeout(timeout, route.connect(address)).await;
+    let connected = connected.map_err(|_| unreachable(address, "timed out"))?;
 
+    connected.map_err(|e| {
+        if route.is_rejected() {
+            // The proxy has rejected the password, so this error must not be retriable.
+            ApiError::kafka(e.to_string())
+        } else {
+            unreachable(address, &e.to_string())
+        }
+    })
+}
+
+/// Tries each IP address that the host name resolves to, in order (`client.dns.lookup=use_all_dns_ips`).
+async fn connect_to_any_ip(address: &Address, timeout: Duration) -> Result<TcpStream, ApiError> {
     let resolved = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
     let resolved = resolved.map_err(|e| unreachable(address, &e.to_string()))?;
 

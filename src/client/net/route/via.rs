@@ -68,6 +68,7 @@ impl Via {
         if !matches!(url.path(), "" | "/") || url.fragment().is_some() {
             return None;
         }
+        // The default port matters only for SOCKS. HTTP has a known default, and ssh and kubectl use only the host.
         let address = address_of(&url, DEFAULT_SOCKS_PORT).filter(|address| is_plain_host(&address.host))?;
 
         let decode = |part| percent_decode_str(part).decode_utf8_lossy().into_owned();
