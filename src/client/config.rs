@@ -43,9 +43,9 @@ impl ConnectConfig {
 
         // The Admin client rejects an API timeout that is invalid, or shorter than the request timeout.
         let request_timeout_ms = int(&props, "request.timeout.ms").unwrap_or(REQUEST_TIMEOUT_MS.into());
-        let valid = request_timeout_ms..=i32::MAX.into();
-        let is_valid = int(&props, "default.api.timeout.ms").is_some_and(|ms| valid.contains(&ms));
-        if props.contains_key("default.api.timeout.ms") && !is_valid {
+        let accepted_ms = request_timeout_ms..=i32::MAX.into();
+        let is_accepted = int(&props, "default.api.timeout.ms").is_some_and(|ms| accepted_ms.contains(&ms));
+        if props.contains_key("default.api.timeout.ms") && !is_accepted {
             props.set("default.api.timeout.ms", request_timeout_ms.to_string());
         }
 
@@ -143,6 +143,7 @@ impl ClientConfig {
         }
     }
 
+    /// Reads properties that have passed `config_def::validate`, and checks the rules that Kafka applies only later.
     fn from_valid(props: Properties) -> Result<Self, ApiError> {
         let mut warnings = Vec::new();
         let (list, to_controllers) = bootstrap_list(&props, &mut warnings)?;

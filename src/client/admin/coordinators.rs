@@ -72,7 +72,8 @@ impl Admin {
 
     /// Returns the coordinator of each key, or `None` unless the latest listing had all the keys.
     pub(super) fn cached_coordinators(&self, kind: CoordinatorType, keys: &[String]) -> Option<Vec<i32>> {
-        // The driver sets the maximum age to zero for retries, which must not use cached nodes.
+        // `Admin::drive` sets `leader_max_age` to zero for a retry, which must use no cached node: neither a
+        // partition's leader nor a coordinator.
         if self.leader_max_age.is_zero() {
             return None;
         }
@@ -107,12 +108,12 @@ impl Admin {
 
         // The cached brokers are usually still right, so the listing starts at once, and fresh metadata confirms them
         // concurrently.
-        let mut is_cached = self.router.cache().view().is_some();
+        let mut needs_confirmation = self.router.cache().view().is_some();
         let mut view = self.router.view(spec).await?;
 
         let (lists, offline_partitions) = loop {
             let confirmation = async {
-                if is_cached {
+                if needs_confirmation {
                     self.confirm_brokers(spec, &view).await?;
                 }
                 Ok(())
@@ -132,7 +133,9 @@ impl Admin {
                 },
                 remaining = self.wait_for_departure(spec, &view) => remaining,
             };
-            is_cached = false;
+
+            // Either way, the new view comes from a fresh Metadata response.
+            needs_confirmation = false;
         };
 
         // Warn that offline partitions make the list incomplete, unless a broker's error already says so.

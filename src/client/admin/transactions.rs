@@ -324,14 +324,15 @@ impl Admin {
     }
 }
 
-/// If a broker is too old for a filter, names that filter in the error, as Kafka's client does before and since 4.4.
+/// If a broker is too old for a filter, names that filter in the error. Kafka's client changed the wording in 4.4, so
+/// both forms are supplied: the second replaces the first if kt reproduces the output of that release.
 fn reword_unsupported_filter(
     response: Result<ListTransactionsResponse, ApiError>,
     has_duration: bool,
 ) -> Result<ListTransactionsResponse, ApiError> {
     let lacks_duration_filter = |broker_version: i16| has_duration && broker_version < FIRST_WITH_DURATION_FILTER;
 
-    let too_old_message = |broker_version| {
+    let message_before_4_4 = |broker_version| {
         let (filter, since, advice) = if lacks_duration_filter(broker_version) {
             (
                 "Duration",
@@ -350,7 +351,7 @@ fn reword_unsupported_filter(
              older broker, do not specify {advice}."
         )
     };
-    let missing_field = |broker_version| {
+    let missing_field_since_4_4 = |broker_version| {
         if lacks_duration_filter(broker_version) {
             ("DurationFilter".to_owned(), FIRST_WITH_DURATION_FILTER)
         } else {
@@ -359,8 +360,8 @@ fn reword_unsupported_filter(
     };
 
     response
-        .reword_if_too_old(too_old_message)
-        .reword_for_kafka_4_4(missing_field)
+        .reword_if_too_old(message_before_4_4)
+        .reword_for_kafka_4_4(missing_field_since_4_4)
 }
 
 /// Looks up transaction coordinators for [`Admin::drive`].
@@ -422,32 +423,32 @@ fn producers_outcome(
     states: impl FnOnce() -> Vec<ProducerState>,
 ) -> Outcome<Vec<ProducerState>> {
     let failed = "Failed to describe active producers for partition";
-    let response = "in `DescribeProducers` response for partition";
+    let in_response = "in `DescribeProducers` response for partition";
 
     let (log_line, text) = match (code, broker) {
         (ErrorCode::NONE, _) => return Outcome::Done(Ok(states())),
         (ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, _) => return Outcome::Retry(code.into()),
         (ErrorCode::NOT_LEADER_OR_FOLLOWER, None) => return Outcome::Relocate(code.into()),
         (ErrorCode::NOT_LEADER_OR_FOLLOWER, Some(broker)) => (
-            format!("Not leader error {response} {partition} for brokerId {broker} set in options"),
+            format!("Not leader error {in_response} {partition} for brokerId {broker} set in options"),
             format!("{failed} {partition} on brokerId {broker}"),
         ),
         (ErrorCode::INVALID_TOPIC_EXCEPTION, _) => {
             let why = code.message();
             (
-                format!("Invalid topic {response} {partition}"),
+                format!("Invalid topic {in_response} {partition}"),
                 format!("Failed to fetch metadata for partition {partition} due to invalid topic error: {why}"),
             )
         }
         (ErrorCode::TOPIC_AUTHORIZATION_FAILED, _) => {
             let topic = &partition.topic;
             (
-                format!("Authorization failed {response} {partition}"),
+                format!("Authorization failed {in_response} {partition}"),
                 format!("{failed} {partition} due to authorization failure on topic `{topic}`"),
             )
         }
         _ => (
-            format!("Unexpected error {response} {partition}"),
+            format!("Unexpected error {in_response} {partition}"),
             format!("{failed} {partition} due to unexpected error"),
         ),
     };
@@ -476,7 +477,8 @@ fn abort_outcome(abort: &AbortTransactionSpec, code: Option<ErrorCode>) -> Outco
         return Outcome::Done(Err(error));
     };
 
-    let (log_line, why) = match code {
+    // The log line and the error message give the same reason in different words.
+    let (logged_reason, message_reason) = match code {
         ErrorCode::NONE => return Outcome::Done(Ok(())),
         ErrorCode::NOT_LEADER_OR_FOLLOWER
         | ErrorCode::REPLICA_NOT_AVAILABLE
@@ -503,9 +505,12 @@ fn abort_outcome(abort: &AbortTransactionSpec, code: Option<ErrorCode>) -> Outco
         ),
     };
 
-    let error = ApiError::with_text(code, format!("WriteTxnMarkers request with {abort} failed {why}"));
+    let error = ApiError::with_text(
+        code,
+        format!("WriteTxnMarkers request with {abort} failed {message_reason}"),
+    );
     let class = "org.apache.kafka.clients.admin.internals.AbortTransactionHandler";
-    let log_line = format!("WriteTxnMarkers request for abort spec {abort} failed {log_line}");
+    let log_line = format!("WriteTxnMarkers request for abort spec {abort} failed {logged_reason}");
     Outcome::Done(Err(error.logged_by(class, log_line)))
 }
 

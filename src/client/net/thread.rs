@@ -10,6 +10,7 @@ use crate::error::ApiError;
 #[derive(Debug)]
 pub(crate) struct RuntimeThread {
     pub handle: Handle,
+    /// Nothing is ever sent. Dropping the sender wakes the thread, which then shuts its runtime down.
     _alive: oneshot::Sender<()>,
 }
 

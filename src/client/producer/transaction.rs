@@ -19,16 +19,20 @@ pub(super) async fn new_id(admin: &Admin) -> Result<ProducerId, Error> {
 pub(super) async fn initial_id(admin: &Admin, settings: &Settings) -> Result<Option<ProducerId>, Error> {
     match &settings.identity {
         Identity::Own if settings.is_idempotent => new_id(admin).await.map(Some),
-        Identity::Own | Identity::Given => Ok(None),
+        // A producer without idempotence needs no id.
+        Identity::Own => Ok(None),
+        // The caller sets the id of each partition with `Producer::resume`.
+        Identity::Given => Ok(None),
         Identity::Transactional(name) => {
+            // Fencing is an InitProducerId request, which also returns the id and the new epoch.
             let (_, fenced) = admin.fence_producers(std::slice::from_ref(name)).await.remove(0);
-            let (id, epoch) = fenced.map_err(|cause| refusal(name, cause))?;
+            let (id, epoch) = fenced.map_err(|cause| transaction_error(name, cause))?;
             Ok(Some(ProducerId { id, epoch }))
         }
     }
 }
 
-fn refusal(transactional_id: &str, cause: ApiError) -> Error {
+fn transaction_error(transactional_id: &str, cause: ApiError) -> Error {
     Error::Transaction {
         transactional_id: transactional_id.to_owned(),
         cause,
@@ -54,7 +58,7 @@ impl Transaction {
 
     pub async fn add(&self, partitions: &[TopicPartition]) -> Result<(), Error> {
         let added = self.admin.add_to_transaction(self.transactor(), partitions).await;
-        added.map_err(|cause| refusal(&self.transactional_id, cause))
+        added.map_err(|cause| transaction_error(&self.transactional_id, cause))
     }
 
     async fn commit(&self) -> Result<(), Error> {
@@ -64,6 +68,7 @@ impl Transaction {
 }
 
 impl Producer {
+    /// `None` unless the producer has both a transactional id and a producer id.
     pub(super) fn transaction(&self) -> Option<Transaction> {
         Some(Transaction {
             admin: self.admin.clone(),
@@ -78,7 +83,7 @@ impl Producer {
         self.settings.transactional_id().is_some()
     }
 
-    /// Commits the open transaction, if there is one. All batches must have their outcomes.
+    /// Commits the open transaction, if there is one. The caller must first wait for the outcome of every batch.
     pub fn commit(&mut self) -> BoxFuture<'_, Result<(), Error>> {
         async move {
             if !self.partitions_in_transaction.is_empty()
@@ -109,17 +114,17 @@ impl Producer {
         offsets: &'a [(TopicPartition, i64)],
         metadata: &'a str,
     ) -> BoxFuture<'a, Result<(), Error>> {
-        let refused = |cause| Error::Offsets {
+        let offsets_error = |cause| Error::Offsets {
             group: group.to_owned(),
             cause,
         };
         async move {
-            let no_id = || refused(ApiError::config("offsets need a transactional id"));
+            let no_id = || offsets_error(ApiError::config("offsets need a transactional id"));
             let transaction = self.transaction().ok_or_else(no_id)?;
 
             let admin = &transaction.admin;
             let added = admin.add_offsets_with_metadata(transaction.transactor(), group, offsets, metadata);
-            added.await.map_err(refused)?;
+            added.await.map_err(offsets_error)?;
 
             transaction.commit().await?;
             self.partitions_in_transaction.clear();

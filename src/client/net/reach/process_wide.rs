@@ -15,6 +15,7 @@ pub fn process_wide() -> &'static Observer {
     OBSERVER.get_or_init(Observer::default)
 }
 
+/// Returns the process-wide observer if it has a listener. Unlike [`process_wide()`], this never creates it.
 pub(super) fn if_listened_to() -> Option<Observer> {
     OBSERVER.get().filter(|observer| observer.has_listener()).cloned()
 }
