@@ -52,7 +52,8 @@ pub(super) enum Direction {
 /// The source or the target of a related copy.
 #[derive(Clone, Copy)]
 struct Endpoint<'a> {
-    source: &'a Source,
+    /// The cluster or backup. A target is read through a `Source` too.
+    storage: &'a Source,
     topics: &'a [Topic],
 }
 
@@ -108,11 +109,11 @@ impl RelatedCopy {
         notify: &dyn Fn(&str),
     ) -> Result<Option<Self>> {
         let source = Endpoint {
-            source: sides.source,
+            storage: sides.source,
             topics: sides.source_topics,
         };
         let target = Endpoint {
-            source: sides.target,
+            storage: sides.target,
             topics: sides.target_topics,
         };
         let (from, to) = match direction {
@@ -131,13 +132,19 @@ impl RelatedCopy {
         if let Some(selected) = options.partition {
             keys.retain(|partition, _| partition.number == selected);
         }
-        let Some(first) = keys.keys().min() else {
+        let Some(first_partition) = keys.keys().min() else {
             return Ok(None);
         };
 
+        // A running copy holds the lock of its ledger.
         let is_running = related_copy.ledger.check_unlocked().is_err();
         if is_running {
-            check_concurrent_copy(&sides.source_topics[first.topic].name, direction, options, notify)?;
+            check_concurrent_copy(
+                &sides.source_topics[first_partition.topic].name,
+                direction,
+                options,
+                notify,
+            )?;
         } else {
             related_copy.recover(&keys, to, notify).await?;
         }
@@ -150,6 +157,7 @@ impl RelatedCopy {
     }
 
     /// Finds the partitions in the related copy's ledger that lead from a topic in `from` to its counterpart in `to`.
+    /// The result maps each partition of the current copy to its key in that ledger.
     fn matching_partitions(&self, from: &[Topic], to: &[Topic]) -> HashMap<SourcePartition, PartitionKey> {
         let mut topic_indexes = HashMap::new();
         for (index, (from, to)) in from.iter().zip(to).enumerate() {
@@ -179,7 +187,7 @@ impl RelatedCopy {
         to: Endpoint<'_>,
         notify: &dyn Fn(&str),
     ) -> Result {
-        let Kind::Cluster(target) = &to.source.0 else {
+        let Kind::Cluster(target) = &to.storage.0 else {
             return Ok(());
         };
 
@@ -208,8 +216,8 @@ impl RelatedCopy {
             source_accounts.push((partition, positions[key].account.clone()));
             target_accounts.push((partition, Account::of_mark(positions[key].target_mark)));
         }
-        let source_lineages = lineage::trace(from.source, from.topics, &source_accounts).await?;
-        let target_lineages = lineage::trace(to.source, to.topics, &target_accounts).await?;
+        let source_lineages = lineage::trace(from.storage, from.topics, &source_accounts).await?;
+        let target_lineages = lineage::trace(to.storage, to.topics, &target_accounts).await?;
 
         for (&partition, key) in keys {
             let Some(valid_end) = from.unchanged_before(partition, source_lineages[&partition]) else {
@@ -219,7 +227,7 @@ impl RelatedCopy {
 
             // A cluster whose log ends before the related copy's last write has lost records, so the mappings are not
             // used. A backup may end earlier without any loss, because it may have been taken before that write.
-            let is_backup = to.source.admin().is_none();
+            let is_backup = to.storage.admin().is_none();
             let reaches_last_write = positions[key].target_next <= partition.offsets(to.topics).end;
             if is_same_target && (is_backup || reaches_last_write) {
                 self.links.insert(*key, PartitionLink { partition, valid_end });
@@ -230,6 +238,7 @@ impl RelatedCopy {
 
     /// Returns how far the related copy has read each partition of the current copy's source.
     pub fn read_ends(&self) -> Vec<(SourcePartition, i64)> {
+        // A copy in the opposite direction has read the current target, and nothing of the current source.
         if self.direction == Direction::Opposite {
             return Vec::new();
         }

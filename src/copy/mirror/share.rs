@@ -103,7 +103,8 @@ pub async fn watch_work<'a>(
     }
 }
 
-/// Only the first poll can fail. Later errors become warnings.
+/// Lists the items again and again, and passes each list to `found`. Only the first poll can fail. Later errors become
+/// warnings.
 async fn poll_items(
     role: Role,
     flow: &Flow,
@@ -111,27 +112,30 @@ async fn poll_items(
     target: &Admin,
     found: &dyn Fn(Vec<String>),
 ) -> Result<Infallible> {
+    // The source connector has two rhythms. Every poll counts the partitions of the known topics, but the names of the
+    // topics are listed again only when `refresh_timer` is due.
     let poll_interval = match role {
         Role::Source => flow.refresh_topics.map(|interval| interval.min(RECOUNT_INTERVAL)),
         _ => Some(flow.checkpoint_interval()),
     };
     let mut refresh_timer = Due::new(flow.refresh_topics);
-    let mut cached_names = None;
+    let mut cached_topic_names = None;
     let mut warnings = Warnings::default();
     let mut backoff = source.backoff();
     let mut is_first_poll = true;
 
     loop {
         if refresh_timer.take() {
-            cached_names = None;
+            cached_topic_names = None;
         }
 
         let mut survey = TopicSurvey::new(flow, source, target);
         let result = match role {
-            Role::Source => list_partitions(&mut survey, &mut cached_names).await,
+            Role::Source => list_partitions(&mut survey, &mut cached_topic_names).await,
             _ => list_groups(flow, source).await,
         };
         let items = match result {
+            // If problems leave nothing to mirror from the start, the connector fails instead of idling.
             Ok(items) if is_first_poll && items.is_empty() && !survey.problems.is_empty() => {
                 return Err(refused(survey.problems.remove(0)));
             }
@@ -163,11 +167,15 @@ async fn poll_items(
     }
 }
 
-/// Lists the partitions of the mirrored topics. It only lists the topics themselves if `cached_names` is `None`.
-async fn list_partitions(survey: &mut TopicSurvey<'_>, cached_names: &mut Option<Vec<String>>) -> Result<Vec<String>> {
-    let names = match cached_names {
+/// Lists the partitions of the mirrored topics. If `cached_topic_names` is `None`, it first lists the
+/// topics, and caches their names.
+async fn list_partitions(
+    survey: &mut TopicSurvey<'_>,
+    cached_topic_names: &mut Option<Vec<String>>,
+) -> Result<Vec<String>> {
+    let names = match cached_topic_names {
         Some(names) => names,
-        None => cached_names.insert(survey.list_names().await?),
+        None => cached_topic_names.insert(survey.list_names().await?),
     };
 
     // Kafka's connector has the topics in the iteration order of Java's hash maps. The two sorts imitate a map of the
