@@ -7,7 +7,10 @@ use std::borrow::Cow;
 pub fn csv_cell(text: &str) -> Cow<'_, str> {
     // Spreadsheets skip leading spaces, and treat the full-width forms of these characters like the ASCII ones.
     let start = text.trim_start();
-    let is_formula = start.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']) || text.starts_with(['\t', '\r']);
+    let starts_with_sign = start.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
+    let is_formula = starts_with_sign || text.starts_with(['\t', '\r']);
+
+    // A number must end with a digit, because Rust also parses `-inf` and `-nan`.
     let is_number = |part: &str| part.ends_with(|c: char| c.is_ascii_digit()) && part.parse::<f64>().is_ok();
 
     if is_formula && text != "-" && !text.split(',').all(is_number) {

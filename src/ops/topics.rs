@@ -32,18 +32,18 @@ impl Topic {
         let description = description?;
 
         let resources = [ConfigResource::new(ResourceType::Topic, name)];
-        let (mut configs, moves) = tokio::join!(
+        let (mut configs_by_resource, reassignments_by_topic) = tokio::join!(
             admin.describe_configs(&resources, DescribeConfigsOptions::default()),
             reassignments(admin, std::slice::from_ref(&description))
         );
 
         let mut errors = Vec::new();
-        let (_, configs) = configs.remove(0);
+        let (_, configs) = configs_by_resource.remove(0);
         let configs = configs.unwrap_or_else(|e| {
             errors.push(e);
             Vec::new()
         });
-        let reassignments = match moves {
+        let reassignments = match reassignments_by_topic {
             Ok(mut by_topic) => by_topic.remove(name).unwrap_or_default(),
             Err(e) => {
                 errors.push(e);
@@ -94,8 +94,8 @@ pub async fn partitions(admin: &Admin, topic: &str) -> Result<Vec<TopicPartition
     Ok(partitions)
 }
 
-/// Whether any of the replicas being added or removed is still present. If not, the reassignment completed between the
-/// two requests.
+/// Whether the partition has any of the replicas being added or removed. If not, the reassignment began or ended
+/// between the request that described the topic and the one that listed the reassignments.
 fn is_in_progress(partition: &TopicPartitionInfo, reassignment: &PartitionReassignment) -> bool {
     let changing = |id: &i32| reassignment.adding_replicas.contains(id) || reassignment.removing_replicas.contains(id);
     partition.replicas.iter().any(|node| changing(&node.id))
@@ -119,10 +119,12 @@ pub async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> Result
                 .map(|info| TopicPartition::new(topic.name.as_str(), info.partition)),
         );
     }
+
     let mut found = ByTopic::new();
     if partitions.is_empty() {
         return Ok(found);
     }
+
     match admin.list_partition_reassignments(Some(&partitions)).await {
         Ok(running) => {
             for (partition, reassignment) in running {
@@ -140,7 +142,8 @@ pub async fn reassignments(admin: &Admin, topics: &[TopicDescription]) -> Result
     }
 }
 
-/// The size of each partition's largest replica.
+/// The size of each partition's largest replica. Replicas whose size cannot be read are left out, so the map is
+/// empty if no broker responds.
 #[doc(hidden)]
 #[boxed]
 pub async fn partition_sizes(admin: &Admin) -> HashMap<TopicPartition, i64> {

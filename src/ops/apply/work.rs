@@ -73,6 +73,7 @@ impl Work {
 
         for Edit { thing, after, .. } in edits {
             match (thing, after) {
+                // New partitions are set aside, because the moves decide when they are added.
                 (Resource::Partitions { topic }, _) => {
                     if let Some(total_count) = value(after) {
                         new_partitions.push(AddPartitions {
@@ -122,7 +123,8 @@ impl Work {
         Self::assemble(admin, plans, moves, growth).await
     }
 
-    /// Lists the resources that the work touches, including those that stay as they are.
+    /// Lists the resources that the work touches, including those that stay as they are. The moves come last, so this
+    /// is not the order in which the steps run.
     pub fn edits(&self) -> Vec<Edit> {
         [
             self.plans.edits(),
@@ -139,6 +141,7 @@ impl Work {
         let mut outcomes = self.plans.dry_run(admin).await;
         outcomes.extend(self.growth.dry_run(admin).await);
 
+        // The cluster cannot validate a reassignment without starting it, so no move is reported as refused.
         let moves = [self.rising.edits(), self.falling.edits()].concat();
         outcomes.extend(moves.into_iter().map(|edit| Outcome { edit, error: None }));
         outcomes
@@ -179,7 +182,7 @@ impl Work {
 
 /// Builds the change that sets a user's password from the files.
 fn password(user: &str, mechanism: &str, files: &DesiredState) -> Result<AlterCredentials, ApiError> {
-    let lacking = |how: &str| {
+    let no_password = |how: &str| {
         ApiError::kafka(format!(
             "user {user} needs a password, and a saved plan contains no secrets; {how}"
         ))
@@ -188,10 +191,10 @@ fn password(user: &str, mechanism: &str, files: &DesiredState) -> Result<AlterCr
     let key = ScramMechanism::by_name(mechanism).map(|mechanism| (user.to_owned(), mechanism.name()));
     let (_, credential) = key
         .and_then(|key| files.credentials.get(&key))
-        .ok_or_else(|| lacking("the files lack the user"))?;
-    let password = credential.password.clone().map_err(|how| lacking(&how))?;
+        .ok_or_else(|| no_password("the files lack the user"))?;
+    let password = credential.password.clone().map_err(|how| no_password(&how))?;
     if password.is_empty() {
-        return Err(lacking("the password in the files is empty"));
+        return Err(no_password("the password in the files is empty"));
     }
 
     Ok(AlterCredentials {

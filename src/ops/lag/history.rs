@@ -13,6 +13,9 @@ use super::{Commit, Rules};
 /// A longer standstill was an outage or a quiet topic, and says nothing about how the group works.
 const LONGEST_STANDSTILL_MS: i64 = 11 * 60 * 1000;
 
+/// How long after its end a standstill is remembered.
+const STANDSTILL_MEMORY_MS: i64 = LONGEST_STANDSTILL_MS;
+
 /// A time in which the offset stayed the same, and after which it advanced.
 #[derive(Clone, Copy, Debug, Default)]
 struct Standstill {
@@ -69,6 +72,9 @@ impl Window {
     /// round.
     pub fn add_logged(&mut self, offset: i64, time_ms: i64, rules: &Rules) {
         self.deferred.push((offset, time_ms));
+
+        // Offsets can also be reset, so only the order in the topic shows which commits precede the fetched one. They
+        // are held back until that commit itself appears.
         if self.fetched_offset == Some(offset) {
             self.add_deferred(rules);
         }
@@ -77,7 +83,8 @@ impl Window {
     /// Ends this round's reading of `__consumer_offsets`. If it has not reached the fetched offset, every deferred
     /// commit is older than that offset and can be added.
     pub fn end_of_log(&mut self, rules: &Rules) {
-        if self.commits.last().map(|last| last.offset) != self.fetched_offset {
+        let has_reached_fetched_offset = self.commits.last().map(|last| last.offset) == self.fetched_offset;
+        if !has_reached_fetched_offset {
             self.add_deferred(rules);
         }
     }
@@ -90,6 +97,8 @@ impl Window {
 
     /// The length of an earlier standstill, if the present one is less than 1.5 times as long. The present one counts
     /// from when the group reached its offset, or from when the next record was written if that is later.
+    ///
+    /// For example, if a group has once paused for 2 minutes and then advanced, a pause of under 3 minutes is similar.
     pub fn similar_standstill_ms(&self, now_ms: i64, record_age_ms: Option<i64>) -> Option<i64> {
         let waiting_ms = (now_ms - self.offset_since_ms).min(record_age_ms.unwrap_or(i64::MAX));
         let length_ms = self.standstill.length_ms;
@@ -104,8 +113,7 @@ impl Window {
             return;
         }
 
-        // A standstill is forgotten this long after its end.
-        if time_ms - self.standstill.ended_ms > LONGEST_STANDSTILL_MS {
+        if time_ms - self.standstill.ended_ms > STANDSTILL_MEMORY_MS {
             self.standstill = Standstill::default();
         }
 

@@ -20,12 +20,15 @@ pub(crate) const UNLIKELY_NAME: &str = "-.asked.by.kt.-";
 /// What ACLs hide from the user. The default is that nothing is hidden.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Visibility {
+    /// The user lacks Describe on all topics, so a list of topics or of offsets may be incomplete.
     pub lacks_topics: bool,
     /// The user lacks Describe on the cluster, so a list of groups has only those that the user may describe.
     pub lacks_groups: bool,
 }
 
 impl Visibility {
+    /// Probes the user's permissions on all topics and on the cluster.
+    ///
     /// # Errors
     /// No broker responds.
     #[boxed]
@@ -36,6 +39,7 @@ impl Visibility {
         };
         let unlikely = BTreeSet::from([UNLIKELY_NAME.to_owned()]);
         let (hidden, cluster) = tokio::join!(hidden_topics(admin, &unlikely), admin.describe_cluster(options));
+
         // Clusters before Kafka 2.3 do not report authorized operations, which leaves the field at `i32::MIN`.
         let reported = cluster.ok().map(|cluster| cluster.authorized_operations);
         let operations = reported.filter(|operations| *operations != i32::MIN);
@@ -48,10 +52,12 @@ impl Visibility {
     /// Whether brokers list every group for this user. That takes Describe on the cluster, or on all groups.
     #[boxed]
     pub async fn lists_all_groups(admin: &Admin) -> Truth<ApiError> {
-        match Self::of(admin).await {
-            Ok(visibility) if visibility.lacks_groups => {}
-            Ok(_) => return Truth::Yes,
+        let may_describe_cluster = match Self::of(admin).await {
+            Ok(visibility) => !visibility.lacks_groups,
             Err(e) => return Truth::Unknown(e),
+        };
+        if may_describe_cluster {
+            return Truth::Yes;
         }
 
         // The user lacks Describe on the cluster, so this probes for Describe on all groups.
@@ -61,8 +67,10 @@ impl Visibility {
             .remove(0);
         match offsets {
             Err(e) if e.is_authorization() => Truth::No,
-            Err(e) if e.code != ErrorCode::GROUP_ID_NOT_FOUND => Truth::Unknown(e),
-            Err(_) | Ok(_) => Truth::Yes,
+            // A broker checks the permission before it looks for the group.
+            Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => Truth::Yes,
+            Err(e) => Truth::Unknown(e),
+            Ok(_) => Truth::Yes,
         }
     }
 
@@ -77,8 +85,8 @@ impl Visibility {
         }
 
         // Without Describe on the cluster, nothing reveals a topic that a Deny rule hides.
-        let is_restricted = Self::of(admin).await?.lacks_groups;
-        Ok(is_restricted.then(|| "ACLs may hide topics from this user".to_owned()))
+        let lacks_cluster_describe = Self::of(admin).await?.lacks_groups;
+        Ok(lacks_cluster_describe.then(|| "ACLs may hide topics from this user".to_owned()))
     }
 
     /// What may be missing, in a sentence.
@@ -115,7 +123,8 @@ pub(crate) fn allows(operations: i32, operation: AclOperation) -> bool {
     operations & (1 << operation as i32) != 0
 }
 
-/// Whether the user may describe all topics on these brokers for which `matters` is true.
+/// Whether the user may describe all topics on these brokers for which `matters` is true. The result is never `No`:
+/// a hidden topic gives `Unknown` with the reason, because the caller cannot know what it misses.
 ///
 /// Log directories name every topic, so they also reveal one that a Deny rule hides. Managed clusters do not show them.
 pub(crate) async fn sees_topics_on(admin: &Admin, brokers: &[i32], matters: impl Fn(&str) -> bool) -> Truth {

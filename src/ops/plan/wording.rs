@@ -31,6 +31,8 @@ pub fn shown(resource: &Resource, state: &State) -> Option<String> {
 /// Formats a definition as `3 partitions, 2 replicas, retention.ms=5`. What is left to the broker is omitted.
 fn describe_topic(topic: &Definition) -> Option<String> {
     let partitions = topic.partition_count();
+
+    // A definition without a replication factor may list the replicas of each partition instead.
     let replicas = match topic.replication_factor.map(usize::try_from) {
         Some(Ok(factor)) => factor,
         _ => topic.replicas.first().map_or(0, Vec::len),
@@ -52,6 +54,8 @@ fn describe_topic(topic: &Definition) -> Option<String> {
 pub fn line(edit: &Edit) -> String {
     let resource = &edit.thing;
     let (_, sign) = action(edit);
+
+    // An earlier state that could not be read is left out, so the line shows only the new one.
     let before = match &edit.before {
         State::Unknown => None,
         state => shown(resource, state),

@@ -1,4 +1,5 @@
-//! JSON objects whose values stay as they were written.
+//! Splits a JSON object into its members without converting their values, so that each value stays as it was written.
+//! A `serde_json::Value` would lose the original spacing and escapes.
 
 use std::fmt;
 
@@ -15,6 +16,7 @@ impl<'a> Deserialize<'a> for Members<'a> {
     }
 }
 
+// An empty `Members` is its own visitor: it collects the entries, and returns itself.
 impl<'a> Visitor<'a> for Members<'a> {
     type Value = Self;
 

@@ -56,9 +56,10 @@ impl Path {
             _ => (Part::Value, text),
         };
 
+        // The loop runs at least once, so that `value` alone is refused.
         let mut steps = Vec::new();
         while steps.is_empty() || !rest.is_empty() {
-            let (step, after) = step(rest)?;
+            let (step, after) = first_step(rest)?;
             steps.push(step);
             rest = after;
         }
@@ -67,7 +68,7 @@ impl Path {
 }
 
 /// Parses the first step of a path, and returns it with the remaining text.
-fn step(text: &str) -> Option<(Step, &str)> {
+fn first_step(text: &str) -> Option<(Step, &str)> {
     if let Some(inside) = text.strip_prefix('[').or(text.strip_prefix(".[")) {
         if let Some((name, after)) = quoted(inside) {
             return Some((Step::Field(name), after.strip_prefix(']')?));

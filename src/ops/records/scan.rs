@@ -50,10 +50,13 @@ pub fn matches(
 ) -> Result<(), ApiError> {
     let mut failure = None;
     chunk.visit(&mut |raw| {
-        if !times.contains(raw.received.timestamp.ms().unwrap_or(-1)) {
+        // As in Kafka's protocol, -1 stands for a record without a timestamp.
+        let timestamp_ms = raw.received.timestamp.ms().unwrap_or(-1);
+        if !times.contains(timestamp_ms) {
             return ControlFlow::Continue(());
         }
 
+        // The selection calls the closure only for a record that passes. After any other, the scan continues.
         let mut flow = ControlFlow::Continue(());
         match selection.apply(&raw.received, &mut |decoded| flow = each(raw, decoded)) {
             Ok(()) => flow,

@@ -27,15 +27,16 @@ impl Groups<'_> {
         self,
         admin: &Admin,
         timeouts: Timeouts,
-        is_unhealthy: oneshot::Receiver<()>,
+        unhealthy_signal: oneshot::Receiver<()>,
     ) -> Result<Report, ApiError> {
         if let Groups::Skipped = self {
             return Ok(Report::default());
         }
 
+        // If the sender is dropped without a signal, the second branch is disabled, and the first attempt continues.
         tokio::select! {
             report = self.read_once(admin, timeouts.groups) => return report,
-            Ok(()) = is_unhealthy => {}
+            Ok(()) = unhealthy_signal => {}
         }
 
         self.read_once(admin, timeouts.when_unhealthy).await

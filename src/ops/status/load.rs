@@ -6,7 +6,8 @@ use kt_formats::printable;
 use super::Status;
 use crate::broker_load::BrokerLoad;
 
-/// The part of [`Status::unknown`] for a JMX port that cannot be read, which is no problem of the cluster.
+/// The label under which [`Status::unknown`] lists a broker whose load is not known. Such an entry counts as unchecked
+/// and not as a problem, because a healthy cluster may have a JMX port that kt cannot read.
 pub(super) const PART: &str = "load";
 
 /// Adds the loads as evidence, and lists the brokers whose load is not known as unchecked.

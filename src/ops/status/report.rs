@@ -52,7 +52,7 @@ pub(crate) fn is_harmless(part: &str, e: &ApiError) -> bool {
     part == super::load::PART || e.is_authorization() || e.is_not_offered()
 }
 
-/// Whether the cluster is healthy. The reasons are those of [`unchecked`].
+/// Whether the cluster is healthy. That is unknown if there are no problems but something is [`unchecked`].
 #[doc(hidden)]
 pub fn is_healthy(status: &Status, problems: &[Problem]) -> Truth<Vec<String>> {
     let reasons = unchecked(status);
@@ -81,15 +81,11 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
     let ignored = &status.evidence.ignored_groups;
     let groups = snapshot.groups.iter().filter(|group| !ignored.contains(&group.name));
 
-    // A group whose lag is unknown (`None`) does not count as behind. The last loop reports it.
-    let behind: Vec<&Group> = groups.clone().filter(|group| group.lag() > Some(0)).collect();
-    if !snapshot.lacks_commit_history {
+    let behind: Vec<&Group> = groups.clone().filter(|group| is_known_to_lag(group)).collect();
+    if snapshot.lacks_commit_history {
+        sentences.extend(missing_commit_history(&behind));
+    } else {
         sentences.extend(unknown_progress(&behind));
-    } else if behind.iter().any(|group| !group.members.is_empty()) {
-        sentences.push(
-            "whether the groups with lag are stuck: that needs Read on __consumer_offsets, or kt lag --interval 1m"
-                .to_owned(),
-        );
     }
 
     for group in groups.clone().filter(|group| findings::may_be_stuck(snapshot, group)) {
@@ -105,6 +101,19 @@ pub fn unchecked_in(snapshot: Snapshot<'_>) -> Vec<String> {
         sentences.push(printable::line(&text).into_owned());
     }
     sentences
+}
+
+fn is_known_to_lag(group: &Group) -> bool {
+    group.lag().is_some_and(|lag| lag > 0)
+}
+
+/// Says that stuck groups cannot be recognized without their commits. `None` if none of the groups that are behind has
+/// members.
+fn missing_commit_history(behind: &[&Group]) -> Option<String> {
+    let has_members = behind.iter().any(|group| !group.members.is_empty());
+    let text = "whether the groups with lag are stuck: that needs Read on __consumer_offsets, or kt lag --interval 1m";
+
+    has_members.then(|| text.to_owned())
 }
 
 /// The cause that concerns the whole group, or else that of the first partition whose lag is unknown.

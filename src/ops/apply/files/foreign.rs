@@ -15,7 +15,7 @@ use super::super::desired_state::{Kind, UnreadInput};
 use super::Document;
 use super::yaml::Node;
 
-/// The end of most advice, because a file that is not among the given paths is not looked at.
+/// The way out that ends most pieces of advice. It works because `kt apply` only looks at the paths that it is given.
 pub const NAME_THE_FILES: &str = "or name only the files to apply";
 
 /// Returns what a Strimzi or Jikkou kind, such as `KafkaTopic`, defines.
@@ -50,6 +50,7 @@ pub fn declared_kinds(text: &str) -> Vec<&str> {
 pub fn kinds_in_text(text: &str) -> BTreeSet<Kind> {
     let mut kinds: BTreeSet<_> = declared_kinds(text).into_iter().filter_map(kind_of).collect();
 
+    // Files of the tool topicctl have a `meta` section, whether they define topics or ACLs.
     let is_topicctl = text.contains("meta:") || text.contains("\"meta\"");
     if is_topicctl && text.contains("replicationFactor") {
         kinds.insert(Kind::Topics);
@@ -75,8 +76,9 @@ pub fn kinds_in_text(text: &str) -> BTreeSet<Kind> {
     kinds
 }
 
-/// Returns the kind that a word such as `topics`, `KafkaAcl` or `ServiceUser` suggests.
-fn kind_by_word(word: &str) -> Option<Kind> {
+/// Guesses the kind from the ending of a word such as `topics`, `KafkaAcl` or `ServiceUser`. Unlike [`kind_of`], it
+/// also covers names from formats that kt does not read.
+fn guess_kind_by_ending(word: &str) -> Option<Kind> {
     let word = word.to_lowercase();
     let endings = [
         ("topic", Kind::Topics),
@@ -111,7 +113,7 @@ fn kinds_by_keys(nodes: &[Node<'_>]) -> BTreeSet<Kind> {
 
         // Keys such as `users` and `schemas` are common elsewhere, so they count only in a file that mentions Kafka.
         if holds_definitions
-            && let Some(kind) = kind_by_word(node.name())
+            && let Some(kind) = guess_kind_by_ending(node.name())
             && (is_about_kafka || kind == Kind::Topics)
         {
             kinds.insert(kind);
@@ -138,10 +140,11 @@ pub fn inspect_document(document: Document<'_>) -> Option<UnreadInput> {
         });
     }
 
+    // `group` is the API group of a Kubernetes resource, such as `cluster.redpanda.com`.
     let is_of_other_operator = ["kafka", "redpanda", "confluent", "aiven"]
         .iter()
         .any(|word| document.group.contains(word));
-    if is_of_other_operator && let Some(kind) = kind_by_word(document.kind) {
+    if is_of_other_operator && let Some(kind) = guess_kind_by_ending(document.kind) {
         return Some(UnreadInput {
             place: document.node.place(),
             kinds: BTreeSet::from([kind]),

@@ -12,8 +12,12 @@ const HOT_FACTOR: i64 = 3;
 /// A smaller lag says nothing about skew or speed.
 const SIGNIFICANT_LAG: i64 = 100;
 
+/// Fewer new records in a topic say nothing about how its traffic is spread over the partitions.
+const SIGNIFICANT_TRAFFIC: i64 = 100;
+
 /// Whether a lag is a real backlog. Between two commits, the lag of a healthy consumer rises to about what it commits
-/// at once, so the lag must be at least twice what was consumed.
+/// at once, so the lag must be at least twice what was consumed. A group that has consumed nothing is not slow but
+/// stands still, which other rules explain.
 fn is_backlog(lag: i64, consumed: i64) -> bool {
     consumed > 0 && lag >= SIGNIFICANT_LAG.max(2 * consumed)
 }
@@ -36,7 +40,7 @@ pub(super) fn hot_partition(evidence: &Evidence<'_>, progress: &Progress<'_>) ->
     // Partitions are compared by the records that arrived during the observation, or by their size if too few arrived.
     let received_by_topic: i64 = topic_traffic.iter().map(|traffic| traffic.received).sum();
     let count_records = |traffic: &Traffic| {
-        if received_by_topic >= SIGNIFICANT_LAG {
+        if received_by_topic >= SIGNIFICANT_TRAFFIC {
             traffic.received
         } else {
             traffic.retained

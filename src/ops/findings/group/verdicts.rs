@@ -48,6 +48,8 @@ pub fn revise_verdicts(report: &mut Report, policy: &Policy, sampling: Sampling)
     // The rules get no evidence about the cluster here, only the report.
     let status = Status::default();
     let may_miss_commits = report.is_sampled && sampling == Sampling::MayMissCommits;
+
+    // The groups are taken out of the report, so that they can be changed while the rules borrow the rest of it.
     let mut groups = std::mem::take(&mut report.groups);
 
     for group in groups.iter_mut().filter(|group| !group.is_share()) {
@@ -136,28 +138,8 @@ fn milder_verdict(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_com
     let is_running = evidence.expects_progress_in(progress) || evidence.schedule.is_some();
     let is_stuck = partition::cause(evidence, progress).is_some_and(|cause| cause.is_problem());
 
-    // Two samples cannot show that the consumer is busy with a backlog in another partition, because a few new records
-    // look the same. So with samples, the verdict is never better than a warning.
-    if is_running && !is_stuck && may_miss_commits {
-        return Some(Revision {
-            verdict: Verdict::Warn,
-            cause: Some(lag::Cause::BetweenSamples),
-        });
-    }
-
     if is_running && !is_stuck {
-        // The consumer is busy with a backlog in another partition, pauses no longer than usual, or is a scheduled job.
-        let is_expected =
-            evidence.is_queued_behind_backlog(progress) || progress.is_between_commits() || evidence.schedule.is_some();
-
-        return Some(if is_expected {
-            Revision::OK
-        } else {
-            Revision {
-                verdict: Verdict::Warn,
-                cause: Some(lag::Cause::MayBePause),
-            }
-        });
+        return Some(verdict_of_pause(evidence, progress, may_miss_commits));
     }
 
     // The consumer seems stuck or absent, but it may just commit less often than it was sampled.
@@ -175,4 +157,28 @@ fn milder_verdict(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_com
         });
     }
     None
+}
+
+/// The verdict for a partition that stands still although its consumer runs and shows no sign of being stuck.
+fn verdict_of_pause(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_commits: bool) -> Revision {
+    // Two samples cannot show that the consumer is busy with a backlog in another partition, because a few new records
+    // look the same. So with samples, the verdict is never better than a warning.
+    if may_miss_commits {
+        return Revision {
+            verdict: Verdict::Warn,
+            cause: Some(lag::Cause::BetweenSamples),
+        };
+    }
+
+    // The consumer is busy with a backlog in another partition, pauses no longer than usual, or is a scheduled job.
+    let is_expected =
+        evidence.is_queued_behind_backlog(progress) || progress.is_between_commits() || evidence.schedule.is_some();
+    if is_expected {
+        return Revision::OK;
+    }
+
+    Revision {
+        verdict: Verdict::Warn,
+        cause: Some(lag::Cause::MayBePause),
+    }
 }

@@ -8,8 +8,8 @@
 use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
 
-use kt_client::ApiError;
-use kt_client::wording::obstacle;
+use kt_client::admin::Admin;
+use kt_client::{ApiError, wording};
 use kt_formats::boxed;
 use kt_formats::check::Truth;
 use tokio::time::{Instant, sleep};
@@ -27,8 +27,8 @@ const OUTAGE_LIMIT: Duration = Duration::from_secs(60);
 /// How long a broker's metadata may lag behind the controller.
 pub(super) const RECHECK_LIMIT: Duration = Duration::from_secs(10);
 
-/// Sleeps between two polls, the longer the more time has passed. Small partitions arrive at once, while a long move
-/// should not load the cluster with requests.
+/// Sleeps between two polls, for longer as the wait goes on. Small partitions arrive at once, while a long move should
+/// not load the cluster with requests.
 async fn pause(since: Instant) {
     sleep((since.elapsed() / 4).clamp(Duration::from_millis(20), Duration::from_secs(1))).await;
 }
@@ -146,7 +146,12 @@ impl Mover<'_> {
                 Ok(state) => return Ok(state),
                 Err(e) if !e.is_retriable() => return Err(e.into()),
                 Err(_) if since.elapsed() < OUTAGE_LIMIT && !self.task.is_stopping => pause(since).await,
-                Err(e) => return Err(Stop::Failed(format!("the cluster does not respond: {}", obstacle(&e)))),
+                Err(e) => {
+                    return Err(Stop::Failed(format!(
+                        "the cluster does not respond: {}",
+                        wording::obstacle(&e)
+                    )));
+                }
             }
         }
     }
@@ -154,10 +159,12 @@ impl Mover<'_> {
     /// Reads only the parts of the cluster's state that the next step can depend on.
     async fn read(&self) -> Result<ClusterState, ApiError> {
         let admin = &self.admin.with_timeout(REQUEST_TIMEOUT);
-        let current = self.task.current();
+
+        // These are the moves of the running phase, or else of the next one. `None` means that no phase is left.
+        let current_moves = self.task.current();
         let is_waiting_for_phase = !self.task.phase.is_empty() && !self.task.is_stopping;
 
-        let topics = current.map(|moves| moves.iter().map(|planned| planned.topic.clone()).collect());
+        let topics = current_moves.map(|moves| moves.iter().map(|planned| planned.topic.clone()).collect());
         let liveness = if is_waiting_for_phase {
             Liveness::ByMetadata
         } else {
@@ -168,16 +175,15 @@ impl Mover<'_> {
             return Ok(state);
         }
 
-        // A phase is about to start, and the brokers that get replicas must have room and must not be cordoned.
-        if let Some(moves) = current {
-            let gaining: BTreeSet<_> = moves.iter().flat_map(Move::gaining).collect();
-            let (disks, cordoned) = tokio::join!(survey::disks(admin, &gaining & &state.live), survey::cordoned(admin));
-            state.disks = disks;
-            state.cordoned = cordoned?;
-            return Ok(state);
+        match current_moves {
+            Some(next_phase) => read_room_for(admin, next_phase, &mut state).await?,
+            None => self.read_drained_brokers(admin, &mut state).await,
         }
+        Ok(state)
+    }
 
-        // All moves are done, and it remains to verify that the drained brokers are empty.
+    /// Adds to `state` what shows whether the drained brokers are empty, which is checked after the last phase.
+    async fn read_drained_brokers(&self, admin: &Admin, state: &mut ClusterState) {
         let drained = &self.options.drained;
         state.disks = survey::disks(admin, drained & &state.live).await;
 
@@ -192,8 +198,18 @@ impl Mover<'_> {
                 state.blind_spot = Some(reason);
             }
         }
-        Ok(state)
     }
+}
+
+/// Adds to `state` what a phase needs before it starts: the brokers that get replicas must have room on their disks,
+/// and must not be cordoned.
+async fn read_room_for(admin: &Admin, moves: &[Move], state: &mut ClusterState) -> Result<(), ApiError> {
+    let gaining: BTreeSet<_> = moves.iter().flat_map(Move::gaining).collect();
+    let (disks, cordoned) = tokio::join!(survey::disks(admin, &gaining & &state.live), survey::cordoned(admin));
+
+    state.disks = disks;
+    state.cordoned = cordoned?;
+    Ok(())
 }
 
 /// Waits before an obstacle is checked again, or fails if it has lasted too long.

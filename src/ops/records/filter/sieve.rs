@@ -35,11 +35,11 @@ struct Parent {
 
 impl Parent {
     /// Whether any field with this name has a value that may block the path.
-    fn may_be_blocked(&self, json: &[u8]) -> bool {
+    fn may_block(&self, json: &[u8]) -> bool {
         for at in self.name.find_iter(json) {
             let after_name = json[at + self.name.needle().len()..].trim_ascii_start();
             if let Some(value) = after_name.strip_prefix(b":")
-                && may_block_path(value, &self.list_steps)
+                && may_have_wrong_type(value, &self.list_steps)
             {
                 return true;
             }
@@ -63,13 +63,13 @@ fn finder_of(name: &str) -> Option<Finder<'static>> {
 
 /// Whether `json` may have the wrong type for these list steps followed by a field name: a string, a list where an
 /// object is expected, or the reverse. Of a list, only the first item is examined.
-fn may_block_path(json: &[u8], steps: &[Step]) -> bool {
+fn may_have_wrong_type(json: &[u8], steps: &[Step]) -> bool {
     match (json.trim_ascii_start(), steps) {
         // A string has neither fields nor items.
         ([b'"', ..], _) => true,
         // The path expects an object and finds a list, or the reverse.
         ([b'[', ..], []) | ([b'{', ..], [_, ..]) => true,
-        ([b'[', items @ ..], [_, rest @ ..]) => may_block_path(items, rest),
+        ([b'[', items @ ..], [_, rest @ ..]) => may_have_wrong_type(items, rest),
         _ => false,
     }
 }
@@ -106,8 +106,9 @@ impl Prefilter {
         self.name.find(json).is_none() && !may_escape_names(json)
     }
 
+    /// Whether the path may be blocked at the top level of the JSON, or at one of its parent fields.
     fn may_be_blocked(&self, json: &[u8]) -> bool {
-        may_block_path(json, &self.first_steps) || self.parents.iter().any(|parent| parent.may_be_blocked(json))
+        may_have_wrong_type(json, &self.first_steps) || self.parents.iter().any(|parent| parent.may_block(json))
     }
 
     /// Whether the record certainly fails `test`. If this returns false, the record has to be parsed.
