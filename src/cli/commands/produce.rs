@@ -1,21 +1,14 @@
 //! `kt produce`: writes a record for each line, with short options.
 
-use std::path::PathBuf;
-use std::sync::Arc;
-
-use clap::ArgGroup;
-use kt_lines::producer::Splitting;
-
 use super::definition::{Command, Effect, Verb};
-use crate::args::names;
 use crate::args::tool::Purpose;
-use crate::cluster::{Access, Session};
-use crate::records::producing::{self, ProducingArgs};
+use crate::cluster::Session;
+use crate::records::producing::ProducingArgs;
 pub use crate::released::console_producer::produce::{TOOL, opt};
-use crate::tools::console_producer::tuning::{Profile, Tuning};
-use crate::tools::console_producer::{self, Behavior, Delivery, Produce};
+use crate::tools::console_producer::tuning::Profile;
+use crate::tools::console_producer::{self, Produce};
 use crate::ui::Format;
-use crate::{CliError, CliResult, Ui};
+use crate::{CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "produce",
@@ -38,22 +31,9 @@ pub(crate) static COMMAND: Command = Command {
 const LINGER_MS: i64 = 20;
 
 #[derive(Debug, clap::Args)]
-#[command(group(ArgGroup::new("topics").required(true).multiple(true).args(["names", "topic"])))]
 struct Args {
-    /// Topic to write to.
-    #[arg(value_name = "TOPIC", value_parser = names::parse)]
-    names: Vec<String>,
-    /// The topic, as an option.
-    #[arg(short, long, value_name = "TOPIC", value_parser = names::parse)]
-    topic: Vec<String>,
-    /// none, gzip, snappy, lz4 or zstd.
-    #[arg(short = 'z', long, value_name = "CODEC", value_parser = producing::codec)]
-    compression_codec: Option<String>,
     #[command(flatten)]
     producing: ProducingArgs,
-    /// Stop a partition at its first failure, and save the lines that are left in this file.
-    #[arg(long, value_name = "FILE", conflicts_with = "atomic")]
-    failed_lines: Option<PathBuf>,
 }
 
 impl Verb for Args {
@@ -62,56 +42,19 @@ impl Verb for Args {
     const JQ_FORMAT: Format = Format::Jsonl;
 
     fn request(self, ui: &Ui) -> CliResult<Produce> {
-        let Ok([topic]) = <[String; 1]>::try_from([self.names, self.topic].concat()) else {
-            return Err(CliError::usage(
-                "name one topic; the records come from standard input, or from --file",
-            ));
-        };
+        let mut request = self.producing.request(ui, Profile::RealNetworks, None, &[])?;
+        request.syntax.fixed.forgives_blank_lines = true;
+        request.prints_receipts = ui.wants_data();
 
-        let file = self.producing.file();
-        let usual_delivery = self.producing.delivery();
-        let mut syntax = self.producing.into_syntax(ui, None, &[])?;
-        syntax.fixed.forgives_blank_lines = true;
-
-        if self.failed_lines.is_some() && syntax.splitting != Splitting::Lines {
-            return Err(CliError::usage(
-                "--failed-lines needs an input with one record on each line; --atomic sends all records or none",
-            ));
-        }
-
-        Ok(Produce {
-            topic,
-            syntax,
-            tuning: Tuning {
-                profile: Profile::RealNetworks,
-                compression_type: self.compression_codec,
-                ..Tuning::default()
-            },
-            delivery: match self.failed_lines {
-                Some(path) => Delivery::SaveFailedLines {
-                    path,
-                    unreachable: Arc::default(),
-                },
-                None => usual_delivery,
-            },
-            file,
-            is_sync: false,
-            prints_receipts: ui.wants_data(),
-            behavior: Behavior::KT,
-        })
+        Ok(request)
     }
 
     async fn run(ui: &mut Ui, session: &Session, mut request: Produce) -> CliResult {
-        let mut choice = session.choose(ui)?;
-        if let Delivery::SaveFailedLines { unreachable, .. } = &request.delivery {
-            choice = choice.notifying_if_unreachable(unreachable.clone());
-        }
-
+        let choice = session.choose(ui)?;
         if choice.file_props().is_none() && !choice.overrides().contains_key("linger.ms") {
-            request.tuning.linger_ms = Some(LINGER_MS);
+            request.tuning.linger_ms.get_or_insert(LINGER_MS);
         }
 
-        let target = choice.open_in(ui, session, Access::Change)?;
-        console_producer::run(ui, &target, request).await
+        console_producer::connect_and_run(ui, session, choice, request).await
     }
 }

@@ -384,20 +384,26 @@ fn no_duration_lacks_a_unit() {
 
 #[test]
 fn twin_commands_take_the_same_options() {
+    const CONSUMERS: [&str; 2] = ["consume t", "console-consumer t"];
+    const PRODUCERS: [&str; 2] = ["produce t", "console-producer t"];
+
     for (twins, options) in [
         (
             ["groups reset g", "consumer-groups reset-offsets g"],
             "--to-earliest --timeout 5s",
         ),
+        (CONSUMERS, "-K : -H --formatter-property print.offset=true"),
+        (CONSUMERS, "-F -l 3 -n 5"),
+        (CONSUMERS, "-p 0,1 -O 2 --until-offset 4 --max-messages 5"),
         (
-            ["consume t", "console-consumer t"],
-            "-K : -H --formatter-property print.offset=true",
-        ),
-        (
-            ["produce t", "console-producer t"],
+            PRODUCERS,
             "-K : -H a=b -p 0 --null x --reader-property ignore.error=true",
         ),
-        (["produce t", "console-producer t"], "--key k"),
+        (PRODUCERS, "--key k -z lz4 --failed-lines rest.txt"),
+        (
+            PRODUCERS,
+            "--sync --request-required-acks 1 --linger-ms 5 --batch-size 64KiB",
+        ),
     ] {
         for command in twins {
             let line = format!("{command} {options}");

@@ -1,19 +1,20 @@
 //! The options that `kt consume` and `kt console-consumer` share: which records to print, and how.
-//!
-//! Each command declares for itself where it starts and stops, because that is where their defaults differ.
 
 use std::time::Duration;
 
-use clap::ValueEnum;
+use clap::{ArgGroup, ValueEnum};
+use indexmap::IndexSet;
 use kt_client::props::Properties;
 use kt_lines::format;
 
 use super::formats::FormatArgs;
+use super::position::{Defaults, PositionArgs};
 use super::reading::FilterArgs;
-use crate::args::{escapes, key_values, values};
+use crate::args::{escapes, key_values, names, values};
 use crate::cluster::properties_file;
+use crate::tools::console_consumer::client::ClientSettings;
 use crate::tools::console_consumer::printer::{Formatter, Printing};
-use crate::tools::console_consumer::{Behavior, Extent, Reading, Subscription};
+use crate::tools::console_consumer::{Behavior, Reading, Subscription};
 use crate::ui::Format;
 use crate::{CliError, CliResult, Dialect, Ui};
 
@@ -39,7 +40,16 @@ const FORMATTER_PROPERTIES: &[&str] = &[
 ];
 
 #[derive(Debug, clap::Args)]
+#[command(group(ArgGroup::new("topics").required(true).multiple(true).args(["names", "topic", "include"])))]
 pub(crate) struct ConsumingArgs {
+    /// Topics to read.
+    #[arg(value_name = "TOPIC", value_parser = names::parse)]
+    names: Vec<String>,
+    /// The topic, as an option.
+    #[arg(short, long, value_name = "TOPIC", value_parser = names::parse)]
+    topic: Vec<String>,
+    #[command(flatten)]
+    position: PositionArgs,
     #[command(flatten)]
     filters: FilterArgs,
     /// Print each key, and this text after it. \t is a tab.
@@ -55,6 +65,9 @@ pub(crate) struct ConsumingArgs {
     /// Exit if no record arrives for this long: milliseconds, or a duration such as 5s.
     #[arg(long, value_name = "MS", value_parser = values::millis::<i64>, allow_negative_numbers = true)]
     timeout_ms: Option<i64>,
+    /// Read all topics that match this regular expression.
+    #[arg(long, value_name = "REGEX", conflicts_with_all = ["names", "topic", "partition"], help_heading = HEADING)]
+    include: Option<String>,
     #[arg(long, value_name = "LEVEL", ignore_case = true, hide_possible_values = true, help_heading = HEADING)]
     isolation_level: Option<IsolationLevel>,
     /// Skip records that cannot be printed.
@@ -95,21 +108,43 @@ enum IsolationLevel {
 }
 
 impl ConsumingArgs {
-    /// Reads all partitions, without a limit on the number of records.
-    pub fn reading(&self, subscription: Subscription, extent: Extent) -> Reading {
+    pub fn reading(&self, defaults: Defaults) -> CliResult<Reading> {
         // As in Kafka, a negative timeout means none.
         let timeout_ms = self.timeout_ms.and_then(|ms| u64::try_from(ms).ok());
 
-        Reading {
-            subscription,
-            partitions: Vec::new(),
-            extent,
-            max_messages: None,
+        Ok(Reading {
+            subscription: self.subscription(),
+            partitions: self.position.partitions(),
+            extent: self.position.extent(defaults)?,
+            max_messages: self.position.max_messages(),
             timeout: timeout_ms.map(Duration::from_millis),
             skips_undecodable: self.skip_message_on_error,
             reports_total: false,
             prints_systest_events: false,
             behavior: Behavior::KT,
+        })
+    }
+
+    fn subscription(&self) -> Subscription {
+        if let Some(pattern) = &self.include {
+            return Subscription::Pattern(pattern.clone());
+        }
+
+        let topics: IndexSet<_> = self.topic.iter().chain(&self.names).cloned().collect();
+        Subscription::Topics(topics.into_iter().collect())
+    }
+
+    pub fn client_settings(&self, defaults: Defaults, reading: &Reading) -> ClientSettings {
+        // The properties may name a group as well. A range is read without it, so its offsets must stay as they are.
+        let is_member = !reading.extent.is_range();
+
+        ClientSettings {
+            group: self.position.group.clone(),
+            has_partition: !reading.partitions.is_empty(),
+            from_beginning: self.position.from_beginning && is_member,
+            isolation_level: self.isolation_level(),
+            prefers_committed_history: defaults == Defaults::ExistingRecords,
+            may_commit: is_member,
         }
     }
 
@@ -162,7 +197,7 @@ impl ConsumingArgs {
     }
 
     /// The value of the property `isolation.level`.
-    pub fn isolation_level(&self) -> Option<String> {
+    fn isolation_level(&self) -> Option<String> {
         Some(self.isolation_level?.to_possible_value()?.get_name().to_owned())
     }
 }

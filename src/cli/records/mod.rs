@@ -3,7 +3,10 @@
 pub(crate) mod consuming;
 pub(crate) mod formats;
 pub mod json_record;
+mod line_syntax;
 pub(crate) mod old_names;
+pub(crate) mod position;
+mod producer_tuning;
 pub(crate) mod producing;
 pub(crate) mod reading;
 

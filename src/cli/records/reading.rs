@@ -11,9 +11,9 @@ use kt_ops::records::{Filter, LeaderTimeouts, Selection, Times};
 use kt_pipeline::Source;
 
 use super::formats;
-use crate::args::spelling::closest;
 use crate::args::values;
 use crate::cluster::{self, Access, Choice};
+use crate::shared::nearest;
 use crate::ui::progress::Progress;
 use crate::{CliError, CliResult, Ui};
 
@@ -33,22 +33,22 @@ pub(crate) struct RangeArgs {
 
 impl RangeArgs {
     pub fn scope(self) -> CliResult<Scope> {
-        if self
-            .from_time
-            .zip(self.until_time)
-            .is_some_and(|(from, until)| from > until)
-        {
-            return Err(CliError::usage("--from-time is later than --until-time"));
-        }
-
         Ok(Scope {
             partition: self.partition,
-            times: Times {
-                from: self.from_time,
-                until: self.until_time,
-            },
+            times: times(self.from_time, self.until_time)?,
         })
     }
+}
+
+/// Checks the values of `--from-time` and `--until-time`.
+pub(super) fn times(from: Option<i64>, until: Option<i64>) -> CliResult<Times> {
+    if let (Some(from), Some(until)) = (from, until)
+        && from > until
+    {
+        return Err(CliError::usage("--from-time is later than --until-time"));
+    }
+
+    Ok(Times { from, until })
 }
 
 /// The part of a topic that is read.
@@ -161,10 +161,8 @@ pub async fn ensure_exists(props: &Properties, topic: &str, partition: Option<i3
             )))
         }
         (Some((_, Err(e))), _) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {
-            // The list is only for the hint.
-            let all = admin.list_topics(true).await.unwrap_or_default();
-            let hint = closest(topic, all.iter().map(|t| t.name.as_str()));
-            let hint = hint.map(|name| format!("; did you mean '{name}'?"));
+            let nearest = nearest::topic(&admin, topic).await;
+            let hint = nearest.map(|name| format!("; did you mean '{name}'?"));
             Err(CliError::failed(format!(
                 "there is no topic '{topic}'{}",
                 hint.unwrap_or_default()

@@ -131,3 +131,20 @@ fn periodic_commits_follow_the_reader() {
     drop(pipe);
     assert!(child.wait().unwrap().success());
 }
+
+#[test]
+fn the_console_consumer_takes_the_positions_of_consume_and_keeps_its_defaults() {
+    let (user, _broker) = User::with_broker("--topic t:3");
+    user.succeed("seq 0 2 | kt produce t -p 0 && seq 3 4 | kt produce t -p 1 && echo 9 | kt produce t -p 2");
+
+    let two_partitions = "kt console-consumer t -p 0,1 --from-beginning -n 5 | sort";
+    assert_eq!(user.succeed(two_partitions), lines(0..5));
+
+    let range = "kt console-consumer t -p 0 -O 1 --until-offset 2";
+    assert_eq!(user.succeed(range), lines(1..2));
+
+    assert_eq!(user.succeed("kt consume t -p 0,1 | sort"), lines(0..5));
+    assert_eq!(user.succeed("kt console-consumer t -p 0,1 --timeout-ms 300"), "");
+
+    user.fail("kt console-consumer t -p 0 --offset -1", "earliest, latest or a number");
+}

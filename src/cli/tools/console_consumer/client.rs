@@ -12,7 +12,7 @@ pub(crate) const DEFAULT_ISOLATION_LEVEL: &str = "read_uncommitted";
 #[derive(Debug)]
 pub(crate) struct ClientSettings {
     pub group: Option<String>,
-    /// Whether one partition is assigned to the consumer. It then cannot be a member of a group.
+    /// Whether partitions are assigned to the consumer. It then cannot be a member of a group.
     pub has_partition: bool,
     pub from_beginning: bool,
     pub isolation_level: Option<String>,

@@ -64,7 +64,7 @@ pub(crate) enum Subscription {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Extent {
-    /// As Kafka's consumer reads: in a group, or one partition from this start. It never ends by itself.
+    /// As Kafka's consumer reads: in a group, or the named partitions from this start. It never ends by itself.
     Live(Start),
     /// Without a group. The command fails unless it has read every record of the range.
     Range { range: Range, until_offset: Option<i64> },

@@ -62,19 +62,23 @@ impl Source {
         Ok(found)
     }
 
-    /// Starts to read as Kafka's script does. `start` applies only to a single partition.
+    /// Starts to read as Kafka's script does. `start` applies only if partitions are named.
     ///
     /// # Errors
     /// Kafka's `ConfigException`.
     pub fn consumer(&self, topics: &[Topics], start: Start) -> Result<Consumer, ApiError> {
         let settings = Settings::new(&self.client.props).with_policy(self.reading.behavior.policy);
 
-        let ([Topics::Named(topic)], &[partition]) = (topics, &self.reading.partitions[..]) else {
-            let group = GroupSettings {
-                is_private: self.client.is_new_group,
-                ..GroupSettings::default()
-            };
-            return Consumer::in_group(settings, topics, group);
+        let partitions = &self.reading.partitions;
+        let names = match &self.reading.subscription {
+            Subscription::Topics(names) if !partitions.is_empty() => names,
+            _ => {
+                let group = GroupSettings {
+                    is_private: self.client.is_new_group,
+                    ..GroupSettings::default()
+                };
+                return Consumer::in_group(settings, topics, group);
+            }
         };
 
         let start = match start {
@@ -82,8 +86,14 @@ impl Source {
             Start::Latest => consumer::Start::Latest,
             Start::Offset(n) => consumer::Start::Offset(n),
         };
-        let assignment = Assignment::new(TopicPartition::new(topic.as_str(), partition), start);
-        Consumer::assigned(settings, vec![assignment], Scope::Assigned, &[])
+
+        let mut assignments = Vec::new();
+        for name in names {
+            for &partition in partitions {
+                assignments.push(Assignment::new(TopicPartition::new(name.as_str(), partition), start));
+            }
+        }
+        Consumer::assigned(settings, assignments, Scope::Assigned, &[])
     }
 }
 

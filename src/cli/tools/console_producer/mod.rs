@@ -24,7 +24,7 @@ use self::receipts::Receipts;
 use self::report::Feedback;
 use self::session::Session;
 use self::tuning::{Profile, Tuning};
-use crate::cluster::Target;
+use crate::cluster::{self, Access, Choice, Target};
 use crate::process::shutdown::ShutdownSignal;
 use crate::records::formats;
 use crate::{CliError, CliResult, Ui};
@@ -125,8 +125,23 @@ pub(crate) fn is_typed(file: Option<&PathBuf>) -> bool {
     file.is_none() && std::io::stdin().is_terminal()
 }
 
+pub(crate) async fn connect_and_run(
+    ui: &mut Ui,
+    session: &cluster::Session,
+    mut choice: Choice,
+    request: Produce,
+) -> CliResult {
+    if let Delivery::SaveFailedLines { unreachable, .. } = &request.delivery {
+        choice = choice.notifying_if_unreachable(unreachable.clone());
+    }
+
+    let target = choice.open_in(ui, session, Access::Change)?;
+    run(ui, &target, request).await
+}
+
 pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliResult {
     let is_typed = is_typed(request.file.as_ref());
+    let given = &request.tuning.given(target);
     let props = request.tuning.producer_props(target, &request.delivery, is_typed);
 
     let syntax = request.syntax;
@@ -146,14 +161,13 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         ui.print_err(warning)?;
     }
 
-    let given = &target.connect.props;
     let profile = request.tuning.profile;
     let settings = Settings {
         topic: request.topic.clone(),
         partition: syntax.fixed.partition,
         is_sync: request.is_sync,
         holds_back: matches!(request.delivery, Delivery::SaveFailedLines { .. }),
-        may_batch_like_java: profile == Profile::Kafka && !request.tuning.has_batch_size(given),
+        may_batch_like_java: profile == Profile::Kafka && !given.contains_key("batch.size"),
         remembers_failed_lookup: request.behavior.accounts_for_records,
         interrupt: Interrupt(ShutdownSignal::flag()),
     };

@@ -23,9 +23,8 @@ pub(crate) mod defaults {
 const BULK_BATCH_BYTES: i64 = 512 << 10;
 /// Just below the default `max.message.bytes` of all Kafka releases. A partition gets five batches per round trip.
 const LARGEST_BATCH_BYTES: i64 = 1_000_000;
-/// The defaults of Java's producer.
-const DELIVERY_TIMEOUT_MS: i64 = 120_000;
-const REQUEST_TIMEOUT_MS: i64 = 30_000;
+const JAVA_DELIVERY_TIMEOUT_MS: i64 = 120_000;
+const JAVA_REQUEST_TIMEOUT_MS: i64 = 30_000;
 
 /// The options that override properties of the producer. Each is named after its property.
 #[derive(Debug, Default)]
@@ -58,26 +57,35 @@ pub(crate) enum Profile {
 }
 
 impl Tuning {
-    /// Whether the user has chosen the size of batches. `given` are the properties that the user has set.
-    pub(super) fn has_batch_size(&self, given: &Properties) -> bool {
-        self.batch_size.is_some() || given.contains_key("batch.size")
+    /// The properties that the user has set. An option overrides a property (Kafka:
+    /// `CommandLineUtils.maybeMergeOptions`).
+    pub(super) fn given(&self, target: &Target) -> Properties {
+        let mut props = target.connect.props.clone();
+
+        for option in self.options() {
+            if let Some(value) = option.value {
+                props.set(option.property, value);
+            }
+        }
+        props
     }
 
     /// `is_typed` tells whether the input comes from a terminal.
     pub fn producer_props(&self, target: &Target, delivery: &Delivery, is_typed: bool) -> Properties {
-        let given = &target.connect.props;
+        let given = &self.given(target);
         let mut props = given.clone();
 
         props.set("bootstrap.servers", target.bootstrap_servers());
-        merge(&mut props, "compression.type", self.compression_type.as_ref(), "none");
         props.set_default("client.id", "console-producer");
 
         // Larger batches or a smaller buffer could defeat a limit that the user has set.
         let has_limit = given.contains_key("buffer.memory") || given.contains_key("max.request.size");
-        if !is_typed && !has_limit && self.buffer_memory.is_none() {
+        if !is_typed && !has_limit {
             self.suit_bulk_input(&mut props);
         }
-        self.merge_options(&mut props);
+        for option in self.options() {
+            props.set_default(option.property, option.kafkas_default);
+        }
 
         let is_atomic = matches!(delivery, Delivery::Atomic);
         if self.profile == Profile::RealNetworks {
@@ -92,37 +100,22 @@ impl Tuning {
         props
     }
 
-    fn merge_options(&self, props: &mut Properties) {
-        merge(props, "linger.ms", self.linger_ms, defaults::LINGER_MS);
-        merge(props, "acks", self.acks.as_ref(), defaults::ACKS);
-        merge(
-            props,
-            "request.timeout.ms",
-            self.request_timeout_ms,
-            defaults::REQUEST_TIMEOUT_MS,
-        );
-        merge(props, "retries", self.retries, defaults::RETRIES);
-        merge(
-            props,
-            "retry.backoff.ms",
-            self.retry_backoff_ms,
-            defaults::RETRY_BACKOFF_MS,
-        );
-        merge(
-            props,
-            "send.buffer.bytes",
-            self.send_buffer_bytes,
-            defaults::SEND_BUFFER_BYTES,
-        );
-        merge(props, "buffer.memory", self.buffer_memory, defaults::BUFFER_MEMORY);
-        merge(props, "batch.size", self.batch_size, defaults::BATCH_SIZE);
-        merge(
-            props,
-            "metadata.max.age.ms",
-            self.metadata_max_age_ms,
-            defaults::METADATA_MAX_AGE_MS,
-        );
-        merge(props, "max.block.ms", self.max_block_ms, defaults::MAX_BLOCK_MS);
+    fn options(&self) -> [PropertyOption; 11] {
+        use defaults::*;
+
+        [
+            option("compression.type", self.compression_type.as_ref(), "none"),
+            option("linger.ms", self.linger_ms, LINGER_MS),
+            option("acks", self.acks.as_ref(), ACKS),
+            option("request.timeout.ms", self.request_timeout_ms, REQUEST_TIMEOUT_MS),
+            option("retries", self.retries, RETRIES),
+            option("retry.backoff.ms", self.retry_backoff_ms, RETRY_BACKOFF_MS),
+            option("send.buffer.bytes", self.send_buffer_bytes, SEND_BUFFER_BYTES),
+            option("buffer.memory", self.buffer_memory, BUFFER_MEMORY),
+            option("batch.size", self.batch_size, BATCH_SIZE),
+            option("metadata.max.age.ms", self.metadata_max_age_ms, METADATA_MAX_AGE_MS),
+            option("max.block.ms", self.max_block_ms, MAX_BLOCK_MS),
+        ]
     }
 
     /// Java's producer puts a batch of 16 KiB for each partition into one request. librdkafka sends a request for each
@@ -139,11 +132,18 @@ impl Tuning {
     }
 }
 
-/// An option overrides a property, which overrides the default (Kafka: `CommandLineUtils.maybeMergeOptions`).
-fn merge(props: &mut Properties, key: &str, option: Option<impl ToString>, default: &str) {
-    match option {
-        Some(value) => props.set(key, value.to_string()),
-        None => props.set_default(key, default),
+/// An option that is short for a property.
+struct PropertyOption {
+    property: &'static str,
+    value: Option<String>,
+    kafkas_default: &'static str,
+}
+
+fn option(property: &'static str, value: Option<impl ToString>, kafkas_default: &'static str) -> PropertyOption {
+    PropertyOption {
+        property,
+        value: value.map(|value| value.to_string()),
+        kafkas_default,
     }
 }
 
@@ -152,14 +152,14 @@ fn suit_real_networks(props: &mut Properties, given: &Properties, is_atomic: boo
     let number = |key: &str| props.get(key).and_then(|text| text.trim().parse::<i64>().ok());
     let mut defaults = vec![("retries", i32::MAX.into())];
 
-    let delivery_ms = number("delivery.timeout.ms").unwrap_or(DELIVERY_TIMEOUT_MS);
+    let delivery_ms = number("delivery.timeout.ms").unwrap_or(JAVA_DELIVERY_TIMEOUT_MS);
     let time_to_send_ms = delivery_ms.saturating_sub(number("linger.ms").unwrap_or(0)).max(1);
 
     // acks=1 has no idempotence, so retrying a request that is merely slow would duplicate its records.
     let request_timeout_ms = if number("acks") == Some(1) {
         time_to_send_ms
     } else {
-        time_to_send_ms.min(REQUEST_TIMEOUT_MS)
+        time_to_send_ms.min(JAVA_REQUEST_TIMEOUT_MS)
     };
     defaults.push(("request.timeout.ms", request_timeout_ms));
 
