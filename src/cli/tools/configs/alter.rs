@@ -17,6 +17,7 @@ use super::changes::Changes;
 use super::entity::{Entity, EntityType};
 use super::names::{hint_at_topic_configs, names_for};
 use super::{describe, for_each, quotas, resource, scram, with_timeout};
+use crate::args::spelling::corrected;
 use crate::cluster::Session;
 use crate::shared::nearest;
 use crate::ui::edits;
@@ -122,7 +123,7 @@ fn warn_of_ignored_keys(ui: &mut Ui, entity: &Entity, changes: &Changes, old: &O
             ui.print_err(&format!(
                 "warning: {key} is a topic config, which brokers store but ignore; theirs has another name"
             ))?;
-        } else if let Some(near) = names_for(EntityType::Brokers).find(|name| strsim::osa_distance(name, key) <= 2) {
+        } else if let Some(near) = corrected(key, names_for(EntityType::Brokers)) {
             ui.print_err(&format!(
                 "warning: brokers store an unknown key such as {key}, but ignore it; did you mean {near}?"
             ))?;

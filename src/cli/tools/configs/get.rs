@@ -7,7 +7,7 @@ use kt_formats::wire::ErrorCode;
 
 use super::describe::{self, CONFIGS, DescribeEntities, entry_row};
 use super::entity::{Entity, EntityType};
-use crate::args::spelling::closest;
+use super::names::nearest_config;
 use crate::shared::nearest;
 use crate::ui::table::Sheet;
 use crate::{CliError, CliResult, Ui};
@@ -165,7 +165,8 @@ fn find<'a>(entity: &Entity, entries: &'a [ConfigEntry], key: &str) -> CliResult
         )));
     }
 
-    let near = closest(key, entries.iter().map(|entry| entry.name.as_str()));
+    let names: Vec<_> = entries.iter().map(|entry| entry.name.as_str()).collect();
+    let near = nearest_config(key, &names);
     let hint = near.map(|near| format!("; did you mean {near}?")).unwrap_or_default();
     Err(CliError::failed(format!(
         "{} has no config '{key}'{hint}",

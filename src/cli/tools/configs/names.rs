@@ -29,10 +29,21 @@ pub(crate) fn hint_at_topic_configs<'a>(ui: &Ui, keys: impl Iterator<Item = &'a 
     }
 }
 
-/// The config that `key` is a typo of, or else the shortest that has all its words. Similar spelling is not enough:
-/// `log.retention.ms` is the brokers' name for `retention.ms`, and not a typo of `local.retention.ms`.
 fn nearest_topic_config(key: &str) -> Option<&'static str> {
-    let key = key.strip_prefix("log.").unwrap_or(key);
+    let names: Vec<_> = names_for(EntityType::Topics).collect();
+
+    nearest_config(key, &names)
+}
+
+/// The name that `key` is a typo of, or else the shortest that has all its words. Similar spelling is not enough:
+/// `log.retention.ms` is the brokers' name for `retention.ms`, and not a typo of `local.retention.ms`.
+pub(super) fn nearest_config<'a>(key: &str, names: &[&'a str]) -> Option<&'a str> {
+    let nearest = |key| corrected(key, names.iter().copied()).or_else(|| shortest_with_words_of(key, names));
+
+    nearest(key).or_else(|| nearest(key.strip_prefix("log.")?))
+}
+
+fn shortest_with_words_of<'a>(key: &str, names: &[&'a str]) -> Option<&'a str> {
     let in_milliseconds = |word| match word {
         "days" | "hours" | "minutes" | "seconds" => "ms",
         other => other,
@@ -40,11 +51,11 @@ fn nearest_topic_config(key: &str) -> Option<&'static str> {
     let words: Vec<_> = key.split(['.', '-', '_']).map(in_milliseconds).collect();
     let has_all_words = |name: &&str| words.iter().all(|word| name.split('.').any(|part| part == *word));
 
-    corrected(key, names_for(EntityType::Topics)).or_else(|| {
-        names_for(EntityType::Topics)
-            .filter(has_all_words)
-            .min_by_key(|name| name.len())
-    })
+    names
+        .iter()
+        .copied()
+        .filter(has_all_words)
+        .min_by_key(|name| name.len())
 }
 
 /// The help of `--add-config`.

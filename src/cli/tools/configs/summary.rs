@@ -45,10 +45,11 @@ pub(super) async fn print(ui: &mut Ui, admin: &Admin, entity_type: EntityType, n
     } else {
         MAIN_OF_BROKER
     };
-    let own = own_source(&resource(entity_type, name)?);
+    let override_source = own_source(&resource(entity_type, name)?);
 
     let entries = describe::entries(admin, entity_type, name, true).await?;
-    let (overrides, mut inherited): (Vec<_>, Vec<_>) = entries.into_iter().partition(|entry| entry.source == own);
+    let (overrides, mut inherited): (Vec<_>, Vec<_>) =
+        entries.into_iter().partition(|entry| entry.source == override_source);
     inherited.retain(|entry| main.contains(&entry.name.as_str()) && entry.value.is_some());
 
     let mut sheet = Sheet::new(&CONFIGS);

@@ -87,6 +87,16 @@ async fn states_of(service: &Service, names: &[String]) -> Items<String, GroupSt
     states
 }
 
+/// Whether a coordinator says that one of the groups does not exist.
+pub(super) async fn any_is_missing(service: &Service, names: &[String]) -> bool {
+    let states = states_of(service, names).await;
+
+    states.iter().any(|(_, state)| match state {
+        Ok(state) => *state == GroupState::Dead,
+        Err(e) => e.code == ErrorCode::GROUP_ID_NOT_FOUND,
+    })
+}
+
 fn is_alive(state: &Result<GroupState, ApiError>) -> bool {
     state.as_ref().is_ok_and(|state| *state != GroupState::Dead)
 }

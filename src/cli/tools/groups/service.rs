@@ -87,7 +87,7 @@ impl Service {
         };
 
         // Several names were checked above, and a group that was just deleted is no typo.
-        if end.is_err() && names.len() == 1 {
+        if end.is_err() && names.len() == 1 && delete_groups::any_is_missing(self, &names).await {
             nearest::hint_at_groups(ui, &self.admin, &names).await;
         }
         end
