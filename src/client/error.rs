@@ -33,7 +33,7 @@ pub struct ApiError {
     pub(crate) missing: Option<MissingApi>,
     /// Whether the call timed out before it was assigned to any node. Its code is the same as for any other timeout.
     pub(crate) is_unassigned: bool,
-    /// Whether the cluster never serves this request, whatever the code usually means.
+    /// Whether the cluster never serves this request, whatever the code usually means. [`Self::withholding`] sets it.
     is_withheld: bool,
 }
 
@@ -55,12 +55,14 @@ impl ApiError {
     /// Creates an error from a code and the broker's message, if any.
     pub fn new(code: impl Into<ErrorCode>, message: Option<String>) -> Self {
         let code = code.into();
-        let message = match message {
-            message if code.is_known() => message,
-            Some(text) => Some(format!("{text} ({code})")),
-            None => Some(format!(
-                "The cluster responded with {code}, which is newer than this kt."
-            )),
+        let message = if code.is_known() {
+            message
+        } else {
+            // An unknown code has no name of its own, so the message shows its number.
+            Some(match message {
+                Some(text) => format!("{text} ({code})"),
+                None => format!("The cluster responded with {code}, which is newer than this kt."),
+            })
         };
         Self {
             code,
@@ -125,6 +127,12 @@ impl ApiError {
         }
     }
 
+    /// Whether the call has timed out while no node was available for it.
+    #[doc(hidden)]
+    pub fn found_no_node(&self) -> bool {
+        self.chain().any(|e| e.is_unassigned)
+    }
+
     /// Kafka's `DisconnectException`.
     pub fn disconnected(message: impl Into<String>) -> Self {
         let class = Some("org.apache.kafka.common.errors.DisconnectException");
@@ -178,7 +186,8 @@ impl ApiError {
         std::iter::successors(Some(self), |e| e.cause())
     }
 
-    /// This error and those that led to it, even if Java prints them only as part of its message.
+    /// Like [`Self::chain`], but also descends into an error that a wrapper such as [`Self::in_execution_exception`]
+    /// holds. Java prints that error only as part of the wrapper's message.
     pub fn reasons(&self) -> impl Iterator<Item = &ApiError> {
         std::iter::successors(Some(self), |e| e.wrapped.as_deref().or_else(|| e.cause()))
     }
@@ -279,6 +288,7 @@ impl ApiError {
 
     /// Whether a node has definitely refused the request, as opposed to a failed connection or a retriable error.
     pub fn is_refusal(&self) -> bool {
+        // An error from a node's response has no class other than that of its code.
         self.class.is_none() && !self.is_retriable() && !self.is_authentication()
     }
 

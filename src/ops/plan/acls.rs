@@ -300,12 +300,34 @@ impl Change for RemoveAcls {
     }
 
     fn refusals(&self, done: &Self::Done) -> Vec<(Resource, ApiError)> {
-        let mut refusals = failed_acls(done.iter().flatten().flatten());
+        self.refusals_of_edits(None, done)
+    }
 
-        // A filter can also fail as a whole.
-        for (edit, filter_result) in self.edits(None).into_iter().zip(done) {
-            if let Err(e) = filter_result {
-                refusals.push((edit.thing, e.clone()));
+    fn refusals_of_edits(&self, present: Option<&Self::Present>, done: &Self::Done) -> Vec<(Resource, ApiError)> {
+        let matches = || done.iter().flatten().flatten();
+        let mut refusals = failed_acls(matches());
+
+        // A filter can also fail as a whole, for example without the permission.
+        let Some(first_error) = done.iter().find_map(|filter| filter.as_ref().err()) else {
+            return refusals;
+        };
+        let edits = self.edits(present);
+
+        if self.exact_acls().is_some() {
+            // Each filter is one ACL, and so has one edit.
+            for (edit, filter) in edits.into_iter().zip(done) {
+                if let Err(e) = filter {
+                    refusals.push((edit.thing, e.clone()));
+                }
+            }
+            return refusals;
+        }
+
+        // The response does not name the ACLs of a failed filter. They are those that no other filter has matched.
+        let matched: BTreeSet<&AclBinding> = matches().map(|(acl, _)| acl).collect();
+        for edit in edits {
+            if !matches!(&edit.thing, Resource::Acl { acl } if matched.contains(acl)) {
+                refusals.push((edit.thing, first_error.clone()));
             }
         }
         refusals

@@ -340,12 +340,14 @@ impl Gate {
         self.record_identity(reader, plan.identity.clone(), &edits).await;
         self.begin_journal_step(&edits);
 
+        let answered_before = admin.changes().answered();
         let unanswered_before = admin.changes().unanswered();
         let mut responses = plan.send(admin).await;
 
         // The client retries a request whose response was lost. The cluster may then reject the retry because the
         // first attempt has succeeded.
         let has_lost_response = admin.changes().unanswered() > unanswered_before;
+        let has_sent_anything = has_lost_response || admin.changes().answered() > answered_before;
         if has_lost_response {
             plan.correct_responses_to_retries(admin, &mut responses).await;
         }
@@ -355,10 +357,15 @@ impl Gate {
         let mut outcomes = plan.outcomes(&responses);
         outcomes.retain(|outcome| outcome.edit.is_change());
 
-        // An error that may only be the rejection of a retry is no proof of failure, so the journal keeps that edit.
         let is_refused: Vec<bool> = outcomes
             .iter()
-            .map(|outcome| outcome.is_refused() && !(has_lost_response && may_be_rejected_retry(outcome)))
+            .map(|outcome| match &outcome.error {
+                // After any other timeout, the change may have been made.
+                Some(e) if e.found_no_node() && !has_sent_anything => true,
+                // An error that may only be the rejection of a retry is no proof of failure.
+                Some(_) if has_lost_response && may_be_rejected_retry(outcome) => false,
+                _ => outcome.is_refused(),
+            })
             .collect();
         self.end_journal_step(&is_refused);
 

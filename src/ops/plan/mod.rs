@@ -131,6 +131,13 @@ pub trait Change: Clone + Debug + Send + Sync {
         Vec::new()
     }
 
+    /// Like [`Self::refusals`], for a change whose resources are known only from `present`, such as the ACLs that match
+    /// a filter. The resources are those of [`Self::edits`] for the same `present`.
+    #[doc(hidden)]
+    fn refusals_of_edits(&self, _present: Option<&Self::Present>, done: &Self::Done) -> Vec<(Resource, ApiError)> {
+        self.refusals(done)
+    }
+
     /// Returns a substitute response if the error only means that the change has been made already.
     ///
     /// The client retries a request whose response was lost, as happens when the controller changes. The cluster then
@@ -211,16 +218,23 @@ impl<C: Change> Plan<C> {
     }
 
     fn edits_of(&self, index: usize) -> Vec<Edit> {
-        let present = self.present.get(index).and_then(|present| present.as_ref().ok());
-        self.changes[index].edits(present)
+        self.changes[index].edits(self.present_of(index))
+    }
+
+    fn refusals_of(&self, index: usize, done: &C::Done) -> Vec<(Resource, ApiError)> {
+        self.changes[index].refusals_of_edits(self.present_of(index), done)
+    }
+
+    fn present_of(&self, index: usize) -> Option<&C::Present> {
+        self.present.get(index)?.as_ref().ok()
     }
 
     /// Pairs each of [`Plan::edits`] with the error that the cluster has returned for it, if any.
     fn outcomes(&self, responses: &[Result<C::Done, ApiError>]) -> Vec<Outcome> {
         let mut outcomes = Vec::new();
 
-        for (index, (change, response)) in self.changes.iter().zip(responses).enumerate() {
-            let mut refusals: HashMap<_, _> = response.iter().flat_map(|done| change.refusals(done)).collect();
+        for (index, response) in responses.iter().enumerate() {
+            let mut refusals: HashMap<_, _> = response.iter().flat_map(|done| self.refusals_of(index, done)).collect();
 
             for edit in self.edits_of(index) {
                 let error = match response {

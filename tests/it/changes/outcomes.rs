@@ -1,5 +1,6 @@
 //! A change holds, does not hold, or is not confirmed.
 
+use crate::support::broker::Broker;
 use crate::support::in_parallel;
 use crate::support::user::User;
 
@@ -161,4 +162,40 @@ fn older_and_vendors_clusters_judge_the_scripts_configs() {
         assert!(user.succeed("kt topics describe t").contains(config));
         user.fail(&format!("{create} --topic other --config no.such=1"), "no.such");
     }
+}
+
+#[test]
+fn a_denied_removal_of_acls_names_the_cause_and_is_not_journalled() {
+    let broker = Broker::with_args(&["--acls", "--sasl=plain:admin:secret", "--sasl=plain:reader:secret"]);
+    let user = User::of(broker.bootstrap());
+    for name in ["admin", "reader"] {
+        user.write(
+            name,
+            format!(
+                "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n\
+                 sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
+                 username=\"{name}\" password=\"secret\";\n"
+            ),
+        );
+    }
+    user.succeed("kt acls add --cluster --operation Describe --allow-principal User:reader --command-config admin");
+    user.succeed("kt acls add --topic t --operation Read --allow-principal User:shop --command-config admin");
+
+    let error = user.fail("kt acls remove --topic t --yes --command-config reader", "uthoriz");
+
+    assert!(!error.contains("does not hold"), "{error}");
+    assert!(!user.succeed("kt log").contains("acls remove"));
+}
+
+#[test]
+fn a_change_that_reaches_no_broker_is_not_journalled() {
+    let (user, _broker) = User::with_broker("");
+    let impatient = "-X default.api.timeout.ms=1000 -X request.timeout.ms=1000";
+
+    user.fail(
+        &format!("kt configs set --broker 7 log.retention.ms=1d {impatient}"),
+        "Timed out",
+    );
+
+    assert!(!user.succeed("kt log").contains("broker 7"));
 }

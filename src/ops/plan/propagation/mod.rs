@@ -72,7 +72,7 @@ pub(super) async fn confirm<C: Change>(
         let Ok(done) = response else { continue };
         accepted
             .refused
-            .extend(change.refusals(done).into_iter().map(|(resource, _)| resource));
+            .extend(plan.refusals_of(index, done).into_iter().map(|(resource, _)| resource));
 
         let mut edits = plan.edits_of(index);
         edits.retain(|edit| edit.is_change() && !accepted.refused.contains(&edit.thing));
