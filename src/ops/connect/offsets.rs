@@ -70,6 +70,7 @@ fn shown(value: &Value) -> Value {
     match value {
         Value::String(text) => hide_embedded(text).into(),
         Value::Object(fields) => fields.iter().map(|(key, value)| (key.clone(), shown(value))).collect(),
+        Value::Array(items) => items.iter().map(shown).collect(),
         other => other.clone(),
     }
 }
@@ -97,5 +98,19 @@ impl Workers {
             )
         });
         Ok(offsets)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_password_is_hidden_inside_an_array() {
+        let offset = serde_json::json!({"servers": [{"url": "postgres://shop:s3cret@db/orders"}]});
+
+        let text = shown(&offset).to_string();
+
+        assert!(text.contains("db/orders") && !text.contains("s3cret"), "{text}");
     }
 }

@@ -57,7 +57,11 @@ impl Place {
 
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         match (self, other) {
-            (Self::Directory(a), Self::Directory(b)) => a.canonicalize().ok() == b.canonicalize().ok(),
+            (Self::Directory(a), Self::Directory(b)) => match (a.canonicalize(), b.canonicalize()) {
+                (Ok(a), Ok(b)) => a == b,
+                // A directory that does not exist has no canonical path.
+                _ => a == b,
+            },
             _ => self == other,
         }
     }
