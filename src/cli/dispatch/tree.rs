@@ -23,13 +23,18 @@ const LETTERS: [(&str, char); 6] = [
 ];
 
 pub(crate) fn all() -> Command {
+    tree_of(&|_| true)
+}
+
+/// The tree with only those commands whose first word is wanted.
+fn tree_of(is_wanted: &dyn Fn(&str) -> bool) -> Command {
     let mut root = Command::new("kt")
         .version(env!("CARGO_PKG_VERSION"))
         .about("Apache Kafka's command-line tools in one binary, with an embedded Kafka broker")
         .subcommand_required(true)
         .disable_help_subcommand(true);
 
-    for noun in registry::NOUNS {
+    for noun in registry::NOUNS.iter().filter(|noun| is_wanted(noun.name)) {
         // The other verbs of such a noun are those of its script.
         if let Target::Noun(_) = registry::target(noun.name, None) {
             let aliases = noun.aliases.iter().copied();
@@ -37,17 +42,24 @@ pub(crate) fn all() -> Command {
         }
     }
 
-    let (nested, plain): (Vec<_>, Vec<_>) = registry::rarer_scripts().partition(|tool| tool.names[0].contains(' '));
+    let commands = registry::commands().filter(|command| is_wanted(command.noun()));
+    let scripts = registry::rarer_scripts().filter(|tool| is_wanted(first_word(tool.names[0])));
+    let (nested, plain): (Vec<_>, Vec<_>) = scripts.partition(|tool| tool.names[0].contains(' '));
+
     root = plain.into_iter().fold(root, add_tool);
-    root = registry::commands().fold(root, add_command);
+    root = commands.fold(root, add_command);
     root = nested.into_iter().fold(root, add_tool);
 
     root.mut_subcommands(|below| add_globals(below, false))
 }
 
+fn first_word(name: &str) -> &str {
+    name.split_once(' ').map_or(name, |(first, _)| first)
+}
+
 /// The part of the tree that a name such as `topics create` leads to.
 pub(super) fn find(name: &str) -> Option<Command> {
-    let root = all();
+    let root = tree_of(&|noun| noun == first_word(name));
 
     name.split(' ')
         .try_fold(&root, |command, word| command.find_subcommand(word))

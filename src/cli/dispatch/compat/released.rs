@@ -1,15 +1,34 @@
 //! Reads `released.txt`, the frozen names of commands and options.
 
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
 use super::syntax::{KnownOption, Syntax, Takes};
 
 const TABLE: &str = include_str!("released.txt");
 
-/// The lines of an entry, as keys with their words.
-fn entry(name: &str) -> Option<impl Iterator<Item = (&'static str, &'static str)>> {
-    let mut lines = TABLE.lines();
-    lines.find(|line| *line == name)?;
+/// The indented lines of an entry, as keys with their words.
+type Entry = Vec<(&'static str, &'static str)>;
 
-    Some(lines.map_while(|line| line.strip_prefix("    ")?.split_once(':')))
+/// The entries by their names. The registry asks for one of them for each of its commands.
+static ENTRIES: LazyLock<HashMap<&'static str, Entry>> = LazyLock::new(|| {
+    let mut entries: HashMap<_, Entry> = HashMap::new();
+    let mut name = "";
+
+    for line in TABLE.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        match line.strip_prefix("    ") {
+            Some(indented) => entries.entry(name).or_default().extend(indented.split_once(':')),
+            None => {
+                name = line;
+                entries.entry(name).or_default();
+            }
+        }
+    }
+    entries
+});
+
+fn entry(name: &str) -> Option<impl Iterator<Item = (&'static str, &'static str)>> {
+    Some(ENTRIES.get(name)?.iter().copied())
 }
 
 /// Whether a release had a table of options for this command.
