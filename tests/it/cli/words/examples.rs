@@ -6,7 +6,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::support::broker::Broker;
-use crate::support::kt;
+use crate::support::{in_parallel, kt};
 
 /// Runs a shell command in which `kt` is this binary and the broker is the default.
 fn shell(line: &str, servers: &str, home: &Path) -> std::process::Output {
@@ -79,19 +79,19 @@ fn try_out(examples: &[&str]) -> Vec<String> {
 fn every_example_works() {
     let help = Command::new(kt()).args(["help", "--json"]).output().expect("kt runs");
     let help: Value = serde_json::from_slice(&help.stdout).expect("JSON");
-    let (mut count, mut failures) = (0, Vec::new());
+
+    let mut by_command: Vec<Vec<&str>> = Vec::new();
     for command in help["commands"].as_array().expect("a list") {
         let examples = command["examples"].as_array().into_iter().flatten();
-        let lines = Vec::from_iter(
-            examples
-                .filter_map(|e| e["command"].as_str())
-                .filter(|line| can_run(line)),
-        );
-        count += lines.len();
-        if !lines.is_empty() {
-            failures.extend(try_out(&lines));
-        }
+        let lines = examples.filter_map(|example| example["command"].as_str());
+
+        by_command.push(lines.filter(|line| can_run(line)).collect());
     }
+    by_command.retain(|lines| !lines.is_empty());
+
+    let failures = in_parallel(&by_command, 4, |lines| try_out(lines)).concat();
+
+    let count: usize = by_command.iter().map(Vec::len).sum();
     assert!(count >= 20, "only {count} examples");
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

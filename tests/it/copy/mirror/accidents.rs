@@ -64,7 +64,7 @@ fn kill_again_and_again(more: &str) -> (Sides, Running) {
     sides.configure(&format!("{STATIC_MEMBER}topics = t\n{more}"));
     let mut random = StdRng::seed_from_u64(32);
     under_load(&sides, || {
-        for _ in 0..if crate::support::is_nightly() { 100 } else { 20 } {
+        for _ in 0..if crate::support::is_nightly() { 100 } else { 8 } {
             let mut mirror = sides.mirror();
             mirror.wait_for("mirroring");
             // The moment is the subject here: before, during or after a commit.
