@@ -12,6 +12,8 @@ ROOT = Path(__file__).resolve().parents[2]
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
 TOOLS = (TARGET / "dist-tools").resolve()
 OLDEST_MACOS = "13.0"
+# Rust 1.93 brings musl 1.2.5.
+FIRST_RUST_WITH_RELR = 93
 # The frameworks that kt uses, for the time zone and the trusted certificates, and the crates that declare their symbols.
 FRAMEWORKS = {"CoreFoundation": "core-foundation-sys", "Security": "security-framework-sys"}
 
@@ -158,12 +160,22 @@ def for_macos(platform: Platform) -> dict[str, str]:
     }
 
 
+def linux_link_options() -> list[str]:
+    """Packed relocations (RELR) take a fiftieth of the 3 MB that each start would read. The musl of older toolchains
+    cannot apply them, and its programs would crash."""
+    version = subprocess.check_output(["rustc", "--version"], cwd=ROOT, text=True).split()[1]
+    minor = int(version.split(".")[1])
+    return ["-Clink-arg=--pack-dyn-relocs=relr"] if minor >= FIRST_RUST_WITH_RELR else []
+
+
 def compile_binary(build: Build) -> Path:
     """Returns a copy of the binary, because both variants are built in one place."""
     platform, profile = build.platform, os.environ.get("KT_DIST_PROFILE", "shipped")
+    for_binary_alone: list[str] = []
     match platform.system:
         case "linux":
-            command, variables = "build", for_linux(platform)
+            command, variables = "rustc", for_linux(platform)
+            for_binary_alone = ["--", *linux_link_options()]
         case "macos":
             command, variables = "zigbuild", for_macos(platform)
         case _:
@@ -172,7 +184,7 @@ def compile_binary(build: Build) -> Path:
     subprocess.run(["rustup", "target", "add", platform.rust], check=True)
     cargo = ["cargo", command, "--locked", "--bin=kt", f"--profile={profile}", f"--target={platform.rust}"]
     features = ["--features=sql"] if build.has_sql else []
-    subprocess.run(cargo + features, cwd=ROOT, env=os.environ | variables, check=True)
+    subprocess.run(cargo + features + for_binary_alone, cwd=ROOT, env=os.environ | variables, check=True)
     built = TARGET / platform.rust / ("debug" if profile == "dev" else profile) / f"kt{platform.suffix}"
     copy = TARGET / "binaries" / build.name / built.name
     add_executable(copy, built.read_bytes())
