@@ -37,7 +37,7 @@ const open = (path) => () => page.goto(`${address.origin}/c/cluster/${path}`);
 await time("topics, right after the start", open(`topics${address.search}`), "topic-0");
 await time("groups, right after that", open("groups?sort=name"), "group-0");
 await time("brokers", open("overview"), "1");
-await time("one topic", open("topic?topic=topic-8"), "0");
+await time("one topic", open("topic?topic=topic-8"), "group-2");
 await time("the list of brokers", open("brokers"), "1");
 await time("one group", open("group?group=group-2"), "topic-8");
 await time("groups", open("groups?sort=name"), "group-0");
