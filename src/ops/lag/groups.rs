@@ -213,7 +213,8 @@ async fn describe_as(admin: &Admin, group_type: GroupType, names: Vec<String>) -
             let mut described = by_name(admin, admin.describe_streams_groups(&names).await, streams_group_of);
 
             // A streams group whose members have not yet sent a topology cannot be described, but it still has offsets.
-            // So its error is dropped, and only retriable errors and authorization errors are kept.
+            // So its error is dropped, and only retriable errors and authorization errors are kept. The caller then
+            // tries the other APIs, and their `Ok(None)` keeps the group in the report, without members.
             described.retain(|_, group| match group {
                 Ok(_) => true,
                 Err(e) => e.is_retriable() || e.is_authorization(),

@@ -99,6 +99,7 @@ impl Window {
     /// from when the group reached its offset, or from when the next record was written if that is later.
     ///
     /// For example, if a group has once paused for 2 minutes and then advanced, a pause of under 3 minutes is similar.
+    /// Such a group probably works in long batches, so the pause is no sign that it is stuck.
     pub fn similar_standstill_ms(&self, now_ms: i64, record_age_ms: Option<i64>) -> Option<i64> {
         let waiting_ms = (now_ms - self.offset_since_ms).min(record_age_ms.unwrap_or(i64::MAX));
         let length_ms = self.standstill.length_ms;

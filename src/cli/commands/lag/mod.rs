@@ -201,7 +201,7 @@ fn problems(report: &Report, args: &Args) -> Vec<String> {
     };
     let missing = args.groups.iter().filter(|name| report.group(name).is_none());
     add("no such group", missing.collect());
-    add("in error", groups(|group| group.is_healthy() == Truth::No));
+    add("groups in error", groups(|group| group.is_healthy() == Truth::No));
     add(
         "not known",
         groups(|group| matches!(group.is_healthy(), Truth::Unknown(_))),
