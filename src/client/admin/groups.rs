@@ -6,7 +6,8 @@
 //!
 //! Each group belongs to one coordinator. `drive_groups` finds the coordinators, calls a closure once for each of them
 //! with its groups, and retries according to the `Outcome` that the closure returns for each group. `drive_group` does
-//! the same for a single group. `CallNames` only appear in timeout messages.
+//! the same for a single group.
+//! `CallNames` name the call in error messages and wait reports.
 
 use std::collections::BTreeSet;
 use std::str::FromStr;

@@ -2,8 +2,8 @@
 //! KIP-1005, KIP-1023).
 //!
 //! The requests go to partition leaders. `drive` looks up the leaders, calls `send` once for each leader with its
-//! partitions, and retries according to the `Outcome` that `send` returns for each partition. `CallNames` only appear
-//! in timeout messages.
+//! partitions, and retries according to the `Outcome` that `send` returns for each partition.
+//! `CallNames` name the call in error messages and wait reports.
 
 use std::collections::HashMap;
 

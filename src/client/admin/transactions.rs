@@ -3,7 +3,8 @@
 //!
 //! Most requests go to a transaction coordinator or a partition leader. `drive` looks up those nodes, calls `send` once
 //! for each node with its transactional ids or partitions, and retries according to the `Outcome` that `send` returns
-//! for each of them. `CallNames` only appear in timeout messages.
+//! for each of them.
+//! `CallNames` name the call in error messages and wait reports.
 //!
 //! The error texts and log lines (`logged_by`) are those of Kafka's client, because the scripts print them.
 

@@ -3,8 +3,8 @@
 //! Heartbeats, offset syncs and checkpoints are binary: numbers are big-endian, and a string is prefixed with its
 //! 16-bit length. Positions are JSON, as in Kafka Connect.
 //!
-//! kt adds one thing to these formats, in places that MirrorMaker 2 ignores: a [`Trail`], which maps a whole range of
-//! source offsets to target offsets, where an offset sync maps only one.
+//! kt adds two things to these formats, in places that MirrorMaker 2 ignores. A [`Trail`] maps a whole range of source
+//! offsets to target offsets, where an offset sync maps only one. A position also has the leader epoch of its last record.
 
 use bytes::{Buf, BufMut};
 use kt_formats::TopicPartition;
