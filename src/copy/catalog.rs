@@ -25,6 +25,7 @@ pub enum Side {
 }
 
 impl Side {
+    #[cfg(feature = "schemas")]
     pub(crate) const BOTH: [Self; 2] = [Self::Key, Self::Value];
 
     pub(crate) fn of<'a>(self, record: &Record<'a>) -> Option<&'a [u8]> {
