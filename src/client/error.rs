@@ -281,7 +281,7 @@ impl ApiError {
         Self {
             class: self.class,
             is_withheld: self.is_withheld,
-            is_unassigned: self.chain().any(|e| e.is_unassigned),
+            is_unassigned: self.found_no_node(),
             ..Self::with_text(self.code, format!("{what}: {}", self.full_text()))
         }
     }
