@@ -16,7 +16,7 @@ import urllib.request
 from typing import ClassVar
 
 KT = os.environ["KT"]
-SHIPPED = pathlib.Path(__file__).resolve().parents[2] / "src/monitor/prometheus"
+SHIPPED = pathlib.Path(__file__).resolve().parents[2] / "src/extras/monitor/prometheus"
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 

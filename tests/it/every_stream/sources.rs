@@ -29,25 +29,25 @@ const DETOURS: [&str; 6] = [
 /// Those that no numbered records can pass through, and why.
 const WITHOUT_A_ROW: [(&str, &str); 14] = [
     (
-        "chaos/client.rs",
+        "extras/chaos/client.rs",
         "it writes only to clusters of its own; see cli::chaos",
     ),
     (
         "cli/commands/datagen/mod.rs",
         "it takes no input, and makes its records up",
     ),
-    ("datagen/demo/mod.rs", "it makes its records up"),
-    ("datagen/demo/consumers.rs", "it makes its dead letters up"),
+    ("extras/datagen/demo/mod.rs", "it makes its records up"),
+    ("extras/datagen/demo/consumers.rs", "it makes its dead letters up"),
     (
-        "console/team/audit.rs",
+        "extras/console/team/audit.rs",
         "it writes only its own events; see console::team",
     ),
     (
-        "pipeline/expect/watch.rs",
+        "extras/pipeline/expect/watch.rs",
         "it prints a verdict, and no records; see pipeline::expect",
     ),
     (
-        "pipeline/dead_letters/resend.rs",
+        "extras/pipeline/dead_letters/resend.rs",
         "it ends with the letters of its plan; see pipeline::dead_letters",
     ),
     ("perf/round_trip.rs", "it reads only what it has just written"),

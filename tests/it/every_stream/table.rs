@@ -119,14 +119,14 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "tail",
-        files: &["console/views/records/stream.rs"],
+        files: &["extras/console/views/records/stream.rs"],
         command: CONSOLE,
         output: Output::Tail,
         ..FOLLOWER
     },
     Row {
         name: "rest-group",
-        files: &["rest/consumer/instance.rs"],
+        files: &["extras/rest/consumer/instance.rs"],
         command: PROXY,
         output: Output::Rest("subscription", r#"{"topics": ["$IN"]}"#),
         ..FOLLOWER
@@ -140,28 +140,28 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "sink",
-        files: &["connect/task/sink.rs"],
+        files: &["extras/connect/task/sink.rs"],
         command: "kt connect-standalone worker.properties sink.properties",
         output: Output::Printed("cat sunk"),
         ..FOLLOWER
     },
     Row {
         name: "copy-from",
-        files: &["copy/transfer/source.rs"],
+        files: &["extras/copy/transfer/source.rs"],
         command: COPY,
         output: Output::Topic,
         ..FOLLOWER
     },
     Row {
         name: "mirror-from",
-        files: &["copy/mirror/shift.rs", "copy/mirror/flow.rs"],
+        files: &["extras/copy/mirror/shift.rs", "extras/copy/mirror/flow.rs"],
         command: MIRROR,
         output: Output::Topic,
         ..FOLLOWER
     },
     Row {
         name: "query",
-        files: &["sql/follow/feed.rs"],
+        files: &["extras/sql/follow/feed.rs"],
         command: "kt sql -f query.sql -o jsonl",
         is_built: HAS_SQL,
         ..FOLLOWER
@@ -181,7 +181,7 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "rest-to",
-        files: &["rest/producer.rs"],
+        files: &["extras/rest/producer.rs"],
         command: PROXY,
         input: Input::Rest,
         ..WRITER
@@ -195,34 +195,34 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "source",
-        files: &["connect/output.rs"],
+        files: &["extras/connect/output.rs"],
         command: "kt connect-standalone worker.properties source.properties",
         input: Input::File,
         ..WRITER
     },
     Row {
         name: "copy-to",
-        files: &["copy/cluster/prepare.rs"],
+        files: &["extras/copy/cluster/prepare.rs"],
         command: COPY,
         outlasts_recreation: false,
         ..WRITER
     },
     Row {
         name: "mirror-to",
-        files: &["copy/mirror/internal.rs"],
+        files: &["extras/copy/mirror/internal.rs"],
         command: MIRROR,
         ..WRITER
     },
     Row {
         name: "job-to",
-        files: &["sql/follow/job.rs", "sql/follow/state.rs"],
+        files: &["extras/sql/follow/job.rs", "extras/sql/follow/state.rs"],
         command: JOB,
         is_built: HAS_SQL,
         ..WRITER
     },
     Row {
         name: "insert",
-        files: &["sql/session/write.rs"],
+        files: &["extras/sql/session/write.rs"],
         input: Input::Sql,
         is_built: HAS_SQL,
         ..WRITER

@@ -13,7 +13,7 @@ use std::process::{Command, Stdio};
 
 /// The directory of `kt-messages`.
 fn package() -> &'static Path {
-    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../messages"))
+    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../messages"))
 }
 
 /// Runs the script that downloads Apache Kafka for tests. Returns its output, or `None` if it fails.
