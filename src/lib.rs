@@ -18,7 +18,10 @@ mod old_names;
 
 #[cfg(feature = "cli")]
 use kt_features as _;
+// The binary uses these.
 pub use kt_formats::{TopicPartition, record};
+#[cfg(feature = "binary")]
+use {kt_frame as _, kt_tools as _};
 // The documentation shows the packages, without the old names.
 #[cfg(feature = "schemas")]
 pub use kt_schemas as schemas;

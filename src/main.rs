@@ -1,4 +1,4 @@
-//! Runs [`kt::cli`] and exits with the code it returns.
+//! Runs the command line, and exits with the code it returns.
 
 // The crate that is loaded first is linked last. One of kt's dependencies links musl, whose `malloc` must come after mimalloc's.
 #[cfg(target_env = "musl")]
@@ -7,6 +7,9 @@ extern crate kt;
 mod manual;
 
 use std::process::ExitCode;
+
+#[cfg(feature = "cli")]
+use kt::cli::main as run;
 
 #[cfg(target_env = "musl")]
 #[global_allocator]
@@ -19,8 +22,16 @@ fn main() -> ExitCode {
     }
 
     if let Some(commit) = option_env!("KT_COMMIT") {
-        kt_cli::COMMIT.get_or_init(|| commit);
+        kt_frame::COMMIT.get_or_init(|| commit);
     }
-    kt_cli::dispatch::search::PAGES.get_or_init(|| manual::PAGES);
-    ExitCode::from(kt::cli::main(std::env::args_os().collect()))
+    kt_frame::dispatch::search::PAGES.get_or_init(|| manual::PAGES);
+    ExitCode::from(run(std::env::args_os().collect()))
+}
+
+/// The feature `core` does without `kt-cli`, whose released paths include those of the extras.
+#[cfg(not(feature = "cli"))]
+fn run(argv: Vec<std::ffi::OsString>) -> u8 {
+    static PARTS: &[&kt_frame::parts::Part] = &[&kt_tools::PART, &kt_tools::MISSING_EXTRAS];
+
+    kt_frame::dispatch::multicall::main(PARTS, argv)
 }

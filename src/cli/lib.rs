@@ -1,36 +1,30 @@
-//! The command line of `kt`: it parses, calls `kt-ops` or a client, and prints.
+//! The command line of `kt`, composed of the tools and the extras.
 //!
-//! A command under `kt` is a clap struct in [`commands`], and one of Kafka's scripts is a static [`Tool`] in [`scripts`].
-//! Both build the same typed requests. [`dispatch`] finds the one that a command line means, and derives help,
-//! completions and man pages from their definitions. ARCHITECTURE.md follows a line through these layers.
+//! [`main`] runs it. The other paths are those that releases have published. Their code is in `kt-frame`, `kt-tools`
+//! and `kt-extra-commands`, and ARCHITECTURE.md follows a command line through these packages.
 #![warn(unused_crate_dependencies)]
 
-#[cfg(test)]
-use kt_test_env as _;
-
-pub mod args;
-pub mod cluster;
-pub mod commands;
-mod dialect;
-pub mod dispatch;
-pub mod process;
-pub mod records;
 mod released;
-pub mod scripts;
-mod server;
-pub mod shared;
-mod tools;
-pub mod ui;
 
-pub use args::opts::{Opt, Parsed};
-pub use args::tool::Tool;
-pub use cluster as connect;
-use dialect::Dialect;
-pub use dispatch::multicall::main;
-pub use released::rules::Rules;
-pub use ui::error::{CliError, CliResult};
-pub use ui::{Invocation, Ui};
+use std::ffi::OsString;
 
-/// The commit of the build. The binary sets it, so that a new commit does not recompile this package.
 #[doc(hidden)]
-pub static COMMIT: std::sync::OnceLock<&str> = std::sync::OnceLock::new();
+pub use kt_frame::COMMIT;
+use kt_frame::parts::{self, Part};
+pub use kt_frame::{CliError, CliResult, Invocation, Opt, Parsed, Rules, Tool, Ui};
+pub use kt_frame::{args, cluster, cluster as connect, options, runs, ui};
+pub use kt_tools::{records, shared};
+pub use released::{commands, dispatch, process, scripts};
+
+static PARTS: &[&Part] = &[&kt_tools::PART, &kt_extra_commands::PART];
+
+/// Runs the command that argv names and returns its exit code.
+pub fn main(argv: Vec<OsString>) -> u8 {
+    kt_frame::dispatch::multicall::main(PARTS, argv)
+}
+
+/// For the released functions that need the parts. A program may call them without [`main`].
+#[doc(hidden)]
+pub fn install_parts() {
+    parts::install(PARTS);
+}

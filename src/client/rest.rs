@@ -22,6 +22,10 @@ const CONNECT_LIMIT: Duration = Duration::from_secs(5);
 /// The names of the settings that hold credentials, without their prefix.
 pub const LOGINS: [&str; 2] = ["basic.auth.user.info", "bearer.auth.token"];
 
+/// Starts the names of the REST proxy's own settings in a file of client properties.
+#[doc(hidden)]
+pub const PROXY_PREFIX: &str = "rest.proxy.";
+
 pub struct Server {
     url: String,
     authorization: Option<String>,

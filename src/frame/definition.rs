@@ -21,7 +21,8 @@ pub(crate) type Example = (&'static str, &'static str);
 ///
 /// The struct has only the options that the verb obeys. The options that choose the cluster and the output format are
 /// added to it.
-pub(crate) trait Verb: Args {
+#[allow(async_fn_in_trait, reason = "a command stays on its thread")]
+pub trait Verb: Args {
     /// What the command line asks for. Kafka's script for the same work builds the same type.
     type Request;
 
@@ -51,13 +52,13 @@ pub(crate) trait Verb: Args {
 }
 
 /// A command that declares all of its options itself, and chooses its own runtime.
-pub(crate) trait Standalone: Args {
+pub trait Standalone: Args {
     fn run(self, ui: &mut Ui) -> CliResult;
 }
 
 /// What running a command does. `kt batch` decides by this how it can try a line in advance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Effect {
+pub enum Effect {
     /// It does nothing before its first request, and changes a cluster only through plans. So it can run without a
     /// cluster up to that request, and any run can be turned into a dry run.
     Plans,
@@ -68,7 +69,8 @@ pub(crate) enum Effect {
 }
 
 /// One command, such as `kt topics create`.
-pub(crate) struct Command {
+#[derive(Debug)]
+pub struct Command {
     /// The words after `kt`.
     pub name: &'static str,
     /// What it does, in one line. Further paragraphs appear only in its own help.
@@ -102,7 +104,8 @@ pub(crate) struct Command {
     pub run: fn(&mut Ui, &Session, &ArgMatches) -> CliResult,
 }
 
-pub(crate) struct Subcommand {
+#[derive(Debug)]
+pub struct Subcommand {
     /// The words after `kt`.
     pub name: &'static str,
     pub shapes: &'static [&'static Shape],
@@ -174,7 +177,8 @@ impl Command {
 }
 
 /// The commands that share a first word, such as those of `kt topics`.
-pub(crate) struct Noun {
+#[derive(Debug)]
+pub struct Noun {
     pub name: &'static str,
     pub about: &'static str,
     pub purpose: Purpose,
@@ -184,8 +188,7 @@ pub(crate) struct Noun {
 }
 
 /// Those of a command that serves until it is stopped.
-pub(crate) const SERVER_EXIT_CODES: [&str; 2] =
-    ["It was stopped by Ctrl-C or SIGTERM.", "It could not start, or failed."];
+pub const SERVER_EXIT_CODES: [&str; 2] = ["It was stopped by Ctrl-C or SIGTERM.", "It could not start, or failed."];
 
 pub(crate) const USUAL_EXIT_CODES: [&str; 2] = [
     "Everything succeeded.",
@@ -240,7 +243,7 @@ fn run_standalone<S: Standalone>(ui: &mut Ui, session: &Session, matches: &ArgMa
 }
 
 /// Runs a command on this thread, until it ends or Ctrl-C ends it.
-pub(crate) fn run_to_end(command: impl Future<Output = CliResult>) -> CliResult {
+pub fn run_to_end(command: impl Future<Output = CliResult>) -> CliResult {
     run_erased(Box::pin(command))
 }
 

@@ -9,7 +9,7 @@ use crate::{Invocation, Ui};
 
 /// Whether code acts as Kafka's scripts do, or as `kt` does. Callers ask the question that names their reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Dialect {
+pub enum Dialect {
     Kafka,
     Kt,
 }
@@ -73,41 +73,8 @@ impl Invocation {
 
 impl Ui {
     /// How the command has to act.
-    pub(crate) fn dialect(&self) -> Dialect {
+    #[doc(hidden)]
+    pub fn dialect(&self) -> Dialect {
         self.invocation.dialect()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::fs;
-    use std::path::Path;
-
-    /// The compiler cannot check this, because `Ui::invocation` is public for programs that use `kt` as a library.
-    #[test]
-    fn no_command_asks_how_it_was_called() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let mut paths = Vec::from(
-            [
-                "cluster", "commands", "process", "records", "scripts", "server", "shared", "tools",
-            ]
-            .map(|d| root.join(d)),
-        );
-        let mut asking = Vec::new();
-        while let Some(path) = paths.pop() {
-            if path.is_dir() {
-                paths.extend(fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
-            } else if path.extension().is_some_and(|e| e == "rs") && !path.ends_with("tests.rs") {
-                let text = fs::read_to_string(&path).unwrap();
-                let code = text.lines().take_while(|line| *line != "mod tests {");
-                let questions = ["Invocation", ".invocation", "worded(true", "worded(false"];
-                let found = code.filter(|line| questions.iter().any(|q| line.contains(q)));
-                asking.extend(found.map(|line| format!("{}: {}", path.display(), line.trim())));
-            }
-        }
-        assert!(
-            asking.is_empty(),
-            "use ui::voice or ask the dialect instead: {asking:#?}"
-        );
     }
 }

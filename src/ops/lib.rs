@@ -35,6 +35,8 @@ pub mod journal;
 pub mod jq;
 pub mod lag;
 pub mod plan;
+#[doc(hidden)]
+pub mod progress;
 pub mod reassign;
 pub mod records;
 mod released;

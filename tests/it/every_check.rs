@@ -325,7 +325,8 @@ fn every_check_has_a_row() {
     let mut commands = BTreeSet::new();
 
     for file in files_with(&["check::Truth"]) {
-        if let Some(path) = file.strip_prefix("cli/commands/") {
+        let of_tools = file.strip_prefix("tools/commands/");
+        if let Some(path) = of_tools.or(file.strip_prefix("extras/commands/")) {
             commands.insert(path.split(['/', '.']).next().unwrap().replace('_', "-"));
         }
     }

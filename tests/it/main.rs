@@ -6,7 +6,8 @@
 //! `every_check` (no check passes on what it has not seen),
 //! `older` (the tools on older releases), `releases` (following Kafka's newest one),
 //! `api` (the protocol), `cluster` (the broker's guarantees), `registry` (schemas),
-//! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `jmx`, `interop`
+//! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `jmx`,
+//! `dispatch` (the spellings of all commands), `layout` (the product needs no extra), `interop`
 //! (other clients), `pipeline` (expect, datagen, dead letters, analyze), `reach` (tunnels and `kt proxy`) and `manual` (the examples of the docs).
 
 mod api;
@@ -16,6 +17,7 @@ mod cluster;
 mod connectors;
 mod console;
 mod copy;
+mod dispatch;
 #[cfg(feature = "schemas")]
 mod every_check;
 mod every_stream;
@@ -26,6 +28,7 @@ mod hosted;
 mod interop;
 mod jmx;
 mod lag;
+mod layout;
 mod log_directory;
 #[cfg(feature = "schemas")]
 mod manual;

@@ -1,21 +1,22 @@
 //! `kt backup`: looks after what `kt copy` has written. It needs no cluster.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use chrono::{DateTime, SecondsFormat};
 use kt_client::wording;
 use kt_copy::backup::{Backup, Keys, PartitionSummary, Place};
+use kt_frame::args::time;
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::{self, Standalone, Subcommand};
+use kt_frame::server::backup::KeyArgs;
+use kt_frame::ui::progress::Work;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{OutputArgs, edits};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::now_ms;
 use serde_json::{Value, json};
 
-use crate::args::time;
-use crate::args::tool::Purpose;
-use crate::commands::definition::{self, Standalone, Subcommand};
-use crate::ui::progress::Work;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{OutputArgs, edits};
-use crate::{CliError, CliResult, Ui};
+use crate::errors::copy_failed;
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
     name: "backup",
@@ -105,15 +106,8 @@ struct Which {
     #[arg(value_hint = clap::ValueHint::DirPath)]
     place: String,
     /// Only this topic. May be repeated.
-    #[arg(long, value_name = "TOPIC", value_parser = crate::args::names::parse, value_delimiter = ',')]
+    #[arg(long, value_name = "TOPIC", value_parser = kt_frame::args::names::parse, value_delimiter = ',')]
     topic: Vec<String>,
-}
-
-#[derive(Debug, Default, clap::Args)]
-pub struct KeyArgs {
-    /// A file with the secret key of an encrypted backup, as age-keygen writes it. May be repeated.
-    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
-    identity: Vec<PathBuf>,
 }
 
 /// Parses an age from which records are deleted. A bare number means milliseconds, as everywhere. It is refused if it is
@@ -142,12 +136,12 @@ pub(super) fn parse_keep(text: &str) -> anyhow::Result<Duration> {
     parse_age(text)
 }
 
-impl KeyArgs {
-    /// # Errors
-    /// A file has no key, or the place no backup.
-    pub async fn open(&self, place: Place) -> CliResult<Backup> {
-        Ok(Backup::open(place, Keys::read(&self.identity)?).await?)
-    }
+/// # Errors
+/// A file has no key, or the place no backup.
+pub(super) async fn open(place: Place, keys: &KeyArgs) -> CliResult<Backup> {
+    Backup::open(place, Keys::read(&keys.identity).map_err(copy_failed)?)
+        .await
+        .map_err(copy_failed)
 }
 
 pub static HOLDINGS: Shape = Shape {
@@ -203,7 +197,7 @@ pub static PRUNED: Shape = Shape {
 
 impl Which {
     async fn open(&self, ui: &mut Ui, keys: &KeyArgs) -> CliResult<Backup> {
-        ui.waiting("opening the backup", keys.open(Place::of(&self.place)))
+        ui.waiting("opening the backup", open(Place::of(&self.place), keys))
             .await
     }
 
@@ -213,7 +207,7 @@ impl Which {
         } else {
             self.topic.clone()
         };
-        Ok(backup.holdings(&topics)?)
+        backup.holdings(&topics).map_err(copy_failed)
     }
 }
 
@@ -273,7 +267,8 @@ async fn verify(ui: &mut Ui, which: &Which, keys: &KeyArgs) -> CliResult {
     ));
     let checked = backup
         .check(holdings.into_iter().map(|item| item.partition).collect(), &bar)
-        .await?;
+        .await
+        .map_err(copy_failed)?;
     drop(bar);
     let mut sheet = Sheet::new(&CHECKED);
     for item in &checked {
@@ -306,7 +301,8 @@ async fn prune(ui: &mut Ui, which: Which, age: Duration, is_dry_run: bool, is_ag
     let backup = which.open(ui, &KeyArgs::default()).await?;
     let plan = ui
         .waiting("looking for old files", backup.plan_pruning(which.topic, before_ms))
-        .await?;
+        .await
+        .map_err(copy_failed)?;
     let mut sheet = Sheet::new(&PRUNED);
     for item in &plan.partitions {
         sheet.push(vec![
@@ -335,5 +331,5 @@ async fn prune(ui: &mut Ui, which: Which, age: Duration, is_dry_run: bool, is_ag
     if !(sheet.is_empty() || is_agreed || ui.confirm(&question)?) {
         return Err(CliError::failed("nothing was changed"));
     }
-    Ok(ui.waiting("deleting", plan.apply()).await?)
+    ui.waiting("deleting", plan.apply()).await.map_err(copy_failed)
 }

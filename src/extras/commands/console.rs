@@ -9,17 +9,16 @@ use kt_broker::control::Controls;
 use kt_client::props::Properties;
 use kt_client::{Bootstrap, ConnectConfig};
 use kt_console::{Cluster, Config, Console, Host, Nodes, Options};
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::contexts_file::Contexts;
+use kt_frame::cluster::{Choice, ConnectionOptions, ServerArgs, Source, changes, protection, workers};
+use kt_frame::definition::{Command, Effect, Standalone};
+use kt_frame::process::runtime;
+use kt_frame::process::system;
+use kt_frame::server::{LogArgs, StopCondition};
+use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_ops::connect::Workers;
 use kt_ops::journal::{Journal, Origin};
-
-use crate::args::tool::Purpose;
-use crate::cluster::contexts_file::Contexts;
-use crate::cluster::{Choice, ConnectionOptions, ServerArgs, Source, changes, protection, workers};
-use crate::commands::definition::{Command, Effect, Standalone};
-use crate::process::runtime;
-use crate::process::system;
-use crate::server::{LogArgs, StopCondition};
-use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "ui",
@@ -196,8 +195,8 @@ fn clusters(ui: &mut Ui, server: &ServerArgs) -> CliResult<Vec<Cluster>> {
         first.connect.props.set(kt_ops::connect::URL, url);
     }
     #[cfg(feature = "schemas")]
-    if let Some(url) = super::schema::registry::known_url(choice.props()) {
-        first.connect.props.set(super::schema::registry::URL, url);
+    if let Some(url) = kt_frame::records::registry::known_url(choice.props()) {
+        first.connect.props.set(kt_frame::records::registry::URL, url);
     }
     let is_wanted = *choice.source() != Source::Default || server.is_given() || contexts.contexts.is_empty();
     let mut all = Vec::from_iter(is_wanted.then_some(first));
@@ -309,6 +308,6 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
      true => Ok(()),
      false => Err(CliError::failed(troubles.join("\n") + "\nplan the same reassignment again to continue")),
     },
-            () = stop_condition.wait() => crate::process::ending::end(crate::process::ending::End::Signal(libc::SIGINT)),
+            () = stop_condition.wait() => kt_frame::process::ending::end(kt_frame::process::ending::End::Signal(libc::SIGINT)),
         }
 }

@@ -1,8 +1,7 @@
 //! `--metrics` of `kt copy` and `kt mirror`.
 
 use kt_copy::meter::{Gauge, Meter};
-
-use crate::{CliError, CliResult, Ui};
+use kt_frame::{CliError, CliResult, Ui};
 
 #[derive(Clone, Debug)]
 pub struct Listener {

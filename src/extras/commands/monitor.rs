@@ -4,19 +4,18 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_frame::args::http::HttpArgs;
+use kt_frame::args::lag::PolicyArgs;
+use kt_frame::args::lag::parse_interval;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::route::RouteArgs;
+use kt_frame::cluster::{Choice, ConnectionOptions, Source};
+use kt_frame::definition::{self, Command, Effect, Standalone};
+use kt_frame::process::runtime;
+use kt_frame::server::{LogArgs, StopCondition};
+use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_monitor::{Cluster, Monitor, Protection, Receivers, Webhook, burrow_config};
 use kt_ops::lag;
-
-use super::lag::policy::PolicyArgs;
-use crate::args::http::HttpArgs;
-use crate::args::time::parse_duration;
-use crate::args::tool::Purpose;
-use crate::cluster::route::RouteArgs;
-use crate::cluster::{Choice, ConnectionOptions, Source};
-use crate::commands::definition::{self, Command, Effect, Standalone};
-use crate::process::runtime;
-use crate::server::{LogArgs, StopCondition};
-use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "monitor",
@@ -80,14 +79,6 @@ pub struct Args {
     policy: PolicyArgs,
     #[command(flatten)]
     log: LogArgs,
-}
-
-pub(super) fn parse_interval(text: &str) -> Result<Duration, String> {
-    let is_sensible =
-        |interval: &Duration| (Duration::from_millis(100)..=Duration::from_secs(86_400)).contains(interval);
-    Some(parse_duration(text)?)
-        .filter(is_sensible)
-        .ok_or_else(|| "it must be between 100ms and a day".to_owned())
 }
 
 /// # Errors

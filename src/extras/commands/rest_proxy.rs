@@ -1,18 +1,17 @@
 //! `kt rest-proxy`: a REST proxy in front of any Kafka cluster.
 
-use kt_rest::{ProxyOptions, RestProxy};
-
+use kt_frame::args::http::HttpArgs;
+use kt_frame::args::opts::WAIT;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, ServerArgs};
+use kt_frame::definition::{self, Command, Effect, Standalone};
+use kt_frame::process::runtime;
+use kt_frame::process::system;
 #[cfg(feature = "schemas")]
-use super::schema::registry;
-use crate::args::http::HttpArgs;
-use crate::args::opts::WAIT;
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs};
-use crate::commands::definition::{self, Command, Effect, Standalone};
-use crate::process::runtime;
-use crate::process::system;
-use crate::server::{LogArgs, StopCondition};
-use crate::{CliError, CliResult, Ui};
+use kt_frame::records::registry;
+use kt_frame::server::{LogArgs, StopCondition};
+use kt_frame::{CliError, CliResult, Ui};
+use kt_rest::{ProxyOptions, RestProxy};
 
 pub(crate) static COMMAND: Command = Command {
     name: "rest-proxy",

@@ -53,6 +53,7 @@ pub use error::Error;
 #[doc(hidden)]
 pub use hazards::Hazard;
 pub use inventory::{Inventory, Schema, Topic, With};
+pub use kt_ops::progress::Watcher;
 #[doc(hidden)]
 pub use options::{Handover, JobOptions, NewerKeys};
 pub use options::{Options, Start};
@@ -61,7 +62,7 @@ pub use planning::job::Destination;
 pub use planning::job::{Job, Target};
 pub use released::{Report, Result};
 pub use transfer::mask::Mask;
-pub use transfer::read_loop::{Count, Watcher};
+pub use transfer::read_loop::Count;
 #[doc(hidden)]
 pub use transfer::read_loop::{Ending, Summary};
 pub use transfer::shape::SchemaIds;

@@ -11,6 +11,7 @@ use kt_formats::record::{BatchOptions, RecordBatchBuilder};
 use kt_formats::{TopicPartition, boxed};
 use kt_ops::groups::Kind;
 
+use crate::Watcher;
 use crate::accounting::shortfall::Shortfall;
 use crate::backup::Backup;
 use crate::cluster::groups::{self, Offsets};
@@ -18,7 +19,6 @@ use crate::cluster::prepare::is_never_copied;
 use crate::cluster::survey;
 use crate::error::{Result, refused};
 use crate::inventory::Topic;
-use crate::transfer::read_loop::Watcher;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::{Source, Step};
 

@@ -9,7 +9,7 @@ use kt_http::{Protection, User};
 use rustls::ServerConfig;
 
 /// The prefix of the proxy's settings, which are among those of its Kafka client.
-pub const PREFIX: &str = "rest.proxy.";
+pub const PREFIX: &str = kt_client::rest::PROXY_PREFIX;
 
 /// How to run a proxy.
 #[derive(Debug, Clone)]

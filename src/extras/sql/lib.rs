@@ -28,6 +28,8 @@
 #[cfg(test)]
 use kt_test_env as _;
 
+#[cfg(feature = "cli")]
+mod cli_error;
 mod cluster;
 mod decode;
 mod encode;

@@ -8,7 +8,8 @@ use kt_ops::words::shell_word;
 
 /// `kt --script kafka-topics.sh ...` is that script. The links of `kt install-links` start `kt` so, because `sh` cannot
 /// choose the name of a program that it starts. Installed links depend on it.
-pub(crate) const SCRIPT_OPTION: &str = "--script";
+#[doc(hidden)]
+pub const SCRIPT_OPTION: &str = "--script";
 
 /// Returns where a secret starts in an option's value, if there is one. The secret runs to the end of the argument.
 /// `option` is the name without dashes.
@@ -100,7 +101,8 @@ pub(crate) fn for_shell(words: &[String]) -> String {
     format!("kt {}", quote_without_secrets(words))
 }
 
-pub(crate) fn quote_without_secrets(words: &[String]) -> String {
+#[doc(hidden)]
+pub fn quote_without_secrets(words: &[String]) -> String {
     let mut quoted = Vec::new();
     let mut previous = "";
 

@@ -3,7 +3,7 @@
 use bytesize::ByteSize;
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum InvalidSize {
+pub enum InvalidSize {
     #[error("it is not a size; use bytes, or a unit as in 64KiB or 1MB")]
     Malformed,
     #[error("it is out of range")]
@@ -12,7 +12,7 @@ pub(crate) enum InvalidSize {
 
 /// The value parser of an option that takes a number of bytes. If `T` is signed, a plain number may be negative,
 /// because -1 has a meaning in some of Kafka's sizes.
-pub(crate) fn parse<T: TryFrom<i128>>(text: &str) -> Result<T, InvalidSize> {
+pub fn parse<T: TryFrom<i128>>(text: &str) -> Result<T, InvalidSize> {
     let bytes = match text.parse::<i128>() {
         Ok(bytes) => bytes,
         // `ByteSize` would round a fraction without a unit.

@@ -1,4 +1,4 @@
-//! `kt`'s common options, which reach [`crate::connect`] whatever parser a tool has.
+//! `kt`'s common options, which reach [`crate::cluster`] whatever parser a tool has.
 
 use super::opts::{self, Arity, Opt, OptError, Parsed};
 use crate::Invocation;

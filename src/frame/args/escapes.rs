@@ -3,7 +3,7 @@
 use crate::{CliError, CliResult};
 
 /// The byte that the characters after a backslash stand for.
-pub(crate) fn escaped(chars: &mut std::str::Chars<'_>) -> Result<u8, String> {
+pub fn escaped(chars: &mut std::str::Chars<'_>) -> Result<u8, String> {
     let bad = |given: &str| format!("unknown escape '\\{given}': use \\n, \\t, \\r, \\\\ or \\x and two hex digits");
     match chars.next() {
         Some('n') => Ok(b'\n'),
@@ -21,7 +21,7 @@ pub(crate) fn escaped(chars: &mut std::str::Chars<'_>) -> Result<u8, String> {
 }
 
 /// Reads the value of an option that is a separator.
-pub(crate) fn separator(text: &str, option: &str) -> CliResult<String> {
+pub fn separator(text: &str, option: &str) -> CliResult<String> {
     let invalid = |why: &str| CliError::usage(format!("--{option}: {why}"));
 
     let mut chars = text.chars();

@@ -1,6 +1,6 @@
 //! `--http-config`, for the services that programs call.
 
-use kt_monitor::Protection;
+use kt_http::Protection;
 
 use crate::cluster::properties_file;
 use crate::{CliError, CliResult, Dialect};

@@ -9,7 +9,8 @@ pub fn parse<'a>(words: impl Iterator<Item = &'a str>) -> Properties {
 }
 
 /// Returns a warning for each key that is almost one of `known`. Other keys may be those of a deserializer or a schema.
-pub(crate) fn typos(props: &Properties, known: &[&str]) -> Vec<String> {
+#[doc(hidden)]
+pub fn typos(props: &Properties, known: &[&str]) -> Vec<String> {
     let mut warnings = Vec::new();
 
     for (key, _) in props.iter().filter(|(key, _)| !known.contains(key)) {
@@ -23,14 +24,16 @@ pub(crate) fn typos(props: &Properties, known: &[&str]) -> Vec<String> {
 }
 
 /// The pairs of several options that mean the same, in the order in which they were given.
-pub(crate) fn of_options(options: &Parsed, names: &[&Opt]) -> Properties {
+#[doc(hidden)]
+pub fn of_options(options: &Parsed, names: &[&Opt]) -> Properties {
     let given = options.given().filter(|(option, _)| names.contains(option));
 
     parse(given.filter_map(|(_, pair)| pair))
 }
 
 /// The value of an option that overrides a property. `None` if it is not given, even if it has a default.
-pub(crate) fn given<T: std::str::FromStr>(options: &Parsed, option: &Opt) -> Result<Option<T>, OptError> {
+#[doc(hidden)]
+pub fn given<T: std::str::FromStr>(options: &Parsed, option: &Opt) -> Result<Option<T>, OptError> {
     if !options.has(option) {
         return Ok(None);
     }

@@ -1,12 +1,13 @@
 //! The filters and thresholds that `kt lag` and `kt monitor` share.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use kt_ops::Names;
 use kt_ops::lag::{PerGroup, Policy};
 
+use crate::args::names;
 use crate::args::time::parse_duration;
-use crate::commands::apply::scope::names;
 use crate::{CliError, CliResult};
 
 #[derive(Debug, clap::Args)]
@@ -58,7 +59,10 @@ impl PolicyArgs {
 }
 
 fn filter(option: &str, included: Option<&str>, excluded: Option<&str>) -> CliResult<Option<Names>> {
-    let (included, excluded) = (names(option, included)?, names(&format!("exclude-{option}"), excluded)?);
+    let (included, excluded) = (
+        names::matching(option, included)?,
+        names::matching(&format!("exclude-{option}"), excluded)?,
+    );
     let Some(is_excluded) = excluded else {
         return Ok(included);
     };
@@ -82,7 +86,7 @@ fn per_group(option: &str, values: &[String], parse: fn(&str) -> Result<i64, Str
             .rsplit_once('=')
             .map_or((None, text.as_str()), |(a, b)| (Some(a), b));
         let value = parse(value.trim()).map_err(|why| CliError::usage(format!("--{option}: {why}")))?;
-        match names(option, groups)? {
+        match names::matching(option, groups)? {
             Some(groups) => all.named.push((groups, value)),
             None if all.otherwise.replace(value).is_some() => {
                 return Err(CliError::usage(format!(
@@ -93,4 +97,12 @@ fn per_group(option: &str, values: &[String], parse: fn(&str) -> Result<i64, Str
         }
     }
     Ok(all)
+}
+
+pub fn parse_interval(text: &str) -> Result<Duration, String> {
+    let is_sensible =
+        |interval: &Duration| (Duration::from_millis(100)..=Duration::from_secs(86_400)).contains(interval);
+    Some(parse_duration(text)?)
+        .filter(is_sensible)
+        .ok_or_else(|| "it must be between 100ms and a day".to_owned())
 }

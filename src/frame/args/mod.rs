@@ -2,17 +2,27 @@
 
 pub mod argparse;
 pub mod argv;
-pub(crate) mod byte_size;
+#[doc(hidden)]
+pub mod byte_size;
 pub mod common;
-pub(crate) mod escapes;
+#[doc(hidden)]
+pub mod configs;
+#[doc(hidden)]
+pub mod escapes;
 pub mod extensions;
 pub mod help;
-pub(crate) mod http;
+#[doc(hidden)]
+pub mod http;
 pub mod key_values;
-pub(crate) mod names;
+#[doc(hidden)]
+pub mod lag;
+#[doc(hidden)]
+pub mod names;
 pub mod opts;
 pub mod spelling;
 pub mod time;
 pub mod tool;
-pub(crate) mod units;
-pub(crate) mod values;
+#[doc(hidden)]
+pub mod units;
+#[doc(hidden)]
+pub mod values;

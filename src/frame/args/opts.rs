@@ -170,18 +170,22 @@ pub const NO_PAGER: &Opt = &Opt::flag("no-pager")
 pub const WAIT: &Opt = &Opt::value("wait", "DURATION")
     .extension()
     .help("How long to wait for a cluster that does not respond, e.g. 60s or 5m (10s by default).");
-pub(crate) const VIA: &Opt = &Opt::value("via", "URL")
+#[doc(hidden)]
+pub const VIA: &Opt = &Opt::value("via", "URL")
     .extension()
     .help("Reach the cluster through ssh://USER@HOST, kubectl://NAMESPACE, socks5://HOST:PORT or http://HOST:PORT.");
-pub(crate) const MAP: &Opt = &Opt::value("map", "ADVERTISED=REACHABLE")
+#[doc(hidden)]
+pub const MAP: &Opt = &Opt::value("map", "ADVERTISED=REACHABLE")
     .extension()
     .help("Connect to a different HOST[:PORT] from the one a broker advertises. * matches anything. Repeatable.");
-pub(crate) const PROPERTY: &Opt = &Opt::value("command-property", "KEY=VALUE")
+#[doc(hidden)]
+pub const PROPERTY: &Opt = &Opt::value("command-property", "KEY=VALUE")
     .short('X')
     .extension()
     .help("Set a client property. It overrides the context and --command-config. Repeatable.");
 /// These are not abbreviated, so that `--ma` stays `--max-messages`.
-pub(crate) const ROUTE: [&Opt; 2] = [VIA, MAP];
+#[doc(hidden)]
+pub const ROUTE: [&Opt; 2] = [VIA, MAP];
 /// These yield to a released option with the same start, so that `--key-f` stays `--key-format`.
 const LATER_NAMES: [&str; 3] = ["from-beginning", "header", "key-field"];
 pub const JQ: &Opt = &Opt::value("jq", "EXPRESSION")

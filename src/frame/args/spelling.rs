@@ -17,7 +17,8 @@ const LONG_WORD: usize = 10;
 ///
 /// This is stricter than [`closest`], because a verb or an option that only looks similar can do something else:
 /// `--to-oldest` is not `--to-latest`.
-pub(crate) fn corrected<'a>(word: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+#[doc(hidden)]
+pub fn corrected<'a>(word: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let letters = |text: &str| text.to_lowercase().replace(['-', '_', '.'], "");
     let typed = letters(word);
     let max_typos = if typed.len() < LONG_WORD { 1 } else { 2 };

@@ -11,7 +11,8 @@ pub use kt_ops::time::{parse_duration, parse_time, record_timestamp, short_durat
 
 /// Reads the time in an option that Kafka's script has too. Returns `None` for a script, because each reads it in its
 /// own way.
-pub(crate) fn time_as_meant(dialect: Dialect, text: &str, now: DateTime<Utc>) -> CliResult<Option<i64>> {
+#[doc(hidden)]
+pub fn time_as_meant(dialect: Dialect, text: &str, now: DateTime<Utc>) -> CliResult<Option<i64>> {
     match dialect.keeps_quirks() {
         true => Ok(None),
         false => parse_time(text, now).map(Some).map_err(CliError::usage),
@@ -19,7 +20,8 @@ pub(crate) fn time_as_meant(dialect: Dialect, text: &str, now: DateTime<Utc>) ->
 }
 
 /// Reads `--to-datetime` like [`time_as_meant`], and says which time that is.
-pub(crate) fn time_of_reset(ui: &mut Ui, text: &str) -> CliResult<Option<i64>> {
+#[doc(hidden)]
+pub fn time_of_reset(ui: &mut Ui, text: &str) -> CliResult<Option<i64>> {
     if ui.dialect().keeps_quirks() {
         return Ok(None);
     }
@@ -28,7 +30,8 @@ pub(crate) fn time_of_reset(ui: &mut Ui, text: &str) -> CliResult<Option<i64>> {
 }
 
 /// Reads `--to-datetime` in `kt`'s grammar, and says which time that is.
-pub(crate) fn resolve_date_time(ui: &mut Ui, text: &str) -> CliResult<i64> {
+#[doc(hidden)]
+pub fn resolve_date_time(ui: &mut Ui, text: &str) -> CliResult<i64> {
     let now = Utc::now();
     let ms = parse_time(text, now).map_err(CliError::usage)?;
 
@@ -40,7 +43,8 @@ pub(crate) fn resolve_date_time(ui: &mut Ui, text: &str) -> CliResult<i64> {
 }
 
 /// Reads `--by-duration` as a time. `kt TOOL` says which that is.
-pub(crate) fn time_ago(ui: &mut Ui, text: &str) -> CliResult<i64> {
+#[doc(hidden)]
+pub fn time_ago(ui: &mut Ui, text: &str) -> CliResult<i64> {
     if ui.dialect().keeps_quirks() {
         return Ok(Utc::now()
             .timestamp_millis()
@@ -51,7 +55,8 @@ pub(crate) fn time_ago(ui: &mut Ui, text: &str) -> CliResult<i64> {
 }
 
 /// Turns `--by-duration` into a time, and says which that is.
-pub(crate) fn resolve_age(ui: &mut Ui, age: std::time::Duration) -> CliResult<i64> {
+#[doc(hidden)]
+pub fn resolve_age(ui: &mut Ui, age: std::time::Duration) -> CliResult<i64> {
     let now_ms = Utc::now().timestamp_millis();
     let age_ms = i64::try_from(age.as_millis()).unwrap_or(i64::MAX);
     let ms = now_ms.saturating_sub(age_ms).max(0);

@@ -20,7 +20,7 @@ fn is_size(key: &str) -> bool {
 }
 
 /// The value as Kafka takes it. What has no known unit stays as it is, for the broker to judge.
-pub(crate) fn expand(key: &str, value: &str) -> String {
+pub fn expand(key: &str, value: &str) -> String {
     let number = if !value.ends_with(|letter: char| letter.is_ascii_alphabetic()) {
         None
     } else if is_duration(key) {

@@ -11,7 +11,7 @@ use super::time::{parse_duration, parse_time};
 const MAX_DURATION: Duration = Duration::from_secs(100 * 365 * 86_400);
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum InvalidValue {
+pub enum InvalidValue {
     /// The explanation of the parser for times and durations.
     #[error("{0}")]
     Time(String),
@@ -24,12 +24,12 @@ pub(crate) enum InvalidValue {
 }
 
 /// A point in time, in milliseconds since 1970.
-pub(crate) fn time_ms(text: &str) -> Result<i64, InvalidValue> {
+pub fn time_ms(text: &str) -> Result<i64, InvalidValue> {
     parse_time(text, Utc::now()).map_err(InvalidValue::Time)
 }
 
 /// A duration with a unit. Without one, Kafka would mean milliseconds, and most people seconds.
-pub(crate) fn duration(text: &str) -> Result<Duration, InvalidValue> {
+pub fn duration(text: &str) -> Result<Duration, InvalidValue> {
     let duration = parse_duration(text).map_err(InvalidValue::Time)?;
 
     match text.parse::<u64>() {
@@ -39,7 +39,7 @@ pub(crate) fn duration(text: &str) -> Result<Duration, InvalidValue> {
 }
 
 /// The value of one of Kafka's options in milliseconds: a number, which may be negative, or a duration with a unit.
-pub(crate) fn millis<T: TryFrom<i128>>(text: &str) -> Result<T, InvalidValue> {
+pub fn millis<T: TryFrom<i128>>(text: &str) -> Result<T, InvalidValue> {
     let ms = match text.parse::<i128>() {
         Ok(ms) => ms,
         Err(_) => parse_duration(text)
@@ -51,14 +51,14 @@ pub(crate) fn millis<T: TryFrom<i128>>(text: &str) -> Result<T, InvalidValue> {
     T::try_from(ms).map_err(|_| InvalidValue::OutOfRange)
 }
 
-pub(crate) fn whole_number<T: TryFrom<u64>>(text: &str) -> Result<T, InvalidValue> {
+pub fn whole_number<T: TryFrom<u64>>(text: &str) -> Result<T, InvalidValue> {
     let number = u64::from_str(text).map_err(|_| InvalidValue::Expected("a whole number from 0"))?;
 
     T::try_from(number).map_err(|_| InvalidValue::OutOfRange)
 }
 
 /// A number of records in `--last`. A duration there has become `--from-time` before the options are parsed.
-pub(crate) fn last(text: &str) -> Result<usize, InvalidValue> {
+pub fn last(text: &str) -> Result<usize, InvalidValue> {
     whole_number(text).map_err(|_| InvalidValue::Expected("a number of records, or a duration such as 10m"))
 }
 

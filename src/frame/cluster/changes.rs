@@ -38,7 +38,8 @@ pub fn journal() -> CliResult<Option<Journal>> {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Changes {
+#[doc(hidden)]
+pub struct Changes {
     /// The command for the journal. The first one stays, because a batch is one entry.
     command: OnceLock<String>,
     /// The entry of the journal that the command undoes.

@@ -115,12 +115,8 @@ impl Choice {
     }
 
     /// Like [`Choice::new`], with the value of `--context`. In a batch, its options stand in for missing ones.
-    pub(crate) fn in_context(
-        ui: &Ui,
-        session: &Session,
-        name: Option<&str>,
-        given: ConnectionOptions<'_>,
-    ) -> CliResult<Self> {
+    #[doc(hidden)]
+    pub fn in_context(ui: &Ui, session: &Session, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
         // These two may come to borrow from the pool, so they are declared after it.
         let pool = session.pool();
         let mut name = name;
@@ -139,7 +135,8 @@ impl Choice {
     }
 
     /// Like [`Choice::new`], with the value of `--context`. It knows neither batches nor ZooKeeper.
-    pub(crate) fn find(dialect: Dialect, context: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
+    #[doc(hidden)]
+    pub fn find(dialect: Dialect, context: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
         Self::look_up(Lookup::of(dialect), context, given)
     }
 
@@ -264,13 +261,15 @@ impl Choice {
     }
 
     /// For a command that obeys properties which Java's clients do not define.
-    pub(crate) fn also_reading(mut self, is_read: impl Fn(&str) -> bool) -> Self {
+    #[doc(hidden)]
+    pub fn also_reading(mut self, is_read: impl Fn(&str) -> bool) -> Self {
         self.unused_keys.retain(|key| !is_read(key));
         self
     }
 
     /// Notifies the command if the cluster does not answer in time, instead of ending the process.
-    pub(crate) fn notifying_if_unreachable(self, command: Arc<Notify>) -> Self {
+    #[doc(hidden)]
+    pub fn notifying_if_unreachable(self, command: Arc<Notify>) -> Self {
         Self {
             after_giving_up: AfterGivingUp::Notify(command),
             ..self
@@ -287,7 +286,8 @@ impl Choice {
     }
 
     /// See [`Choice::open`].
-    pub(crate) fn open_in(mut self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
+    #[doc(hidden)]
+    pub fn open_in(mut self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
         let dialect = ui.dialect();
         if let Some(trial) = session.trial() {
             return Ok(Target {
@@ -347,7 +347,8 @@ impl Choice {
     }
 
     /// For a command with which tests watch their application. It does not use up the faults of a `kt broker`.
-    pub(crate) fn observing(mut self) -> Self {
+    #[doc(hidden)]
+    pub fn observing(mut self) -> Self {
         self.connect
             .props
             .set_default("client.id", kt_broker::control::OBSERVER_CLIENT_ID);
@@ -355,14 +356,16 @@ impl Choice {
     }
 
     /// Like [`Self::open`], for an administrative tool. As `kt TOOL`, it is [observing](Self::observing) if it only reads.
-    pub(crate) fn open_for_admin(self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
+    #[doc(hidden)]
+    pub fn open_for_admin(self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
         if ui.dialect().has_extensions() && (access == Access::Read || session.is_dry_run()) {
             return self.observing().open_in(ui, session, access);
         }
         self.open_in(ui, session, access)
     }
 
-    pub(crate) fn origin(&self) -> Origin {
+    #[doc(hidden)]
+    pub fn origin(&self) -> Origin {
         Origin {
             servers: self.bootstrap_servers().to_owned(),
             context: self.context.clone(),
@@ -392,12 +395,14 @@ impl Choice {
     }
 
     /// The properties in the file of `--command-config`. It may be a pipe, so it cannot be read again.
-    pub(crate) fn file_props(&self) -> Option<&Properties> {
+    #[doc(hidden)]
+    pub fn file_props(&self) -> Option<&Properties> {
         self.file_props.as_ref()
     }
 
     /// The properties that options have set.
-    pub(crate) fn overrides(&self) -> &Properties {
+    #[doc(hidden)]
+    pub fn overrides(&self) -> &Properties {
         &self.overrides
     }
 

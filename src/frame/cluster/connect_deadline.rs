@@ -47,7 +47,8 @@ pub(crate) struct Watching {
 
 /// What follows when the cluster has not answered in time, and the user has been told why.
 #[derive(Clone, Debug, Default)]
-pub(crate) enum AfterGivingUp {
+#[doc(hidden)]
+pub enum AfterGivingUp {
     /// The command has no work to finish. It must not go on without the watch, and print errors of its own.
     #[default]
     Exit,

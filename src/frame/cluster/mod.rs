@@ -12,13 +12,17 @@ pub mod contexts_file;
 mod deprecated;
 mod dry_run;
 pub(crate) mod kcat;
+#[doc(hidden)]
+pub mod nearest;
 pub(crate) mod opened;
 pub mod properties_file;
 pub mod protection;
-pub(crate) mod route;
+#[doc(hidden)]
+pub mod route;
 mod session;
 pub mod workers;
-pub(crate) mod zookeeper;
+#[doc(hidden)]
+pub mod zookeeper;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -42,7 +46,8 @@ pub use client_log::{
 };
 /// The name that releases had for [`connect_deadline`].
 pub use connect_deadline as patience;
-pub(crate) use session::Session;
+#[doc(hidden)]
+pub use session::Session;
 
 /// How long `kt TOOL` waits for a topic that the cluster does not know.
 const UNKNOWN_TOPIC_LIMIT: Duration = Duration::from_secs(1);
@@ -141,18 +146,21 @@ const BARE_WAIT: &str = "\0";
 impl ServerArgs {
     /// Lets a command take `--wait` without a value, which waits for the end of its work. A second `--wait` can then
     /// still limit the wait for the cluster.
-    pub(crate) fn allow_bare_wait(wait: clap::Arg) -> clap::Arg {
+    #[doc(hidden)]
+    pub fn allow_bare_wait(wait: clap::Arg) -> clap::Arg {
         wait.num_args(0..=1)
             .default_missing_value(BARE_WAIT)
             .action(clap::ArgAction::Append)
     }
 
     /// See [`Self::allow_bare_wait`].
-    pub(crate) fn has_bare_wait(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_bare_wait(&self) -> bool {
         self.wait.iter().any(|value| value == BARE_WAIT)
     }
 
-    pub(crate) fn wait_limits(&self) -> impl Iterator<Item = &String> {
+    #[doc(hidden)]
+    pub fn wait_limits(&self) -> impl Iterator<Item = &String> {
         self.wait.iter().filter(|value| *value != BARE_WAIT)
     }
 
@@ -189,7 +197,8 @@ impl ServerArgs {
     }
 
     /// Takes the place of a journal's entry, unless the command line names a cluster.
-    pub(crate) fn default_to(&mut self, origin: &kt_ops::journal::Origin) {
+    #[doc(hidden)]
+    pub fn default_to(&mut self, origin: &kt_ops::journal::Origin) {
         if !self.is_given() {
             self.context.clone_from(&origin.context);
             // Workers and registries are no brokers.
@@ -199,7 +208,8 @@ impl ServerArgs {
         }
     }
 
-    pub(crate) fn has_yes(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_yes(&self) -> bool {
         self.yes
     }
 
@@ -248,8 +258,9 @@ impl ServerArgs {
         }
     }
 
-    /// For [`Choice::new`], after [`ServerArgs::apply`].
-    pub(crate) fn given(&self) -> ConnectionOptions<'_> {
+    /// For [`Choice::new`], after `ServerArgs::apply`.
+    #[doc(hidden)]
+    pub fn given(&self) -> ConnectionOptions<'_> {
         ConnectionOptions {
             servers: self.bootstrap_server.as_deref(),
             config_file: self.command_config.as_deref(),

@@ -14,7 +14,7 @@ use crate::args::spelling::closest;
 const LIST_LIMIT: Duration = Duration::from_secs(2);
 
 /// Adds a hint for each of these names that no topic has.
-pub(crate) async fn hint_at_topics(ui: &mut Ui, admin: &Admin, names: &[impl AsRef<str>]) {
+pub async fn hint_at_topics(ui: &mut Ui, admin: &Admin, names: &[impl AsRef<str>]) {
     if !ui.takes_hints() || names.is_empty() {
         return;
     }
@@ -47,7 +47,7 @@ async fn all_topics(admin: &Admin) -> Vec<String> {
 }
 
 /// Adds a hint for each of these names that no group has. Call it only after the cluster has said that one is missing.
-pub(crate) async fn hint_at_groups(ui: &mut Ui, admin: &Admin, names: &[impl AsRef<str>]) {
+pub async fn hint_at_groups(ui: &mut Ui, admin: &Admin, names: &[impl AsRef<str>]) {
     if !ui.takes_hints() || names.is_empty() {
         return;
     }

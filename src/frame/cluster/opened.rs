@@ -12,13 +12,13 @@ use super::connect_deadline::{self, AfterGivingUp, Watching};
 
 /// Nobody waits for them any more once this is dropped.
 #[derive(Debug, Default)]
-pub(crate) struct Opened {
+pub struct Opened {
     clusters: Mutex<Vec<(ConnectConfig, Option<Watching>)>>,
 }
 
 /// What the commands of a batch share.
 #[derive(Debug)]
-pub(crate) struct Pool {
+pub struct Pool {
     pub options: ServerArgs,
     admins: Mutex<Vec<(ConnectConfig, Admin)>>,
 }

@@ -32,7 +32,8 @@ fn read_once(path: &Path, encoding: Encoding) -> Result<Properties, ApiError> {
 }
 
 /// Reads the settings of a client, a formatter or a line reader.
-pub(crate) fn read(dialect: Dialect, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
+#[doc(hidden)]
+pub fn read(dialect: Dialect, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
     let encoding = match dialect.keeps_quirks() {
         true => Encoding::Latin1,
         false => Encoding::Detected,

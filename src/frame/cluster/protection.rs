@@ -28,7 +28,8 @@ pub fn check(connect: &ConnectConfig) -> CliResult {
 }
 
 /// The name of a protected context that uses this cluster.
-pub(crate) fn protector(connect: &ConnectConfig) -> CliResult<Option<String>> {
+#[doc(hidden)]
+pub fn protector(connect: &ConnectConfig) -> CliResult<Option<String>> {
     let contexts = Contexts::load()?.contexts;
     let protected: Vec<(&String, &Context)> = contexts.iter().filter(|(_, c)| c.protected).collect();
     if protected.is_empty() {

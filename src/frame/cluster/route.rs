@@ -7,7 +7,7 @@ use crate::args::opts::{self, Parsed};
 use crate::{CliError, CliResult};
 
 #[derive(Clone, Debug, Default, clap::Args)]
-pub(crate) struct RouteArgs {
+pub struct RouteArgs {
     #[arg(long, value_name = "URL", global = true, help = opts::VIA.help)]
     via: Option<String>,
     #[arg(long, value_name = "ADVERTISED=REACHABLE", global = true, help = opts::MAP.help)]
@@ -40,7 +40,7 @@ impl RouteArgs {
 }
 
 /// Fails if one of the options is malformed.
-pub(crate) fn properties(options: &Parsed) -> CliResult<Properties> {
+pub fn properties(options: &Parsed) -> CliResult<Properties> {
     let mut props = Properties::from_iter(options.value(opts::VIA)?.map(|via| (route::VIA, via)));
     if options.has(opts::MAP) {
         let rules = options

@@ -20,7 +20,7 @@ use crate::{CliResult, Ui};
 
 /// A handle to the state of one run of `kt`. All clones share that state, and so do all lines of a batch.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Session {
+pub struct Session {
     options: ServerArgs,
     state: Arc<State>,
 }

@@ -1,6 +1,7 @@
 //! Which Connect cluster a command talks to, and whether it may change it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use kt_client::admin::Admin;
 use kt_client::rest;
@@ -11,8 +12,10 @@ use kt_ops::plan::{Gate, Outcome};
 
 use super::contexts_file::{Context, Contexts};
 use super::{Choice, connect_deadline, properties_file};
+use crate::args::time::parse_duration;
 use crate::process::shutdown;
-use crate::ui::progress;
+use crate::ui::edits;
+use crate::ui::progress::{self, Work};
 use crate::ui::terminal::shell_word;
 use crate::{CliError, CliResult, Ui};
 
@@ -48,7 +51,8 @@ pub fn check_protection(workers: &Workers) -> CliResult {
 }
 
 /// The protected context that the workers belong to, by their URL or by their cluster.
-pub(crate) fn protector(workers: &Workers) -> CliResult<Option<String>> {
+#[doc(hidden)]
+pub fn protector(workers: &Workers) -> CliResult<Option<String>> {
     let mut protected = Contexts::load()?.contexts;
     protected.retain(|_, context| context.protected);
 
@@ -167,5 +171,32 @@ impl Connect {
         };
 
         Ok(Some(ui.session().gate(place)))
+    }
+}
+
+#[derive(Debug, clap::Args)]
+#[doc(hidden)]
+pub struct Running {
+    /// Wait until the connector and all its tasks are RUNNING, by default up to 60s. Exit with 1 if one fails.
+    #[arg(long, value_name = "DURATION", num_args = 0..=1, require_equals = true, default_missing_value = "60s", value_parser = parse_duration)]
+    wait_running: Option<Duration>,
+}
+
+impl Running {
+    /// # Errors
+    /// It was asked for, and a connector does not get to run.
+    pub fn wait(&self, ui: &mut Ui, workers: &Workers, names: &[String]) -> CliResult {
+        let Some(limit) = self
+            .wait_running
+            .filter(|_| !ui.session().is_dry_run() && !names.is_empty())
+        else {
+            return Ok(());
+        };
+        shutdown::report_progress(|| "the change was made, but the connector may not be RUNNING yet".to_owned());
+        let spinner = ui.progress(Work::Waiting("waiting for the tasks to run"));
+        let failures = workers.await_running(names, limit)?;
+        drop(spinner);
+        edits::fail_with(failures, "'kt connect describe NAME --trace' shows more")?;
+        ui.print_err(&format!("RUNNING: {}", kt_client::wording::brief(names)))
     }
 }

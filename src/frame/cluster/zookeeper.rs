@@ -43,7 +43,7 @@ pub(super) fn look_up(ui: &Ui, connect: &mut ConnectConfig) -> CliResult {
 }
 
 /// How long to wait for a ZooKeeper that does not respond.
-pub(crate) fn connect_timeout(ui: &Ui, props: &Properties) -> CliResult<Duration> {
+pub fn connect_timeout(ui: &Ui, props: &Properties) -> CliResult<Duration> {
     if ui.dialect().has_safeguards() {
         connect_deadline::limit(&ui.common, props)
     } else {

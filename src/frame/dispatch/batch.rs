@@ -8,12 +8,12 @@ use super::{line, trial};
 use crate::args::tool::Purpose;
 use crate::cluster::opened::Pool;
 use crate::cluster::{ServerArgs, Session};
-use crate::commands::definition::{Command, Effect, Standalone};
+use crate::definition::{Command, Effect, Standalone};
 use crate::process::runtime;
 use crate::{CliError, CliResult, Ui};
 use kt_formats::text;
 
-pub(crate) static COMMAND: Command = Command {
+pub static COMMAND: Command = Command {
     name: "batch",
     about: "Run the commands in a file over one set of connections\n\n\
         Each line is a command, with or without 'kt', quoted as in a shell. The first one that fails ends the \

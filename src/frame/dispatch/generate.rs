@@ -3,12 +3,11 @@
 
 use std::path::{Path, PathBuf};
 
-pub use super::tree::add_tool;
 use super::{completions, manual, reference};
-use crate::commands::definition::{Command, Standalone};
+use crate::definition::{Command, Standalone};
 use crate::{CliError, CliResult, Ui};
 
-pub(crate) static COMMAND: Command = Command {
+pub static COMMAND: Command = Command {
     name: "generate",
     about: "Write completions, man pages and docs/output.md",
     is_hidden: true,

@@ -10,7 +10,7 @@ use indexmap::IndexSet;
 use super::compat::Canonical;
 use super::registry::{self, Target};
 use super::{search, tree};
-use crate::commands::definition::Example;
+use crate::definition::Example;
 use crate::ui::layout;
 use crate::{CliError, CliResult, Tool, Ui};
 
@@ -212,7 +212,7 @@ fn with_first_sentence(arg: Arg, width: usize) -> Arg {
     arg.help(lines.join("\n")).long_help(None)
 }
 
-pub(super) fn is_global(arg: &Arg) -> bool {
+pub fn is_global(arg: &Arg) -> bool {
     arg.get_help_heading() == Some(tree::HEADING)
 }
 
@@ -221,7 +221,7 @@ fn hide_if_global(arg: Arg) -> Arg {
 }
 
 /// `-b` for `--bootstrap-server`, and `--context` for an option without a letter.
-pub(super) fn shortest_spelling(option: &Arg) -> String {
+pub fn shortest_spelling(option: &Arg) -> String {
     match option.get_short() {
         Some(letter) => format!("-{letter}"),
         None => format!("--{}", option.get_long().unwrap_or_default()),

@@ -8,13 +8,14 @@ use super::{help, overview, parser, related, script, search, tree};
 use crate::args::opts;
 use crate::args::tool::{KAFKA_VERSION, Tool};
 use crate::cluster::Session;
-use crate::commands::definition::{Command, Effect};
+use crate::definition::{Command, Effect};
 use crate::process::shutdown;
 use crate::ui::{Format, progress};
 use crate::{CliError, CliResult, Invocation, Ui};
 
 /// How a command has ended.
-pub(crate) struct End {
+#[derive(Debug)]
+pub struct End {
     /// The command whose help a mistake in the command line points to.
     target: Option<Target>,
     pub result: CliResult,
@@ -55,8 +56,8 @@ pub(crate) fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     end
 }
 
-/// Like [`run`], but leaves the error to the caller.
-pub(crate) fn run_silently(ui: &mut Ui, words: &[String]) -> End {
+/// Like `run`, but leaves the error to the caller.
+pub fn run_silently(ui: &mut Ui, words: &[String]) -> End {
     if let Some(printed) = print_manual(ui, words) {
         return printed.into();
     }

@@ -9,7 +9,7 @@ use clap_mangen::roff::{Roff, bold, roman};
 
 use super::registry;
 use super::tree::{self, Deprecated};
-use crate::commands::definition::{SERVER_EXIT_CODES, USUAL_EXIT_CODES};
+use crate::definition::{SERVER_EXIT_CODES, USUAL_EXIT_CODES};
 
 /// When a command exits with 0, and when with 1.
 fn exit_codes(name: &str) -> [&'static str; 2] {
@@ -25,7 +25,7 @@ fn exit_codes(name: &str) -> [&'static str; 2] {
     }
 }
 
-fn name_below(parent: &str, command: &Command) -> String {
+pub fn name_below(parent: &str, command: &Command) -> String {
     format!("{parent} {}", command.get_name()).trim_start().to_owned()
 }
 
@@ -75,25 +75,4 @@ fn with_all_letters(command: &Command) -> Command {
         }
     }
     shown
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::dispatch::parser;
-
-    #[test]
-    fn each_of_kts_own_commands_has_an_example() {
-        for command in registry::commands().filter(|command| !command.is_hidden) {
-            let parser = parser::of(command);
-            let below = parser.get_subcommands().map(|below| name_below(command.name, below));
-
-            for name in below.chain([command.name.to_owned()]) {
-                assert!(!registry::examples(&name).is_empty(), "{name}");
-            }
-        }
-
-        let of_schema = registry::examples("schema");
-        assert!(of_schema.iter().all(|(line, _)| line.starts_with("kt schema ")));
-    }
 }

@@ -7,28 +7,21 @@
 //!
 //! The rarer scripts have no clap parser. Under `kt` they keep their own, behind the checks of `compat::scripts`.
 
-pub(crate) mod batch;
-pub(crate) mod compat;
+pub mod batch;
+pub mod compat;
 pub mod completions;
 pub mod generate;
-mod help;
-pub(crate) mod install_links;
-mod kafka_home;
-pub(crate) mod line;
-mod manual;
+pub mod help;
+pub mod line;
+pub mod manual;
 pub mod multicall;
 pub mod overview;
-pub(crate) mod parser;
+pub mod parser;
 pub mod reference;
-pub(crate) mod registry;
+pub mod registry;
 mod related;
-#[cfg(test)]
-mod rule_tests;
-mod script;
-#[doc(hidden)]
+pub mod run_class;
+pub mod script;
 pub mod search;
-pub(crate) mod tree;
+pub mod tree;
 mod trial;
-
-pub use crate::args::tool;
-pub use crate::released::dispatch::{lookup, native, old_options};

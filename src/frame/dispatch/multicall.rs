@@ -5,21 +5,19 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use super::compat::removed;
-use super::registry::Target;
+use super::registry::{self, Target};
 use super::{completions, line, reference, script};
 use crate::args::argv::{self, SCRIPT_OPTION};
 use crate::args::tool::Tool;
+use crate::dispatch::run_class;
+use crate::parts::{self, Part};
 use crate::process::ending;
-use crate::scripts::run_class;
 use crate::ui::{progress, table};
 use crate::{CliResult, Invocation, Ui};
 
-pub use super::script::print_help;
-pub use crate::released::dispatch::SHORT_FORMS;
-pub use crate::scripts::table::{TOOLS, all_scripts, find_script};
-
-/// Runs the command that argv names and returns its exit code.
-pub fn main(argv: Vec<OsString>) -> u8 {
+/// Runs the command of these parts that argv names, and returns its exit code.
+pub fn main(parts: &'static [&'static Part], argv: Vec<OsString>) -> u8 {
+    parts::install(parts);
     kt_client::prompts::show_with(progress::tell);
 
     ending::supervise(move || run(&argv)).unwrap_or_else(|e| {
@@ -75,7 +73,7 @@ fn script_of_file(path: &str) -> Option<&'static Tool> {
     };
     let name = name.strip_suffix(EXE_SUFFIX).unwrap_or(&name);
 
-    find_script(name.strip_suffix(".sh").unwrap_or(name))
+    registry::find_script(name.strip_suffix(".sh").unwrap_or(name))
 }
 
 fn run_as_script(tool: &'static Tool, arguments: &[String]) -> CliResult {
@@ -114,7 +112,7 @@ fn run_as_kt(arguments: &[String]) -> CliResult {
 }
 
 /// For a caller that is already in a runtime, and prints the error itself.
-pub(crate) fn run_on_own_thread(ui: &mut Ui, words: &[String]) -> CliResult {
+pub fn run_on_own_thread(ui: &mut Ui, words: &[String]) -> CliResult {
     let end = std::thread::scope(|scope| scope.spawn(|| line::run_silently(ui, words).result).join());
 
     end.unwrap_or_else(|panic| std::panic::resume_unwind(panic))

@@ -11,9 +11,11 @@ use crate::args::opts::{Arity, Opt, with_common};
 use crate::args::tool::{Purpose, Tool};
 use crate::{CliError, CliResult, Ui};
 
+pub const OVERVIEW: &str = include_str!("overview.txt");
+
 /// Prints the main tools, the broker, some further commands, and the global options.
 pub fn print(ui: &mut Ui) -> CliResult {
-    Ok(write!(ui.out(), "{}", include_str!("overview.txt"))?)
+    Ok(write!(ui.out(), "{OVERVIEW}")?)
 }
 
 /// Prints all commands, grouped by purpose.
@@ -216,42 +218,4 @@ fn command_json(command: &Command, name: &str) -> Value {
         "commands": commands.collect::<Vec<_>>(),
         "examples": examples_json(name),
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::dispatch::help;
-
-    const OVERVIEW: &str = include_str!("overview.txt");
-
-    /// The first column of the rows below a heading.
-    fn names_under(heading: &str) -> Vec<&'static str> {
-        let rows = OVERVIEW.lines().skip_while(|line| !line.starts_with(heading)).skip(1);
-        let cells = rows.map_while(|line| line.strip_prefix("  ")?.split("  ").next());
-
-        cells.flat_map(|cell| cell.split(", ")).collect()
-    }
-
-    #[test]
-    fn the_overview_fits_a_terminal_and_names_only_real_commands() {
-        assert!(OVERVIEW.lines().all(|line| line.len() <= 80));
-
-        let tools = names_under("Kafka's tools");
-        assert_eq!(tools.len(), 9);
-
-        for name in [tools, names_under("A Kafka for tests"), names_under("More commands")].concat() {
-            assert_eq!(registry::canonical_name(name), Some(name));
-        }
-    }
-
-    #[test]
-    fn the_overview_has_every_global_option() {
-        let command = tree::find("topics list").unwrap();
-        let words: Vec<_> = OVERVIEW.split([' ', ',', '\n']).collect();
-
-        for option in command.get_arguments().filter(|arg| help::is_global(arg)) {
-            assert!(words.contains(&help::shortest_spelling(option).as_str()), "{option}");
-        }
-    }
 }

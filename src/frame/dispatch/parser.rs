@@ -8,10 +8,10 @@ use clap::{Arg, ArgMatches};
 use crate::args::spelling::corrected;
 use crate::args::values::InvalidValue;
 use crate::args::{argv, opts};
-use crate::commands::definition::Command;
+use crate::definition::Command;
 
 /// The clap command with its options.
-pub(crate) fn of(command: &Command) -> clap::Command {
+pub fn of(command: &Command) -> clap::Command {
     let has_paragraphs = command.about.contains('\n');
 
     (command.add_options)(clap::Command::new(command.last_word()))
@@ -23,14 +23,14 @@ pub(crate) fn of(command: &Command) -> clap::Command {
 }
 
 /// Finds an option by its long name or by an alias.
-pub(super) fn find_option<'a>(command: &'a clap::Command, long: &str) -> Option<&'a Arg> {
+pub fn find_option<'a>(command: &'a clap::Command, long: &str) -> Option<&'a Arg> {
     command
         .get_arguments()
         .find(|arg| arg.get_long() == Some(long) || arg.get_all_aliases().is_some_and(|all| all.contains(&long)))
 }
 
 /// Also hides the secrets among the arguments from the list of processes.
-pub(super) fn parse(parser: clap::Command, name: &str, arguments: &[String]) -> Result<ArgMatches, clap::Error> {
+pub fn parse(parser: clap::Command, name: &str, arguments: &[String]) -> Result<ArgMatches, clap::Error> {
     let mut parser = parser.bin_name(format!("kt {name}")).no_binary_name(true);
     let matches = parser.try_get_matches_from_mut(arguments)?;
 

@@ -1,84 +1,16 @@
-//! The commands under `kt`. A new one is registered here, or in the list of its noun.
+//! The commands and scripts of all [`parts`], and how a name leads to one of them.
 
 use super::parser;
 use crate::args::tool::{Grammar, Purpose, Tool};
-use crate::commands;
-use crate::commands::definition::{Command, Effect, Example, Noun};
-use crate::scripts::table::{TOOLS, all_scripts};
-
-#[rustfmt::skip] // one per line
-pub(crate) static NOUNS: &[&Noun] = &[
-    &commands::acls::NOUN,
-    &commands::brokers::NOUN,
-    &commands::cluster::NOUN,
-    &commands::configs::NOUN,
-    &commands::consumer_groups::NOUN,
-    &commands::dead_letters::NOUN,
-    &commands::groups::NOUN,
-    &commands::perf_test::NOUN,
-    &commands::quotas::NOUN,
-    &commands::reassign_partitions::NOUN,
-    &commands::topics::NOUN,
-    &commands::users::NOUN,
-];
-
-/// The commands that have no verbs.
-#[rustfmt::skip] // one per line
-pub(crate) static COMMANDS: &[&Command] = &[
-    &commands::analyze::COMMAND,
-    &commands::apply::COMMAND,
-    &commands::backup::COMMAND,
-    &super::batch::COMMAND,
-    &commands::broker::COMMAND,
-    &commands::broker_ctl::COMMAND,
-    &commands::chaos::COMMAND,
-    &super::completions::COMMAND,
-    &commands::connect::COMMAND,
-    &commands::console_consumer::COMMAND,
-    &commands::console_producer::COMMAND,
-    &commands::consume::COMMAND,
-    &commands::container::COMMAND,
-    &commands::context::COMMAND,
-    &commands::copy::COMMAND,
-    #[cfg(feature = "schemas")]
-    &commands::datagen::COMMAND,
-    &commands::delete_records::COMMAND,
-    &commands::dev::COMMAND,
-    &commands::dump_log::COMMAND,
-    &commands::expect::COMMAND,
-    &commands::export::COMMAND,
-    &super::generate::COMMAND,
-    &super::install_links::COMMAND,
-    &commands::lag::COMMAND,
-    &commands::log::COMMAND,
-    &commands::monitor::COMMAND,
-    &commands::produce::COMMAND,
-    &commands::proxy::COMMAND,
-    &commands::ready::COMMAND,
-    &commands::rest_proxy::COMMAND,
-    #[cfg(feature = "schemas")]
-    &commands::schema::COMMAND,
-    #[cfg(feature = "schemas")]
-    &commands::schema_registry::COMMAND,
-    &commands::schema_console::AVRO_CONSUMER,
-    &commands::schema_console::AVRO_PRODUCER,
-    &commands::schema_console::JSON_SCHEMA_CONSUMER,
-    &commands::schema_console::JSON_SCHEMA_PRODUCER,
-    &commands::schema_console::PROTOBUF_CONSUMER,
-    &commands::schema_console::PROTOBUF_PRODUCER,
-    &commands::sql::COMMAND,
-    &commands::status::COMMAND,
-    &commands::tour::COMMAND,
-    &commands::console::COMMAND,
-    &commands::undo::COMMAND,
-];
+use crate::definition::{Command, Effect, Example, Noun};
+use crate::parts;
 
 /// The scripts that serve until they are stopped.
 const SERVERS: [&str; 4] = ["connect-distributed", "connect-standalone", "mirror", "server-start"];
 
 /// What a command line leads to.
-#[derive(Clone, Copy)]
-pub(crate) enum Target {
+#[derive(Clone, Copy, Debug)]
+pub enum Target {
     Command(&'static Command),
     /// One of the rarer scripts, which keep Kafka's parser under `kt`.
     Script(&'static Tool),
@@ -144,11 +76,41 @@ fn effect_of_script(tool: &Tool) -> Effect {
     }
 }
 
-/// All clap commands, including the verbs of nouns.
-pub(crate) fn commands() -> impl Iterator<Item = &'static Command> {
-    let verbs = NOUNS.iter().flat_map(|noun| noun.verbs);
+pub(crate) fn nouns() -> impl Iterator<Item = &'static Noun> {
+    parts::composition().nouns.iter().copied()
+}
 
-    verbs.chain(COMMANDS).copied()
+pub fn commands_without_verbs() -> impl Iterator<Item = &'static Command> {
+    parts::composition().commands.iter().copied()
+}
+
+/// The scripts that have help, completions and man pages.
+pub fn listed_scripts() -> impl Iterator<Item = &'static Tool> {
+    parts::composition().scripts.iter().copied()
+}
+
+/// All scripts, including those that `kt` cannot run.
+pub fn all_scripts() -> impl Iterator<Item = &'static Tool> {
+    let unlisted = parts::composition().parts.iter().flat_map(|part| part.unlisted_scripts);
+
+    listed_scripts().chain(unlisted.copied().flatten().copied())
+}
+
+/// Finds a script by its file name without `.sh`.
+pub fn find_script(name: &str) -> Option<&'static Tool> {
+    all_scripts().find(|tool| is_file_name_of(tool, name))
+}
+
+/// A tool that stands in for a missing command has no file name.
+fn is_file_name_of(tool: &Tool, name: &str) -> bool {
+    !name.is_empty() && tool.script == name
+}
+
+/// All clap commands, including the verbs of nouns.
+pub fn commands() -> impl Iterator<Item = &'static Command> {
+    let verbs = nouns().flat_map(|noun| noun.verbs);
+
+    verbs.copied().chain(commands_without_verbs())
 }
 
 pub(crate) fn command(name: &str) -> Option<&'static Command> {
@@ -156,37 +118,35 @@ pub(crate) fn command(name: &str) -> Option<&'static Command> {
 }
 
 pub(crate) fn noun(name: &str) -> Option<&'static Noun> {
-    NOUNS.iter().copied().find(|noun| noun.name == name)
+    nouns().find(|noun| noun.name == name)
 }
 
 /// The script that has this name under `kt`, even if a clap command takes its place there.
-pub(crate) fn script(name: &str) -> Option<&'static Tool> {
+pub fn script(name: &str) -> Option<&'static Tool> {
     all_scripts().find(|tool| tool.names[0] == name)
 }
 
 /// The scripts that run with Kafka's parser under `kt`.
-pub(crate) fn rarer_scripts() -> impl Iterator<Item = &'static Tool> {
-    let tools = TOOLS.iter().copied();
-
-    tools.filter(|tool| matches!(target(tool.names[0], None), Target::Script(_)))
+pub fn rarer_scripts() -> impl Iterator<Item = &'static Tool> {
+    listed_scripts().filter(|tool| matches!(target(tool.names[0], None), Target::Script(_)))
 }
 
 /// Whether the arguments are not for `kt` to read, like those of `kt run-class`.
-pub(crate) fn passes_arguments_on(name: &str) -> bool {
-    let is_listed = TOOLS.iter().any(|tool| tool.names[0] == name);
+pub fn passes_arguments_on(name: &str) -> bool {
+    let is_listed = listed_scripts().any(|tool| tool.names[0] == name);
 
     !is_listed && script(name).is_some()
 }
 
 /// The last words of the commands and scripts whose names begin with a noun.
 pub(crate) fn verbs_of(noun: &str) -> impl Iterator<Item = &'static str> {
-    let scripts = TOOLS.iter().map(|tool| tool.names[0]);
+    let scripts = listed_scripts().map(|tool| tool.names[0]);
     let names = commands().map(|command| command.name).chain(scripts);
 
     names.filter_map(move |name| name.strip_prefix(noun)?.strip_prefix(' '))
 }
 
-pub(crate) fn target(name: &'static str, verb: Option<&str>) -> Target {
+pub fn target(name: &'static str, verb: Option<&str>) -> Target {
     let with_verb = verb.and_then(|verb| command(&format!("{name} {verb}")));
     if let Some(command) = with_verb.or_else(|| command(name)) {
         return Target::Command(command);
@@ -210,13 +170,13 @@ fn is_replaced(tool: &Tool) -> bool {
 }
 
 /// The name of what is called `typed`: by that name, by an alias, or by the file name of its script.
-pub(crate) fn canonical_name(typed: &str) -> Option<&'static str> {
+pub fn canonical_name(typed: &str) -> Option<&'static str> {
     let is_called = |name: &str, aliases: &[&str]| name == typed || aliases.contains(&typed);
 
-    if let Some(noun) = NOUNS.iter().find(|noun| is_called(noun.name, noun.aliases)) {
+    if let Some(noun) = nouns().find(|noun| is_called(noun.name, noun.aliases)) {
         return Some(noun.name);
     }
-    if let Some(command) = COMMANDS.iter().find(|command| is_called(command.name, command.aliases)) {
+    if let Some(command) = commands_without_verbs().find(|command| is_called(command.name, command.aliases)) {
         return Some(command.name);
     }
     if let Some(verb) = command(typed) {
@@ -225,13 +185,13 @@ pub(crate) fn canonical_name(typed: &str) -> Option<&'static str> {
 
     let file_name = typed.trim_end_matches(".sh");
     let mut scripts = all_scripts();
-    let script = scripts.find(|tool| tool.names.contains(&typed) || tool.script == file_name)?;
+    let script = scripts.find(|tool| tool.names.contains(&typed) || is_file_name_of(tool, file_name))?;
     Some(script.names[0])
 }
 
 /// What `kt help --all` lists: nouns, commands and scripts, and the verbs that were released as commands.
-pub(crate) fn listed() -> Vec<Target> {
-    let nouns = NOUNS.iter().map(|noun| target(noun.name, None));
+pub fn listed() -> Vec<Target> {
+    let nouns = nouns().map(|noun| target(noun.name, None));
     let commands = commands().filter(|command| !command.is_hidden && listed_name(command) == command.name);
     let scripts = rarer_scripts().filter(|tool| noun(tool.names[0]).is_none());
 
@@ -242,7 +202,7 @@ pub(crate) fn listed() -> Vec<Target> {
 }
 
 /// The name under which `kt help --json` and `docs/output.md` describe a command.
-pub(crate) fn listed_name(command: &Command) -> &'static str {
+pub fn listed_name(command: &Command) -> &'static str {
     let stands_alone =
         command.is_standalone || noun(command.noun()).is_none() || super::compat::released::has_entry(command.name);
 
@@ -250,7 +210,7 @@ pub(crate) fn listed_name(command: &Command) -> &'static str {
 }
 
 /// The examples of a name such as `context use`, and of the commands below it.
-pub(crate) fn examples(name: &str) -> Vec<Example> {
+pub fn examples(name: &str) -> Vec<Example> {
     let is_below = |full: &str| {
         full.strip_prefix(name)
             .is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))

@@ -8,7 +8,7 @@ use clap::Arg;
 use super::compat::vocabulary;
 use super::search::{self, terms};
 use super::{parser, registry};
-use crate::commands::definition::Command;
+use crate::definition::Command;
 
 /// With more results than this, the typed word is too general to tell what was meant.
 const MAX_RESULTS: usize = 3;

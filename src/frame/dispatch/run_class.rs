@@ -1,11 +1,16 @@
 //! `kafka-run-class.sh CLASS ARGS`: runs the script whose main class is CLASS.
 
-use super::table::find_script;
-use super::{jvm_scripts, leader_election};
+use super::registry::find_script;
 use crate::args::tool::Tool;
 
+/// Runs the main classes of Kafka's scripts.
+pub const RUN_CLASS: &str = "kafka-run-class";
+
+/// Under this name it runs as its successor.
+pub const PREFERRED_ELECTION: &str = "kafka-preferred-replica-election";
+
 /// The main classes of Kafka's scripts, without their packages, which differ between releases.
-const MAIN_CLASSES: &[(&str, &str)] = &[
+pub const MAIN_CLASSES: &[(&str, &str)] = &[
     ("AclCommand", "kafka-acls"),
     ("BrokerApiVersionsCommand", "kafka-broker-api-versions"),
     ("ClientMetricsCommand", "kafka-client-metrics"),
@@ -34,7 +39,7 @@ const MAIN_CLASSES: &[(&str, &str)] = &[
     ("MetadataQuorumCommand", "kafka-metadata-quorum"),
     ("MetadataShell", "kafka-metadata-shell"),
     ("MirrorMaker", "connect-mirror-maker"),
-    ("PreferredReplicaLeaderElectionCommand", jvm_scripts::PREFERRED_ELECTION),
+    ("PreferredReplicaLeaderElectionCommand", PREFERRED_ELECTION),
     ("ProducerPerformance", "kafka-producer-perf-test"),
     ("ReassignPartitionsCommand", "kafka-reassign-partitions"),
     ("ReplicaVerificationTool", "kafka-replica-verification"),
@@ -54,11 +59,14 @@ const MAIN_CLASSES: &[(&str, &str)] = &[
 /// `kafka-preferred-replica-election.sh` with its successor. Leaves other tools as they are.
 pub fn resolve(tool: &'static Tool, words: Vec<String>) -> (&'static Tool, Vec<String>) {
     match tool.script {
-        jvm_scripts::RUN_CLASS => match find(&words) {
+        RUN_CLASS => match find(&words) {
             Some((tool, rest)) => resolve(tool, rest),
             None => (tool, words),
         },
-        jvm_scripts::PREFERRED_ELECTION => (&leader_election::TOOL, as_preferred_election(words)),
+        PREFERRED_ELECTION => match find_script("kafka-leader-election") {
+            Some(successor) => (successor, as_preferred_election(words)),
+            None => (tool, words),
+        },
         _ => (tool, words),
     }
 }
@@ -96,53 +104,4 @@ fn find(words: &[String]) -> Option<(&'static Tool, Vec<String>)> {
     let tool = find_script(script)?;
     let daemon = daemon.filter(|_| ["Kafka", "ConnectDistributed", "ConnectStandalone"].contains(&class));
     Some((tool, daemon.into_iter().chain(words.cloned()).collect()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn resolved(line: &str) -> String {
-        let words = line.split(' ').map(str::to_owned).collect();
-        let (tool, words) = resolve(find_script(jvm_scripts::RUN_CLASS).unwrap(), words);
-        format!("{} {}", tool.script, words.join(" "))
-    }
-
-    #[test]
-    fn a_class_stands_for_its_script() {
-        assert_eq!(
-            resolved("org.apache.kafka.tools.GetOffsetShell --topic t"),
-            "kafka-get-offsets --topic t"
-        );
-        assert_eq!(
-            resolved("-loggc kafka.admin.TopicCommand --list"),
-            "kafka-topics --list"
-        );
-        assert_eq!(
-            resolved("-name kafkaServer -daemon kafka.Kafka server.properties"),
-            "kafka-server-start -daemon server.properties"
-        );
-        assert_eq!(resolved("com.example.Tool x"), "kafka-run-class com.example.Tool x");
-    }
-
-    #[test]
-    fn the_preferred_election_is_of_all_partitions_unless_a_file_names_some() {
-        let class = "kafka.admin.PreferredReplicaLeaderElectionCommand";
-
-        assert_eq!(
-            resolved(&format!("{class} --zookeeper z")),
-            "kafka-leader-election --election-type=preferred --all-topic-partitions --zookeeper z"
-        );
-        assert_eq!(
-            resolved(&format!("{class} --path-to-json-file=f")),
-            "kafka-leader-election --election-type=preferred --path-to-json-file=f"
-        );
-    }
-
-    #[test]
-    fn every_class_has_a_script() {
-        for (class, script) in MAIN_CLASSES {
-            assert!(find_script(script).is_some(), "{class}");
-        }
-    }
 }

@@ -115,7 +115,7 @@ fn apply_jq(ui: &mut Ui, tool: &Tool, options: &Parsed, words: &mut Vec<String>)
 
 /// Reads the words without dashes: an action (`kt topics list`) and what it applies to (`kt topics describe orders`).
 /// Kafka's scripts ignore them.
-fn apply_positional(tool: &Tool, p: &mut Parsed) -> CliResult {
+pub fn apply_positional(tool: &Tool, p: &mut Parsed) -> CliResult {
     if tool.reads_words {
         return Ok(());
     }
@@ -154,7 +154,7 @@ fn verb_of(tool: &Tool, word: &str) -> Option<&'static Opt> {
 }
 
 /// A parse error in plain words, with the option that was probably meant.
-fn plain_error(tool: &Tool, e: &OptError) -> String {
+pub fn plain_error(tool: &Tool, e: &OptError) -> String {
     match e {
         OptError::Unrecognized(name) if name.chars().count() == 1 => format!("there is no option -{name}"),
         OptError::Unrecognized(name) => {
@@ -177,51 +177,5 @@ pub fn print_help(ui: &mut Ui, tool: &Tool) -> CliResult {
             Err(CliError::Exit(1))
         }
         Invocation::Kt => ui.paged(|ui| Ok(help::write(ui.out(), tool, Invocation::Kt)?)),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::scripts;
-
-    fn parsed_options(tool: &Tool, line: &str) -> String {
-        let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
-        let mut p = match opts::parse(tool.opts, Invocation::Kt, &words) {
-            Ok(p) => p,
-            Err(e) => return plain_error(tool, &e),
-        };
-        if let Err(e) = apply_positional(tool, &mut p) {
-            return e.to_string();
-        }
-        let given = p.given().map(|(o, value)| match value {
-            Some(value) => format!("--{o} {value}"),
-            None => format!("--{o}"),
-        });
-        given.collect::<Vec<_>>().join(" ")
-    }
-
-    #[test]
-    fn actions_and_names_need_no_dashes() {
-        let groups = &scripts::share_groups::TOOL;
-        assert_eq!(parsed_options(groups, "list"), "--list");
-        assert_eq!(parsed_options(groups, "describe jobs"), "--describe --group jobs");
-        assert_eq!(parsed_options(groups, "--describe jobs"), "--describe --group jobs");
-        assert_eq!(parsed_options(groups, "--delete list"), "--delete --group list");
-        assert_eq!(parsed_options(&scripts::log_dirs::TOOL, ""), "--describe");
-    }
-
-    #[test]
-    fn what_cannot_be_understood_is_named() {
-        let groups = &scripts::share_groups::TOOL;
-        let choice = "choose one action: list, describe, delete, reset-offsets or delete-offsets";
-        assert_eq!(parsed_options(groups, ""), choice);
-        assert_eq!(parsed_options(groups, "--list --delete"), choice);
-        assert_eq!(
-            parsed_options(groups, "--descibe x"),
-            "there is no option --descibe; did you mean --describe?"
-        );
-        assert_eq!(parsed_options(groups, "--group"), "--group needs a value");
-        assert_eq!(parsed_options(&scripts::log_dirs::TOOL, "x"), "unexpected argument 'x'");
     }
 }

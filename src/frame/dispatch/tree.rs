@@ -10,7 +10,7 @@ use crate::Invocation;
 use crate::args::help::{description, plain_value_name};
 use crate::args::opts::{Arity, BOOTSTRAP_SERVER, COMMAND_CONFIG, COMMON, HELP, Opt, PROPERTY, with_common};
 use crate::args::tool::Tool;
-use crate::commands::definition;
+use crate::definition;
 
 pub(super) const HEADING: &str = "Global options";
 const LETTERS: [(&str, char); 6] = [
@@ -22,7 +22,7 @@ const LETTERS: [(&str, char); 6] = [
     ("group", 'g'),
 ];
 
-pub(crate) fn all() -> Command {
+pub fn all() -> Command {
     tree_of(&|_| true)
 }
 
@@ -34,7 +34,7 @@ fn tree_of(is_wanted: &dyn Fn(&str) -> bool) -> Command {
         .subcommand_required(true)
         .disable_help_subcommand(true);
 
-    for noun in registry::NOUNS.iter().filter(|noun| is_wanted(noun.name)) {
+    for noun in registry::nouns().filter(|noun| is_wanted(noun.name)) {
         // The other verbs of such a noun are those of its script.
         if let Target::Noun(_) = registry::target(noun.name, None) {
             let aliases = noun.aliases.iter().copied();
@@ -58,7 +58,7 @@ fn first_word(name: &str) -> &str {
 }
 
 /// The part of the tree that a name such as `topics create` leads to.
-pub(super) fn find(name: &str) -> Option<Command> {
+pub fn find(name: &str) -> Option<Command> {
     let root = tree_of(&|noun| noun == first_word(name));
 
     name.split(' ')
@@ -66,8 +66,8 @@ pub(super) fn find(name: &str) -> Option<Command> {
         .cloned()
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Deprecated {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Deprecated {
     Shown,
     Hidden,
 }
@@ -75,7 +75,7 @@ pub(super) enum Deprecated {
 /// The tree with all that releases have accepted, for man pages and completions.
 ///
 /// There, a noun has the options of its verbs, because they may come first: `kt topics --topic t --describe`.
-pub(super) fn with_released_options(deprecated: Deprecated) -> Command {
+pub fn with_released_options(deprecated: Deprecated) -> Command {
     all().mut_subcommands(|command| {
         let noun = command.get_name().to_owned();
         let command = add_released(command, &noun, deprecated).mut_subcommands(|verb| {

@@ -7,13 +7,10 @@ use std::sync::mpsc::{self, Sender};
 use std::sync::{Mutex, PoisonError};
 
 use super::system;
+use crate::parts;
 
 /// As large as that of a main thread on Linux. Parsers recurse as deep as their input is nested.
-#[cfg(not(feature = "sql"))]
 const STACK_BYTES: usize = 8 << 20;
-/// The planner of SQL needs more.
-#[cfg(feature = "sql")]
-const STACK_BYTES: usize = kt_sql::STACK_BYTES;
 /// Rust's exit code after a panic.
 const PANICKED: u8 = 101;
 
@@ -36,7 +33,7 @@ static TERMINAL: Mutex<Option<system::TerminalMode>> = Mutex::new(None);
 
 /// Turns off the terminal's own line editing for the rest of the process. It would cut what is pasted between two
 /// prompts of a line editor at 4,095 bytes.
-pub(crate) fn unbuffer_terminal() {
+pub fn unbuffer_terminal() {
     if main_thread().is_some() {
         let mut saved = TERMINAL.lock().unwrap_or_else(PoisonError::into_inner);
         saved.get_or_insert_with(system::TerminalMode::keep);
@@ -56,7 +53,8 @@ pub fn supervise(command: impl FnOnce() -> u8 + Send + 'static) -> std::io::Resu
         ended.send(End::Code(code.unwrap_or(PANICKED)))
     };
     let thread = std::thread::Builder::new().name("command".to_owned());
-    thread.stack_size(STACK_BYTES).spawn(run)?;
+    let stack_bytes = parts::stack_bytes().unwrap_or(STACK_BYTES);
+    thread.stack_size(stack_bytes).spawn(run)?;
 
     let end = ends.recv();
     *TERMINAL.lock().unwrap_or_else(PoisonError::into_inner) = None;

@@ -1,6 +1,6 @@
 //! The process itself: its runtime, its signals, and what differs between operating systems.
 
-pub(crate) mod daemon;
+pub mod daemon;
 pub mod ending;
 pub mod files;
 pub mod runtime;

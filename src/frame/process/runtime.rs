@@ -46,8 +46,10 @@ pub fn sharing<T>(work: impl FnOnce() -> T) -> io::Result<T> {
 /// The system has no resources left.
 pub fn block_on_all<T>(future: impl Future<Output = T>) -> io::Result<T> {
     let mut builder = Builder::new_multi_thread();
-    // Only what a thread uses of it takes memory.
-    #[cfg(feature = "sql")]
-    builder.thread_stack_size(kt_sql::STACK_BYTES);
+    if let Some(stack_bytes) = crate::parts::stack_bytes() {
+        // Only what a thread uses of it takes memory.
+        builder.thread_stack_size(stack_bytes);
+    }
+
     Ok(builder.enable_all().build()?.block_on(erased(future)))
 }

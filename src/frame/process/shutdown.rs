@@ -89,12 +89,14 @@ impl ShutdownSignal {
     }
 
     /// The flag behind [`ShutdownSignal::is_requested`], for an engine in another package.
-    pub(crate) fn flag() -> &'static AtomicBool {
+    #[doc(hidden)]
+    pub fn flag() -> &'static AtomicBool {
         &IS_SIGNALLED
     }
 }
 
-pub(crate) fn exit_code(signal: i32) -> CliError {
+#[doc(hidden)]
+pub fn exit_code(signal: i32) -> CliError {
     CliError::Exit(u8::try_from(128 + signal).unwrap_or(1))
 }
 
@@ -104,7 +106,8 @@ pub fn report_progress(progress: impl Fn() -> String + Send + 'static) {
 }
 
 /// Gives a command the time to finish its output after a signal, for as long as its reader takes any.
-pub(crate) fn watch_stdout() {
+#[doc(hidden)]
+pub fn watch_stdout() {
     STATE.prints_records.store(true, Ordering::Release);
 }
 
@@ -154,7 +157,8 @@ pub fn end_if_dropped(ui: &mut Ui) {
 }
 
 /// Catches the signals for a command in [`interruptible`].
-pub(crate) fn catch_if_interruptible() -> CliResult {
+#[doc(hidden)]
+pub fn catch_if_interruptible() -> CliResult {
     match STATE.is_interruptible.load(Ordering::Acquire) {
         true => catch(),
         false => Ok(()),

@@ -12,11 +12,11 @@ use kt_ops::records::decode::Primitive;
 use crate::{CliError, CliResult, Ui, cluster};
 
 const DEFAULT_REGISTRY: &str = "http://localhost:8081";
-pub(super) const HEADING: &str = "Schemas";
+pub const HEADING: &str = "Schemas";
 
 // Each option names its heading, because `next_help_heading` would also apply to the options that follow this group.
 #[derive(Debug, Default, clap::Args)]
-pub(crate) struct FormatArgs {
+pub struct FormatArgs {
     /// How values are written: avro, protobuf, json-schema, or auto for their schema in the registry. You see and enter
     /// them as JSON. Without a schema: string, hex, base64, short, int or long.
     #[arg(long, value_name = "FORMAT", ignore_case = true, hide_possible_values = true, help_heading = HEADING)]
@@ -55,7 +55,7 @@ pub(crate) struct FormatArgs {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum FormatName {
+pub enum FormatName {
     Auto,
     Avro,
     #[value(alias = "proto")]
@@ -72,13 +72,13 @@ pub(crate) enum FormatName {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum FramingName {
+pub enum FramingName {
     Registry,
     None,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum AvroJson {
+pub enum AvroJson {
     Readable,
     Standard,
 }
@@ -172,7 +172,7 @@ pub(crate) fn default_registry() -> Result<String, format::Error> {
 }
 
 /// The setup of a command that has neither a formatter nor a line reader, and whose JSON is for programs.
-pub(crate) fn setup<'a>(formats: &'a Formats, client: &'a Properties) -> Setup<'a> {
+pub fn setup<'a>(formats: &'a Formats, client: &'a Properties) -> Setup<'a> {
     static NO_PROPERTIES: LazyLock<Properties> = LazyLock::new(Properties::new);
 
     Setup {
@@ -187,7 +187,7 @@ pub(crate) fn setup<'a>(formats: &'a Formats, client: &'a Properties) -> Setup<'
 }
 
 /// Returns `None` if records are left as they are. Warns about the settings that have no effect.
-pub(crate) fn decoder(ui: &Ui, setup: Setup<'_>, unspecified: Unspecified) -> CliResult<Option<Box<dyn Decoder>>> {
+pub fn decoder(ui: &Ui, setup: Setup<'_>, unspecified: Unspecified) -> CliResult<Option<Box<dyn Decoder>>> {
     let decoding = format::decoder(setup, unspecified)?;
     for warning in &decoding.warnings {
         ui.warn(warning)?;

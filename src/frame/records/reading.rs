@@ -8,18 +8,16 @@ use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_lines::format::{Formats, Setup, Unspecified};
 use kt_ops::records::{Filter, LeaderTimeouts, Selection, Times};
-use kt_pipeline::Source;
 
 use super::formats;
 use crate::args::values;
+use crate::cluster::nearest;
 use crate::cluster::{self, Access, Choice};
-use crate::shared::nearest;
-use crate::ui::progress::Progress;
 use crate::{CliError, CliResult, Ui};
 
 /// The options that limit which part of a topic is read.
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
-pub(crate) struct RangeArgs {
+pub struct RangeArgs {
     /// Read only this partition.
     #[arg(short, long, value_name = "N", value_parser = values::whole_number::<i32>, allow_negative_numbers = true)]
     pub partition: Option<i32>,
@@ -41,7 +39,7 @@ impl RangeArgs {
 }
 
 /// Checks the values of `--from-time` and `--until-time`.
-pub(super) fn times(from: Option<i64>, until: Option<i64>) -> CliResult<Times> {
+pub fn times(from: Option<i64>, until: Option<i64>) -> CliResult<Times> {
     if let (Some(from), Some(until)) = (from, until)
         && from > until
     {
@@ -53,13 +51,13 @@ pub(super) fn times(from: Option<i64>, until: Option<i64>) -> CliResult<Times> {
 
 /// The part of a topic that is read.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Scope {
+pub struct Scope {
     pub partition: Option<i32>,
     pub times: Times,
 }
 
 #[derive(Debug, clap::Args)]
-pub(crate) struct FilterArgs {
+pub struct FilterArgs {
     /// Only records that match: key=a, key!=a, value~REGEX, header.trace!~^x, value.total>=10, or as in jq: '.total >= 10
     /// and .paid'. Repeatable.
     #[arg(long, value_name = "FIELD OP TEXT")]
@@ -118,26 +116,6 @@ impl Clients {
             props,
         })
     }
-
-    /// # Errors
-    /// There is no such topic or partition.
-    pub async fn source(&self, ui: &Ui, topic: &str, scope: Scope) -> CliResult<Source> {
-        ensure_exists(&self.props, topic, scope.partition).await?;
-
-        Ok(Source {
-            admin: self.admin.clone(),
-            props: self.props.clone(),
-            topic: topic.to_owned(),
-            partition: scope.partition,
-            times: scope.times,
-            patience: leader_timeouts(ui, &self.props)?,
-        })
-    }
-}
-
-/// Lets a bar show a pass over a topic.
-pub fn shown_in(bar: &Progress) -> impl Fn(u64, u64) + Sync {
-    |done, total| bar.describe(done, total, format!("{done} of {total} offsets"))
 }
 
 /// Fails if there is no such topic or partition. Does not create the topic.

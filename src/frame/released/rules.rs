@@ -4,12 +4,10 @@ use std::path::Path;
 
 use kt_client::ApiError;
 use kt_client::props::Properties;
-use serde::de::DeserializeOwned;
 
 use crate::cluster::choice::Lookup;
 use crate::cluster::{Choice, ConnectionOptions, properties_file};
-use crate::shared::plan_file;
-use crate::{CliError, CliResult, Dialect, Invocation, Ui};
+use crate::{CliResult, Dialect, Invocation, Ui};
 
 /// How a tool acts.
 #[derive(Debug)]
@@ -64,7 +62,8 @@ impl Rules {
     }
 
     /// The dialect in which files are read.
-    fn of_files(&self) -> Dialect {
+    #[doc(hidden)]
+    pub fn of_files(&self) -> Dialect {
         if self.reads_like_java {
             Dialect::Kafka
         } else {
@@ -111,16 +110,4 @@ impl Choice {
 /// See [`Properties::load_as`].
 pub fn load_properties(rules: &Rules, path: impl AsRef<Path>) -> Result<Properties, ApiError> {
     properties_file::read(rules.of_files(), path)
-}
-
-/// Returns the text of a JSON file. Unless it is read as in Java, it must be one document with the fields of `Layout`.
-///
-/// # Errors
-/// The file cannot be read, is not JSON, or has another layout.
-pub fn read_json<Layout: DeserializeOwned>(
-    rules: &Rules,
-    path: &str,
-    unreadable: impl FnOnce(String) -> CliError,
-) -> CliResult<String> {
-    plan_file::read_plan::<Layout>(rules.of_files(), path, unreadable)
 }

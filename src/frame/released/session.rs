@@ -1,12 +1,8 @@
 //! Releases kept the session inside the `Ui`.
 
-use kt_client::admin::Admin;
 use kt_ops::plan::Outcome;
-use kt_ops::reassign::mover::{Options, Pace};
-use kt_ops::reassign::planner::Move;
 
 use crate::cluster::Access;
-use crate::shared::moving;
 use crate::{CliResult, Ui};
 
 impl Ui {
@@ -28,12 +24,4 @@ impl Ui {
 /// Stdout cannot be written.
 pub fn print_edits(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
     ui.session().print_edits(ui, outcomes)
-}
-
-/// Makes the moves, with progress on stderr. Without any, it still cleans up after a run that has crashed.
-///
-/// # Errors
-/// Not all were made, or not everything was cleaned up. The message says how to go on.
-pub async fn run_moves(ui: &mut Ui, admin: &Admin, moves: Vec<Move>, pace: Pace) -> CliResult {
-    moving::reach(ui, &ui.session(), admin, moves, &Options::at(pace)).await
 }

@@ -2,11 +2,11 @@
 
 use kt_broker::Cluster;
 
-use super::parse_topic;
+use super::options::parse_topic;
 use crate::server;
 
 /// Logs the settings without effect, and those of the `--topic` options that are not replicated.
-pub(super) fn log(cluster: &Cluster, topics: &[String]) {
+pub fn log(cluster: &Cluster, topics: &[String]) {
     server::log_ignored_configs(cluster);
 
     let node = cluster.node();

@@ -11,9 +11,11 @@ use kt_formats::files::{ScratchDir, write_atomically};
 
 use crate::cluster::changes::{JOURNAL_VARIABLE, journal};
 use crate::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
-use crate::commands::broker_ctl::CONTROL_VARIABLE;
 use crate::server::Started;
 use crate::ui::progress;
+
+/// The address of `--control`.
+pub const CONTROL_VARIABLE: &str = "KT_CONTROL";
 
 /// A name, and its value or `None` to remove it.
 pub type Variable = (&'static str, Option<String>);

@@ -110,7 +110,7 @@ static IS_PAUSED: AtomicBool = AtomicBool::new(false);
 
 /// Discards the log until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Pause(());
+pub struct Pause(());
 
 impl Pause {
     pub fn begin() -> Self {

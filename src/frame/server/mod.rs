@@ -1,7 +1,18 @@
 //! What the commands and scripts that run a server share: its settings, its log, its start and its end.
+//!
+//! [`options`] describe a test cluster, and a [`sandbox`] is one that runs, with its [`services`] and its [`environment`].
 
+pub mod advice;
+pub mod backup;
+mod certificates;
+pub mod client_config;
+pub mod environment;
 mod kafka_log;
-pub(crate) mod log;
+pub mod log;
+pub mod options;
+pub mod sandbox;
+pub mod security;
+pub mod services;
 mod settings;
 mod started;
 mod stop;
@@ -13,14 +24,14 @@ pub use self::log::LogArgs;
 pub(crate) use self::settings::secret_of_override;
 pub use self::settings::{parse_overrides, read_properties};
 pub use self::started::STARTED;
-pub(crate) use self::started::Started;
+pub use self::started::Started;
 pub use self::stop::StopCondition;
 use crate::args::argv;
 use crate::process::{runtime, system};
 use crate::{CliError, CliResult, Ui};
 
 /// Runs a cluster as `kafka-server-start.sh` does, until SIGINT or SIGTERM. Blocks on a runtime of its own.
-pub(crate) fn serve_as_kafka(ui: &mut Ui, builder: ClusterBuilder) -> CliResult {
+pub fn serve_as_kafka(ui: &mut Ui, builder: ClusterBuilder) -> CliResult {
     argv::hide_secrets(|option, value| secret_of_override(value).filter(|_| option == "override"));
     system::raise_open_files_limit();
     LogArgs::default().install()?;
@@ -50,7 +61,7 @@ pub(crate) fn serve_as_kafka(ui: &mut Ui, builder: ClusterBuilder) -> CliResult 
 }
 
 /// Returns `None` if the process is to stop first. A start can take long, because a broker waits for its controllers.
-pub(crate) async fn start_unless_stopped(
+pub async fn start_unless_stopped(
     builder: ClusterBuilder,
     stop_condition: &mut StopCondition,
 ) -> CliResult<Option<Cluster>> {

@@ -6,19 +6,23 @@ use kt_broker::{Cluster, ClusterBuilder};
 use tempfile::TempPath;
 use tokio::process::Command;
 
+use super::backup::Unpacked;
+use super::client_config::ClientConfigFile;
 use super::environment::{Environment, Variable};
-use super::{Args, Security, Services, Unpacked, advice, serve_control, start_cluster};
+use super::options::{Args, serve_control, start_cluster};
+use super::services::{self, RunningService, Services};
+use super::{Started, advice};
 use crate::CliResult;
-use crate::server::Started;
 
-pub(crate) struct Sandbox {
+#[allow(missing_debug_implementations, reason = "it contains passwords")]
+pub struct Sandbox {
     pub cluster: Cluster,
     /// The text of a properties file.
     pub client_config: String,
     pub started: Started,
     services: Services,
     /// Keeps the directory of the certificates.
-    _security: Security,
+    config: ClientConfigFile<'static>,
     /// Deletes the file of `--client-config`.
     _requested_config: Option<TempPath>,
     /// Dropped last, because `kt broker --stop` waits for its directory.
@@ -50,17 +54,28 @@ impl Sandbox {
             client_config,
             services,
             _requested_config: config.path.map(TempPath::try_from_path).transpose()?,
-            _security: config.security,
+            config: ClientConfigFile {
+                path: None,
+                security: config.security,
+            },
             environment,
         })
     }
 
     pub fn log_advice(&self, args: &Args) {
-        advice::log(&self.cluster, &args.cluster.topics);
+        advice::log(&self.cluster, args.topics());
         self.environment.announce(&self.started);
     }
 
-    pub(super) fn variables(&self) -> Vec<Variable> {
+    /// Serves the metrics of `--metrics` for as long as the caller keeps the result.
+    pub async fn start_metrics(&mut self, address: (&str, u16)) -> CliResult<Box<dyn RunningService>> {
+        let monitor = services::start_metrics(&self.cluster, &self.config, address).await?;
+        self.started.metrics = monitor.url();
+
+        Ok(monitor)
+    }
+
+    pub fn variables(&self) -> Vec<Variable> {
         self.environment.variables(&self.started)
     }
 

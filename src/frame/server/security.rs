@@ -42,6 +42,7 @@ struct User {
 
 /// The settings that result from the options.
 #[derive(Default)]
+#[allow(missing_debug_implementations, reason = "it contains passwords")]
 pub struct Security {
     /// The listener's protocol.
     pub protocol: &'static str,
@@ -110,9 +111,9 @@ impl Security {
     }
 
     /// The users of --sasl, for the HTTP servers.
-    pub fn http_users(&self) -> Vec<kt_rest::User> {
+    pub fn http_users(&self) -> Vec<kt_http::User> {
         let users = self.users.iter().cloned();
-        users.map(|(name, password)| kt_rest::User { name, password }).collect()
+        users.map(|(name, password)| kt_http::User { name, password }).collect()
     }
 
     /// The settings that give an HTTPS server the broker's certificate. None without TLS.

@@ -9,7 +9,8 @@ use crate::process::system;
 #[derive(Debug)]
 pub struct StopCondition {
     /// Whether SIGINT leaves the server running.
-    pub(crate) ignores_interrupt: bool,
+    #[doc(hidden)]
+    pub ignores_interrupt: bool,
     interrupt: system::Interrupt,
     terminate: system::Terminate,
     hangup: system::Hangup,
@@ -44,7 +45,8 @@ impl StopCondition {
 
     /// After the end of standard input, a start still gets time to finish. With an empty input, a broker thus starts,
     /// prints its address and stops, whichever thread is faster.
-    pub(crate) async fn wait_during_start(&mut self) {
+    #[doc(hidden)]
+    pub async fn wait_during_start(&mut self) {
         self.wait_with(Duration::from_secs(10)).await;
     }
 

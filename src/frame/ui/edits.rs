@@ -134,7 +134,8 @@ fn deleted_offsets(edit: &Edit) -> Option<Range<i64>> {
 }
 
 /// Prints the edits of an entry of the journal.
-pub(crate) fn print_recorded(ui: &mut Ui, edits: Vec<Edit>) -> CliResult {
+#[doc(hidden)]
+pub fn print_recorded(ui: &mut Ui, edits: Vec<Edit>) -> CliResult {
     let outcomes = planned(edits);
     if !ui.wants_data() {
         return print_lines(ui, &outcomes);
@@ -152,14 +153,17 @@ pub(crate) fn print_recorded(ui: &mut Ui, edits: Vec<Edit>) -> CliResult {
 ///
 /// # Errors
 /// Stderr cannot be written.
-pub(crate) fn print_losses(ui: &mut Ui, losses: &[Loss]) -> CliResult {
+#[doc(hidden)]
+pub fn print_losses(ui: &mut Ui, losses: &[Loss]) -> CliResult {
     losses.iter().try_for_each(|loss| ui.print_err(&loss.to_string()))
 }
 
-pub(crate) const LOSS_QUESTION: &str = "This cannot be undone. Continue?";
+#[doc(hidden)]
+pub const LOSS_QUESTION: &str = "This cannot be undone. Continue?";
 
 /// Warns of what a change destroys as a side effect, and returns whether to make it.
-pub(crate) fn review(losses: &[impl std::fmt::Display], asks: bool) -> bool {
+#[doc(hidden)]
+pub fn review(losses: &[impl std::fmt::Display], asks: bool) -> bool {
     for loss in losses {
         progress::tell(&format!("warning: {loss}"));
     }
@@ -173,7 +177,8 @@ pub(crate) fn review(losses: &[impl std::fmt::Display], asks: bool) -> bool {
 ///
 /// # Errors
 /// Stderr cannot be written.
-pub(crate) fn print_destroyed(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
+#[doc(hidden)]
+pub fn print_destroyed(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
     let destroyed = Vec::from_iter(outcomes.iter().filter_map(|outcome| outcome.edit.destroys()));
     if destroyed.is_empty() {
         return Ok(());

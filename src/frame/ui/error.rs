@@ -105,7 +105,8 @@ impl CliError {
     }
 
     /// For an engine that lets the command print, and knows only that printing can fail.
-    pub(crate) fn into_io(self) -> io::Error {
+    #[doc(hidden)]
+    pub fn into_io(self) -> io::Error {
         match self {
             Self::Io(e) => e,
             other => io::Error::other(other.to_string()),
@@ -210,11 +211,10 @@ failures!(
     kt_formats::log::inspect::InspectError,
     kt_formats::record::RecordError,
     kt_formats::text::TextError,
-    kt_lines::format::Error,
-    kt_pipeline::Error
+    kt_lines::format::Error
 );
 #[cfg(feature = "schemas")]
-failures!(kt_schemas::client::ClientError, kt_datagen::Error);
+failures!(kt_schemas::client::ClientError);
 
 /// Removes the names of Java's and Kafka's exceptions from a text, and the causes that only repeat what it has said.
 pub fn plain(text: &str) -> String {

@@ -68,7 +68,8 @@ impl Ui {
     }
 
     /// Prints why the command, or a part of it, has failed.
-    pub(crate) fn print_error(&mut self, text: &str) -> CliResult {
+    #[doc(hidden)]
+    pub fn print_error(&mut self, text: &str) -> CliResult {
         if self.has_labels() {
             self.print_err(&labelled_as_error(text))
         } else {
@@ -77,7 +78,8 @@ impl Ui {
     }
 
     /// Prints what the user could do about an error.
-    pub(crate) fn print_hint(&mut self, text: &str) -> CliResult {
+    #[doc(hidden)]
+    pub fn print_hint(&mut self, text: &str) -> CliResult {
         if self.has_labels() {
             self.print_err(&format!("hint: {text}"))
         } else {
@@ -87,7 +89,8 @@ impl Ui {
 
     /// Keeps hints for the end of the command. They are printed after its error, and not at all if it succeeds. Kafka's
     /// scripts have no hints.
-    pub(crate) fn add_hints(&self, hints: impl IntoIterator<Item = String>) {
+    #[doc(hidden)]
+    pub fn add_hints(&self, hints: impl IntoIterator<Item = String>) {
         if self.takes_hints() {
             self.hints.borrow_mut().extend(hints);
         }
@@ -98,7 +101,8 @@ impl Ui {
         self.worded(false, true)
     }
 
-    pub(crate) fn take_hints(&self) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn take_hints(&self) -> Vec<String> {
         self.hints.take().into_iter().collect()
     }
 }

@@ -314,7 +314,8 @@ fn longest_word(text: &str) -> usize {
 
 /// Breaks text into lines of at most `first` and then `rest` columns: after a space or comma if possible, else after
 /// other punctuation, else anywhere.
-pub(crate) fn wrap(text: &str, first: usize, rest: usize) -> Vec<&str> {
+#[doc(hidden)]
+pub fn wrap(text: &str, first: usize, rest: usize) -> Vec<&str> {
     let mut lines = Vec::new();
     for part in text.split('\n') {
         let mut line = part;

@@ -13,7 +13,8 @@ pub mod live;
 mod older;
 pub(crate) mod pager;
 pub mod progress;
-pub(crate) mod stdout;
+#[doc(hidden)]
+pub mod stdout;
 pub mod tabbed;
 pub mod table;
 pub mod terminal;
@@ -64,11 +65,14 @@ pub struct Ui {
     /// The options that every `kt TOOL` has: `--context`, `--yes` and `--wait`.
     pub common: Parsed,
     /// The words after `kt`.
-    pub(crate) typed_line: Vec<String>,
+    #[doc(hidden)]
+    pub typed_line: Vec<String>,
     /// The name and the canonical arguments of the clap command that runs.
-    pub(crate) command_line: Vec<String>,
+    #[doc(hidden)]
+    pub command_line: Vec<String>,
     /// The options with which the user has chosen the cluster.
-    pub(crate) connection_options: Vec<String>,
+    #[doc(hidden)]
+    pub connection_options: Vec<String>,
     /// The options of the command line that only earlier releases of Kafka had.
     pub(crate) removed_options: Vec<String>,
     /// See [`Ui::session`]. Nothing in this module uses it.
@@ -184,7 +188,8 @@ impl Ui {
     ///
     /// The dispatcher and released functions, among them the `run` of each script and standalone command, get nothing
     /// but a `Ui`, so they find the session this way. Verbs and tools take a `&Session`.
-    pub(crate) fn session(&self) -> Session {
+    #[doc(hidden)]
+    pub fn session(&self) -> Session {
         self.session.clone()
     }
 
@@ -232,14 +237,16 @@ impl Ui {
     }
 
     /// Discards what is printed to stdout from now on.
-    pub(crate) fn mute(&mut self) {
+    #[doc(hidden)]
+    pub fn mute(&mut self) {
         if self.muted.is_none() {
             let nowhere = Filtered::new(Escaping::new(Output::new(Box::new(io::sink())), false));
             self.muted = Some((std::mem::replace(&mut self.out, nowhere), self.pager.take()));
         }
     }
 
-    pub(crate) fn unmute(&mut self) {
+    #[doc(hidden)]
+    pub fn unmute(&mut self) {
         if let Some(real) = self.muted.take() {
             (self.out, self.pager) = real;
         }
@@ -280,14 +287,16 @@ impl Ui {
 
     /// A command for the user to run next, on the cluster that they have chosen. `command` follows `kt`, and is already
     /// quoted for a shell.
-    pub(crate) fn suggestion(&self, command: &str) -> String {
+    #[doc(hidden)]
+    pub fn suggestion(&self, command: &str) -> String {
         let connection = crate::args::argv::quote_without_secrets(&self.connection_options);
 
         format!("kt {command} {connection}").trim_end().to_owned()
     }
 
     /// The error for a command line that lacks something. A person is also shown their line with `missing` added.
-    pub(crate) fn incomplete(&self, message: &str, missing: &str) -> CliError {
+    #[doc(hidden)]
+    pub fn incomplete(&self, message: &str, missing: &str) -> CliError {
         if self.err_is_terminal {
             let line = crate::args::argv::for_shell(&self.typed_line);
             self.add_hints([format!("For example: {line} {missing}")]);
@@ -334,7 +343,8 @@ impl Ui {
     }
 
     /// Whether a person gets tables, which may have other rows and columns than the data for programs.
-    pub(crate) fn shows_tables(&self) -> bool {
+    #[doc(hidden)]
+    pub fn shows_tables(&self) -> bool {
         self.out_is_for_people() && self.format() == Format::Table
     }
 
@@ -376,12 +386,14 @@ impl Ui {
     }
 
     /// Whether `--yes` was given.
-    pub(crate) fn has_yes(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_yes(&self) -> bool {
         self.common.has(crate::args::opts::YES)
     }
 
     /// Whether somebody is there to answer [`Ui::confirm`].
-    pub(crate) fn can_ask(&self) -> bool {
+    #[doc(hidden)]
+    pub fn can_ask(&self) -> bool {
         !self.is_silent && self.err_is_terminal && io::stdin().is_terminal()
     }
 

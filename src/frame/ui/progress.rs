@@ -57,6 +57,16 @@ pub struct Progress {
     timer: Arc<Mutex<Option<mpsc::Sender<()>>>>,
 }
 
+impl kt_ops::progress::Watcher for Progress {
+    fn advance(&self, offsets: u64) {
+        Progress::advance(self, offsets);
+    }
+
+    fn tell(&self, line: &str) {
+        tell(line);
+    }
+}
+
 impl Progress {
     pub fn advance(&self, amount: u64) {
         self.bar.inc(amount);

@@ -12,7 +12,7 @@ static PRINTED: AtomicU64 = AtomicU64::new(0);
 static WRITTEN: AtomicU64 = AtomicU64::new(0);
 
 /// Including those that are still buffered.
-pub(crate) fn printed_bytes() -> u64 {
+pub fn printed_bytes() -> u64 {
     PRINTED.load(Relaxed)
 }
 
@@ -22,7 +22,7 @@ pub(crate) fn written_bytes() -> u64 {
 }
 
 /// Those that the reader of a pipe has taken. `None` if the system does not tell.
-pub(crate) fn taken_bytes() -> Option<u64> {
+pub fn taken_bytes() -> Option<u64> {
     Some(written_bytes().saturating_sub(system::unread_stdout()?))
 }
 

@@ -193,15 +193,18 @@ pub const fn any(name: &'static str, meaning: &'static str) -> Column {
 pub const ERROR: Column = Column::new("error", Kind::Error, "why it failed").headed("RESULT");
 
 /// The fields of a [`Receipt`] end a shape. Only JSON has them, because scripts read tables and CSV by position.
-pub(crate) const CONFIRMED: Column = boolean(
+#[doc(hidden)]
+pub const CONFIRMED: Column = boolean(
     "confirmed",
     "whether the cluster was seen to have the change, null if none was read back; only in JSON",
 );
-pub(crate) const CHANGE_ID: Column = number("change_id", "its number for kt undo; only in JSON");
+#[doc(hidden)]
+pub const CHANGE_ID: Column = number("change_id", "its number for kt undo; only in JSON");
 
 /// How the change in a row has ended, apart from its error.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Receipt {
+#[doc(hidden)]
+pub struct Receipt {
     pub confirmed: Option<bool>,
     pub change_id: Option<u64>,
 }
@@ -278,7 +281,8 @@ impl Sheet {
     }
 
     /// Sets the sentence that a terminal shows in place of a table without rows.
-    pub(crate) fn say_if_empty(&mut self, sentence: impl Into<String>) {
+    #[doc(hidden)]
+    pub fn say_if_empty(&mut self, sentence: impl Into<String>) {
         self.if_empty = Some(sentence.into());
     }
 
@@ -293,7 +297,8 @@ impl Sheet {
     }
 
     /// Adds a row that ends with its [`ERROR`].
-    pub(crate) fn push_change(&mut self, row: Vec<Value>, mut receipt: Receipt) {
+    #[doc(hidden)]
+    pub fn push_change(&mut self, row: Vec<Value>, mut receipt: Receipt) {
         if let Some(receipts) = &mut self.receipts {
             // The cluster can refuse one part of a change whose other parts hold.
             if failure(&row).is_some() {
@@ -329,7 +334,8 @@ impl Sheet {
     }
 
     /// Adds a column that is not a part of the shape, for a table on a terminal. `value` gets each row as an object.
-    pub(crate) fn add_column(&mut self, column: Column, value: impl Fn(&Value) -> Value) {
+    #[doc(hidden)]
+    pub fn add_column(&mut self, column: Column, value: impl Fn(&Value) -> Value) {
         for index in 0..self.rows.len() {
             let cell = value(&self.object(&self.rows[index]));
             self.rows[index].push(cell);
@@ -338,7 +344,8 @@ impl Sheet {
     }
 
     /// Removes a column that a table does not need.
-    pub(crate) fn remove_column(&mut self, name: &str) {
+    #[doc(hidden)]
+    pub fn remove_column(&mut self, name: &str) {
         let Some(index) = self.columns.iter().position(|column| column.name == name) else {
             return;
         };
@@ -350,7 +357,8 @@ impl Sheet {
     }
 
     /// The table without colours, for a live screen.
-    pub(crate) fn plain_text(&self, width: Option<usize>) -> String {
+    #[doc(hidden)]
+    pub fn plain_text(&self, width: Option<usize>) -> String {
         self.table(self.rows.iter(), true).text(width, false)
     }
 
@@ -416,7 +424,8 @@ impl Sheet {
     }
 
     /// Prints these rows in place of the sheet's own. It keeps only their text, since there can be very many.
-    pub(crate) fn print_rows(&self, ui: &mut Ui, rows: impl Iterator<Item = impl AsRef<[Value]>>) -> CliResult {
+    #[doc(hidden)]
+    pub fn print_rows(&self, ui: &mut Ui, rows: impl Iterator<Item = impl AsRef<[Value]>>) -> CliResult {
         ui.paged(|ui| match ui.format() {
             Format::Json => self.write_json(ui.out(), rows),
             Format::Jsonl => self.write_json_lines(ui.out(), rows),
@@ -593,12 +602,14 @@ impl Sheet {
 
 impl Ui {
     /// Until [`Self::print_held_sheets`], keeps back the formats in which two documents cannot follow each other.
-    pub(crate) fn hold_sheets(&mut self) {
+    #[doc(hidden)]
+    pub fn hold_sheets(&mut self) {
         self.held_sheets = matches!(self.format(), Format::Json | Format::Csv).then(Vec::new);
     }
 
     /// For CSV, the sheets must have the same columns.
-    pub(crate) fn print_held_sheets(&mut self) -> CliResult {
+    #[doc(hidden)]
+    pub fn print_held_sheets(&mut self) -> CliResult {
         let sheets = self.held_sheets.take().unwrap_or_default();
         let Some(first) = sheets.first() else { return Ok(()) };
 

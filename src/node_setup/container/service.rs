@@ -223,12 +223,14 @@ impl Role {
     }
 
     fn proxy(self, mut own: Settings) -> Result<Service> {
-        let mut service = self.server(&mut own, kt_rest::PREFIX, PROXY_PORT)?;
+        let mut service = self.server(&mut own, kt_client::rest::PROXY_PREFIX, PROXY_PORT)?;
         for (key, value) in own {
             let starts = |starts: &[&str]| starts.iter().any(|start| key.starts_with(start));
             if starts(&["producer.", "consumer.", "advertised.listeners"]) {
                 if let Some(value) = without_monitoring(&key, value, &mut service.ignored) {
-                    service.settings.insert(format!("{}{key}", kt_rest::PREFIX), value);
+                    service
+                        .settings
+                        .insert(format!("{}{key}", kt_client::rest::PROXY_PREFIX), value);
                 }
             } else if starts(&["client.", "schema.registry.", "bootstrap.servers"]) {
                 let key = key.strip_prefix("client.").filter(|rest| *rest != "id").unwrap_or(&key);

@@ -13,16 +13,16 @@ use futures_util::stream::FuturesUnordered;
 use kt_client::net::route::Route;
 use serde_json::{Value, json};
 
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs};
-use crate::commands::definition::{self, Command, Standalone};
-use crate::ui::OutputArgs;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use kt_broker::control::{self, CLIENT_ID, Instruction, OPTIONS, VOCABULARY};
 use kt_client::admin::DescribeClusterOptions;
 use kt_client::config::parse_addresses;
 use kt_client::config_def;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, ServerArgs};
+use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::ui::OutputArgs;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "broker-ctl",
@@ -57,7 +57,7 @@ impl Standalone for CommandLine {
 }
 
 /// The address of `--control`, in the environment of `kt dev`.
-pub const CONTROL_VARIABLE: &str = "KT_CONTROL";
+pub const CONTROL_VARIABLE: &str = kt_frame::server::environment::CONTROL_VARIABLE;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {

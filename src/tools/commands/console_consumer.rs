@@ -1,20 +1,20 @@
 //! `kt console-consumer`: prints records with the options and defaults of Kafka's console consumer.
 
+use kt_frame::args::tool::Purpose;
+use kt_frame::args::values::InvalidValue;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::Shape;
+use kt_frame::{CliResult, Ui};
 use kt_lines::format;
 
-use super::definition::{Command, Effect, Verb};
-use crate::args::tool::Purpose;
-use crate::args::values::InvalidValue;
-use crate::cluster::Session;
-use crate::records::consuming::{ConsumingArgs, HEADING};
+use crate::commands::record_args::consuming::{ConsumingArgs, HEADING};
+use crate::commands::record_args::old_names::{OldClientOptions, warn_deprecated};
+use crate::commands::record_args::position::{Defaults, Offset};
 use crate::records::json_record::RECORD;
-use crate::records::old_names::{OldClientOptions, warn_deprecated};
-use crate::records::position::{Defaults, Offset};
-use crate::tools::console_consumer::client::{Client, ClientSettings};
-use crate::tools::console_consumer::{Consume, Consumer, Reading};
-use crate::ui::Format;
-use crate::ui::table::Shape;
-use crate::{CliResult, Ui};
+use crate::requests::console_consumer::client::{Client, ClientSettings};
+use crate::requests::console_consumer::{Consume, Consumer, Reading};
 
 pub(crate) static COMMAND: Command = Command {
     name: "console-consumer",

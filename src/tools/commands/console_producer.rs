@@ -1,16 +1,16 @@
 //! `kt console-producer`: writes records with the options and defaults of Kafka's console producer.
 
+use kt_frame::args::byte_size;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::{CliResult, Ui};
 use kt_lines::format::Format;
 
-use super::definition::{Command, Effect, Verb};
-use crate::args::byte_size;
-use crate::args::tool::Purpose;
-use crate::cluster::Session;
-use crate::records::old_names::{OldClientOptions, warn_deprecated};
-use crate::records::producing::ProducingArgs;
-use crate::tools::console_producer::tuning::Profile;
-use crate::tools::console_producer::{self, Produce};
-use crate::{CliResult, Ui};
+use crate::commands::record_args::old_names::{OldClientOptions, warn_deprecated};
+use crate::commands::record_args::producing::ProducingArgs;
+use crate::requests::console_producer::tuning::Profile;
+use crate::requests::console_producer::{self, Produce};
 
 pub(crate) static COMMAND: Command = Command {
     name: "console-producer",

@@ -1,16 +1,17 @@
 //! `kt consume`: prints records, with short options. Unless told otherwise, it prints what a topic has, and ends.
 
-use super::definition::{Command, Effect, Verb};
-use crate::args::tool::Purpose;
-use crate::cluster::Session;
-use crate::records::consuming::{ConsumingArgs, HEADING};
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::ui::Format;
+use kt_frame::{CliResult, Ui};
+
+use crate::commands::record_args::consuming::{ConsumingArgs, HEADING};
+use crate::commands::record_args::position::Defaults;
 use crate::records::json_record::RECORD;
-use crate::records::position::Defaults;
-pub use crate::released::console_consumer::consume::{TOOL, opt};
-use crate::tools::console_consumer::client::{Client, ClientSettings};
-use crate::tools::console_consumer::{Consume, Consumer};
-use crate::ui::Format;
-use crate::{CliResult, Ui};
+pub use crate::released::console_consumer::consume::opt;
+use crate::requests::console_consumer::client::{Client, ClientSettings};
+use crate::requests::console_consumer::{Consume, Consumer};
 
 pub(crate) static COMMAND: Command = Command {
     name: "consume",

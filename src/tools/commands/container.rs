@@ -4,11 +4,10 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::{Command, Standalone};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_node_setup::container::{self, Container, Image};
-
-use crate::args::tool::Purpose;
-use crate::commands::definition::{Command, Standalone};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "container-config",

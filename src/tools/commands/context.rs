@@ -8,19 +8,19 @@ use kt_client::net::route::Route;
 use serde_json::json;
 use toml_edit::Table;
 
-use crate::args::tool::Purpose;
-use crate::cluster::contexts_file::{self, Contexts};
-use crate::cluster::route::RouteArgs;
-use crate::cluster::{Choice, ConnectionOptions, Source};
-use crate::commands::definition::{self, Standalone, Subcommand};
-use crate::process::runtime;
-use crate::ui::Format;
-use crate::ui::OutputArgs;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use anyhow::Context as _;
 use kt_client::config_def;
 use kt_client::probe::Finding;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::contexts_file::{self, Contexts};
+use kt_frame::cluster::route::RouteArgs;
+use kt_frame::cluster::{Choice, ConnectionOptions, Source};
+use kt_frame::definition::{self, Standalone, Subcommand};
+use kt_frame::process::runtime;
+use kt_frame::ui::Format;
+use kt_frame::ui::OutputArgs;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::connect::secrets::{HIDDEN, hide_embedded};
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
@@ -191,7 +191,7 @@ fn act(ui: &mut Ui, command: Command) -> CliResult {
         Command::Add { name, settings } => {
             contexts_file::edit(|all, file| {
                 if all.contexts.contains_key(&name) {
-                    let word = crate::ui::terminal::shell_word(&name);
+                    let word = kt_frame::ui::terminal::shell_word(&name);
                     let text = format!("context '{name}' already exists; change it with 'kt context edit {word}'");
                     return Err(CliError::failed(text));
                 }

@@ -3,16 +3,16 @@
 use std::num::ParseIntError;
 
 use clap::ArgGroup;
+use kt_frame::args::names;
+use kt_frame::args::time::{describe_time, parse_time};
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Dialect, Ui};
 
-use super::definition::{Command, Verb};
-use crate::args::names;
-use crate::args::time::{describe_time, parse_time};
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, Session};
+use crate::requests::delete_records::{self, Before, DELETED, Deletion, Offsets, offsets_file};
 use crate::shared::json_layouts::{self, Partitions};
 use crate::shared::plan_file;
-use crate::tools::delete_records::{self, Before, DELETED, Deletion, Offsets, offsets_file};
-use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "delete-records",

@@ -1,11 +1,13 @@
 //! `kt dev -- COMMAND`: starts a broker, runs a command against it, and returns the command's exit code.
 
-use super::broker::{self, Sandbox};
-use crate::args::tool::Purpose;
-use crate::commands::definition::{Command, Effect, Standalone};
-use crate::process::runtime;
-use crate::process::system;
-use crate::{CliError, CliResult, Ui};
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::{Command, Effect, Standalone};
+use kt_frame::process::runtime;
+use kt_frame::process::system;
+use kt_frame::server::sandbox::Sandbox;
+use kt_frame::{CliError, CliResult, Ui};
+
+use super::broker;
 
 pub(crate) static COMMAND: Command = Command {
     name: "dev",

@@ -7,19 +7,19 @@ use std::sync::Arc;
 use chrono::{DateTime, Utc};
 use clap::ArgGroup;
 use kt_dump_log::{Decoder, Options, Plain, Selection};
+use kt_frame::args::byte_size;
+use kt_frame::args::time::parse_time;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::route::RouteArgs;
+use kt_frame::cluster::{Choice, ConnectionOptions, Session};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::records::formats::{self, FormatArgs};
+use kt_frame::ui::Format;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{Formats, Setup, Unspecified};
 use kt_ops::records::{self, Filter};
 
-use super::definition::{Command, Effect, Verb};
-use crate::args::byte_size;
-use crate::args::time::parse_time;
-use crate::args::tool::Purpose;
-use crate::cluster::route::RouteArgs;
-use crate::cluster::{Choice, ConnectionOptions, Session};
-use crate::records::formats::{self, FormatArgs};
-use crate::tools::dump_log::{self, Action, DumpLog, Paths, STRING_DECODER, shapes};
-use crate::ui::Format;
-use crate::{CliError, CliResult, Ui};
+use crate::requests::dump_log::{self, Action, DumpLog, Paths, STRING_DECODER, shapes};
 
 pub(crate) static COMMAND: Command = Command {
     name: "dump-log",

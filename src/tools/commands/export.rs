@@ -3,17 +3,17 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, ServerArgs};
+use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::process::files::write_atomically;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::Names;
 use kt_ops::apply::Scope;
 use kt_ops::apply::export::{self, Export};
 
 use super::apply::registry;
 use super::apply::scope::ScopeArgs;
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs};
-use crate::commands::definition::{self, Command, Standalone};
-use crate::process::files::write_atomically;
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "export",

@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args};
 use kt_client::admin::{GroupState, GroupType};
+use kt_frame::args::names;
+use kt_frame::args::time::{parse_duration, parse_time};
+use kt_frame::{CliError, CliResult, Ui};
 
-use crate::args::names;
-use crate::args::time::{parse_duration, parse_time};
-use crate::tools::groups::partitions::topic_with_partitions;
-use crate::tools::groups::scenario::CHOOSE_A_SCENARIO;
-use crate::tools::groups::{
+use crate::requests::groups::partitions::topic_with_partitions;
+use crate::requests::groups::scenario::CHOOSE_A_SCENARIO;
+use crate::requests::groups::{
     DeleteGroups, DeleteOffsets, DescribeGroups, Groups, InternalTopics, ResetOffsets, Scenario, Topics, View,
 };
-use crate::{CliError, CliResult, Ui};
 
 pub(super) const ADVANCED: &str = "Advanced";
 

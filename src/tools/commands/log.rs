@@ -1,14 +1,13 @@
 //! `kt log`: the changes that were made from this machine.
 
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::changes::{self, JOURNAL_VARIABLE};
+use kt_frame::definition::{Command, Standalone};
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{OutputArgs, edits};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::journal::{Journal, Recorded};
 use kt_ops::rows;
-
-use crate::args::tool::Purpose;
-use crate::cluster::changes::{self, JOURNAL_VARIABLE};
-use crate::commands::definition::{Command, Standalone};
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{OutputArgs, edits};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "log",

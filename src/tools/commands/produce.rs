@@ -1,14 +1,15 @@
 //! `kt produce`: writes a record for each line, with short options.
 
-use super::definition::{Command, Effect, Verb};
-use crate::args::tool::Purpose;
-use crate::cluster::Session;
-use crate::records::producing::ProducingArgs;
-pub use crate::released::console_producer::produce::{TOOL, opt};
-use crate::tools::console_producer::tuning::Profile;
-use crate::tools::console_producer::{self, Produce};
-use crate::ui::Format;
-use crate::{CliResult, Ui};
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::ui::Format;
+use kt_frame::{CliResult, Ui};
+
+use crate::commands::record_args::producing::ProducingArgs;
+pub use crate::released::console_producer::produce::opt;
+use crate::requests::console_producer::tuning::Profile;
+use crate::requests::console_producer::{self, Produce};
 
 pub(crate) static COMMAND: Command = Command {
     name: "produce",

@@ -6,17 +6,6 @@ use std::time::Duration;
 use kt_client::net::route::Route;
 use tokio::time::Instant;
 
-use crate::args::time::parse_duration;
-use crate::args::tool::Purpose;
-use crate::cluster::connect_deadline::{self, MAX_LIMIT};
-use crate::cluster::{Access, ServerArgs, Target};
-use crate::commands::definition::{self, Command, Standalone};
-use crate::process::shutdown::{self, ShutdownSignal};
-use crate::ui::OutputArgs;
-use crate::ui::count;
-use crate::ui::progress::Work;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use kt_client::acked::AckedProducer;
 use kt_client::admin::{Admin, NewTopic, NodeInfo};
 use kt_client::consume::{Consumer, Event, Position};
@@ -25,6 +14,17 @@ use kt_client::probe::{Finding, Servers};
 use kt_client::produce::OutgoingRecord;
 use kt_client::{ApiError, ConnectConfig, wording};
 use kt_formats::TopicPartition;
+use kt_frame::args::time::parse_duration;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::connect_deadline::{self, MAX_LIMIT};
+use kt_frame::cluster::{Access, ServerArgs, Target};
+use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::process::shutdown::{self, ShutdownSignal};
+use kt_frame::ui::OutputArgs;
+use kt_frame::ui::count;
+use kt_frame::ui::progress::Work;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::health::{self, Quorum};
 
 pub(crate) static COMMAND: Command = Command {

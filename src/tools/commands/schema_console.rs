@@ -3,14 +3,14 @@
 
 use std::marker::PhantomData;
 
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::ui::Format;
+use kt_frame::{CliResult, Ui};
 use kt_lines::format;
 
-use super::definition::{Command, Effect, Verb};
 use super::{console_consumer, console_producer};
-use crate::args::tool::Purpose;
-use crate::cluster::Session;
-use crate::ui::Format;
-use crate::{CliResult, Ui};
 
 pub(crate) static AVRO_CONSUMER: Command = Command {
     name: "avro-console-consumer",

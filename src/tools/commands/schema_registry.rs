@@ -1,12 +1,12 @@
 //! `kt schema-registry`: a schema registry in front of any Kafka cluster.
 
-use crate::args::opts::WAIT;
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs};
-use crate::commands::definition::{self, Command, Effect, Standalone};
-use crate::process::runtime;
-use crate::server::{LogArgs, StopCondition};
-use crate::{CliError, CliResult, Ui};
+use kt_frame::args::opts::WAIT;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, ServerArgs};
+use kt_frame::definition::{self, Command, Effect, Standalone};
+use kt_frame::process::runtime;
+use kt_frame::server::{LogArgs, StopCondition};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_schemas::registry::{Level, Registry, RegistryOptions};
 
 pub(crate) static COMMAND: Command = Command {
@@ -30,7 +30,7 @@ impl Standalone for Args {
 }
 
 /// The port of schema registries.
-pub const DEFAULT_PORT: u16 = 8081;
+pub const DEFAULT_PORT: u16 = kt_frame::server::options::DEFAULT_REGISTRY_PORT;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {

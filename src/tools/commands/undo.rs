@@ -3,6 +3,12 @@
 use kt_client::admin::Admin;
 use kt_client::rest;
 use kt_client::wording::brief;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::workers::{self, Connect};
+use kt_frame::cluster::{Access, Choice, ServerArgs, Source};
+use kt_frame::definition::{self, Command, Effect, Standalone};
+use kt_frame::ui::{OutputArgs, count, edits};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::connect;
 use kt_ops::identity::{Identity, Kinship};
 use kt_ops::journal::{Entry, Journal, Recorded, Status};
@@ -14,13 +20,7 @@ use kt_ops::reassign::mover::{self, Pace};
 use kt_ops::reassign::survey;
 
 use super::log;
-use crate::args::tool::Purpose;
-use crate::cluster::workers::{self, Connect};
-use crate::cluster::{Access, Choice, ServerArgs, Source};
-use crate::commands::definition::{self, Command, Effect, Standalone};
 use crate::shared::moving;
-use crate::ui::{OutputArgs, count, edits};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "undo",
@@ -32,7 +32,7 @@ pub(crate) static COMMAND: Command = Command {
         ("kt undo --dry-run", "Show how the last change would be reverted"),
         ("kt undo NUMBER", "Revert an earlier change"),
     ],
-    shapes: &[&crate::ui::edits::EDITS],
+    shapes: &[&kt_frame::ui::edits::EDITS],
     effect: Effect::Exclusive,
     ..Command::standalone::<Args>()
 };

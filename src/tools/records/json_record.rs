@@ -8,7 +8,7 @@
 //! A key or value that was read with a schema can be any JSON. A null key or value is `null`. [`RECORD`] describes all
 //! fields. [`parse_line`] reads them back, and also the records of `kt dump-log` and `kcat -J`.
 
-use crate::ui::table::{self, Shape};
+use kt_frame::ui::table::{self, Shape};
 pub use kt_lines::json_record::{ByteHeaders, JsonRecord, parse, parse_line};
 pub use kt_ops::records::json::write;
 

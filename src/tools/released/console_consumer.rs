@@ -2,11 +2,11 @@
 
 /// The options that `kt console-consumer` has beyond those of the script.
 pub mod extensions {
-    use crate::Opt;
     pub use crate::released::record_format::options::{
         AVRO_JSON, AVSC, FRAMING, JSON_SCHEMA, KEY_FORMAT, KEY_SCHEMA, MESSAGE, PROTO, PROTO_PATH, SCHEMA_REGISTRY,
         VALUE_FORMAT,
     };
+    use kt_frame::Opt;
 
     pub const LAST: &Opt = &Opt::value("last", "N|DURATION").extension();
     pub const FOLLOW: &Opt = &Opt::flag("follow").extension();
@@ -62,21 +62,10 @@ pub mod filter {
 /// `commands::consume`
 pub mod consume {
     use super::extensions;
-    use crate::args::tool::Purpose;
     use crate::scripts::console_consumer::options::opt as console;
-    use crate::{Opt, Tool};
+    use kt_frame::Opt;
 
-    pub static TOOL: Tool = Tool {
-        names: &["consume"],
-        opts: opt::TABLE,
-        run: crate::released::run_command,
-        summary: "Print a topic's records, with short options",
-        purpose: Purpose::Records,
-        subject: Some(opt::TOPIC),
-        ..Tool::DEFAULT
-    };
-
-    crate::options! {
+    kt_frame::options! {
         BOOTSTRAP_SERVER = console::BOOTSTRAP_SERVER.short('b'),
         COMMAND_CONFIG = *console::COMMAND_CONFIG,
         COMMAND_PROPERTY = console::COMMAND_PROPERTY.short('X'),

@@ -2,11 +2,11 @@
 
 /// The options that `kt console-producer` has beyond those of the script.
 pub mod extensions {
-    use crate::Opt;
     pub use crate::released::record_format::options::{
         AVRO_JSON, AVSC, FRAMING, JSON_SCHEMA, KEY_FORMAT, KEY_SCHEMA, MESSAGE, PROTO, PROTO_PATH, SCHEMA_REGISTRY,
         VALUE_FORMAT,
     };
+    use kt_frame::Opt;
 
     pub const FILE: &Opt = &Opt::value("file", "FILE").extension();
     pub const INPUT_FORMAT: &Opt = &Opt::value("input-format", "FORMAT").extension().default("lines");
@@ -80,21 +80,10 @@ pub mod lines {
 /// `commands::produce`
 pub mod produce {
     use super::extensions;
-    use crate::args::tool::Purpose;
     use crate::scripts::console_producer::options::opt as console;
-    use crate::{Opt, Tool};
+    use kt_frame::Opt;
 
-    pub static TOOL: Tool = Tool {
-        names: &["produce"],
-        opts: opt::TABLE,
-        run: crate::released::run_command,
-        summary: "Write a record for each line, with short options",
-        purpose: Purpose::Records,
-        subject: Some(opt::TOPIC),
-        ..Tool::DEFAULT
-    };
-
-    crate::options! {
+    kt_frame::options! {
         BOOTSTRAP_SERVER = console::BOOTSTRAP_SERVER.short('b'),
         COMMAND_CONFIG = *console::COMMAND_CONFIG,
         COMMAND_PROPERTY = console::COMMAND_PROPERTY.short('X'),

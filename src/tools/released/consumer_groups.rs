@@ -1,5 +1,5 @@
 //! `scripts::consumer_groups`
 
 pub mod print {
-    pub use crate::tools::groups::consumer::print::new_offsets;
+    pub use crate::requests::groups::consumer::print::new_offsets;
 }

@@ -1,8 +1,8 @@
 //! The options of `kt delete-records` that Kafka's script does not have.
 
-use crate::Opt;
+use kt_frame::Opt;
 
-crate::options! {
+kt_frame::options! {
     TOPIC = Opt::value("topic", "TOPIC").extension(),
     PARTITION = Opt::value("partition", "N,...").extension(),
     BEFORE_OFFSET = Opt::value("before-offset", "OFFSET").extension(),

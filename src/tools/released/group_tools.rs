@@ -2,15 +2,15 @@
 
 use kt_client::admin::{Admin, GroupListing, GroupState, GroupType};
 use kt_client::{AdminError, ApiError};
+use kt_frame::cluster::{Choice, ConnectionOptions, Target};
+use kt_frame::{CliResult, Parsed, Ui};
 use kt_ops::groups::{GroupStates, Kind};
 
-use crate::cluster::{Choice, ConnectionOptions, Target};
-use crate::scripts::group_tools::{self as script, requests};
-use crate::tools::groups::reset::Resetter;
-pub use crate::tools::groups::{
+use crate::requests::groups::reset::Resetter;
+pub use crate::requests::groups::{
     committed_offsets, first_error, future_failed, or_dash, print_error, runtime_exception, widest,
 };
-use crate::{CliResult, Parsed, Ui};
+use crate::scripts::group_tools::{self as script, requests};
 
 /// A tool's connection and options.
 #[derive(Debug)]
@@ -34,7 +34,7 @@ impl<'a> Service<'a> {
         })
     }
 
-    fn typed(&self) -> &crate::tools::groups::Service {
+    fn typed(&self) -> &crate::requests::groups::Service {
         &self.resetter.service
     }
 
@@ -88,14 +88,14 @@ pub fn print_failure(ui: &mut Ui, kind: Kind, options: &Parsed, e: &ApiError) ->
 }
 
 pub mod csv {
-    pub use crate::tools::groups::csv::{PlanLine, line, parse_line};
+    pub use crate::requests::groups::csv::{PlanLine, line, parse_line};
 }
 
 pub mod deletion {
     use super::Service;
-    use crate::tools::groups::delete_offsets as typed;
-    pub use crate::tools::groups::delete_offsets::{DELETED_OFFSETS, Selection};
-    use crate::{CliResult, Ui};
+    use crate::requests::groups::delete_offsets as typed;
+    pub use crate::requests::groups::delete_offsets::{DELETED_OFFSETS, Selection};
+    use kt_frame::{CliResult, Ui};
 
     impl Selection {
         pub async fn of_topics(service: &Service<'_>, args: impl Iterator<Item = &str>) -> CliResult<Self> {
@@ -113,7 +113,7 @@ pub mod groups {
 }
 
 pub mod lag {
-    pub use crate::tools::groups::lag::{Position, time_lags};
+    pub use crate::requests::groups::lag::{Position, time_lags};
 }
 
 pub mod options {
@@ -123,7 +123,7 @@ pub mod options {
 }
 
 pub mod partitions {
-    pub use crate::tools::groups::partitions::{check_partitions, partitions_of_topics, topic_with_partitions};
+    pub use crate::requests::groups::partitions::{check_partitions, partitions_of_topics, topic_with_partitions};
 }
 
 pub mod reset {
@@ -135,8 +135,8 @@ pub mod reset {
     use super::Service;
     use super::options::opt;
     use super::undo::UndoFile;
-    pub use crate::tools::groups::reset::{NewOffsets, RESET, failed_commit};
-    use crate::{CliResult, Parsed, Ui};
+    pub use crate::requests::groups::reset::{NewOffsets, RESET, failed_commit};
+    use kt_frame::{CliResult, Parsed, Ui};
 
     impl NewOffsets {
         pub fn refused(ui: &mut Ui, p: &Parsed, group: String, why: String) -> CliResult<Self> {
@@ -171,21 +171,21 @@ pub mod scenario {
     use kt_formats::TopicPartition;
 
     use super::Service;
-    pub use crate::args::time::age_ms;
-    pub use crate::tools::groups::scenario::Scope;
-    use crate::{CliResult, Ui};
+    pub use crate::requests::groups::scenario::Scope;
+    pub use kt_frame::args::time::age_ms;
+    use kt_frame::{CliResult, Ui};
 
     pub async fn new_offsets(
         ui: &mut Ui,
         service: &Service<'_>,
         scope: Scope<'_>,
     ) -> CliResult<Option<Vec<(TopicPartition, i64)>>> {
-        crate::tools::groups::scenario::new_offsets(ui, &service.resetter, scope).await
+        crate::requests::groups::scenario::new_offsets(ui, &service.resetter, scope).await
     }
 }
 
 pub mod undo {
-    pub use crate::tools::groups::undo::UndoFile;
+    pub use crate::requests::groups::undo::UndoFile;
 }
 
 pub mod wait {}

@@ -1,23 +1,14 @@
 //! `commands::plan_moves`
 
-use crate::args::opts;
-use crate::args::tool::Purpose;
+use kt_frame::Opt;
+use kt_frame::args::opts;
+
+#[doc(hidden)]
+pub use crate::requests::reassign_partitions::plan_moves::MOVES;
 use crate::scripts::reassign_partitions::options::opt as script;
 use crate::shared::moving;
-use crate::tools::reassign_partitions::plan_moves::MOVES;
-use crate::{Opt, Tool};
 
-pub static TOOL: Tool = Tool {
-    names: &["reassign-partitions plan"],
-    opts: opt::TABLE,
-    run: super::run_command,
-    summary: "Drain, add or balance brokers with little data movement",
-    purpose: Purpose::Cluster,
-    shapes: &[&MOVES],
-    ..Tool::DEFAULT
-};
-
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "SERVERS").help(script::BOOTSTRAP_SERVER.help),
     COMMAND_CONFIG = *script::COMMAND_CONFIG,
     HELP = *script::HELP,

@@ -21,8 +21,8 @@ pub mod options {
     use clap::ValueEnum;
     use kt_lines::format;
 
-    use crate::records::formats::{AvroJson, FormatArgs, FormatName};
-    use crate::{CliError, CliResult, Opt, Parsed};
+    use kt_frame::records::formats::{AvroJson, FormatArgs, FormatName};
+    use kt_frame::{CliError, CliResult, Opt, Parsed};
 
     pub const KEY_FORMAT: &Opt = &Opt::value("key-format", "FORMAT").extension();
     pub const VALUE_FORMAT: &Opt = &Opt::value("value-format", "FORMAT").extension();
@@ -162,9 +162,9 @@ pub mod reader {
     pub use self::without::Texts;
     #[cfg(not(feature = "schemas"))]
     use self::without::{SchemaDecoder, schema_decoder};
-    use crate::records::formats;
-    use crate::tools::console_consumer::formatter::{DEFAULT_FORMATTER, FormatError};
-    use crate::{CliResult, Parsed, Ui};
+    use crate::requests::console_consumer::formatter::{DEFAULT_FORMATTER, FormatError};
+    use kt_frame::records::formats;
+    use kt_frame::{CliResult, Parsed, Ui};
     #[cfg(feature = "schemas")]
     pub use kt_ops::records::decode::Texts;
     #[cfg(feature = "schemas")]
@@ -282,8 +282,8 @@ pub mod writer {
     use kt_lines::producer::Record;
 
     use super::Target;
-    use crate::records::formats;
-    use crate::{CliResult, Parsed};
+    use kt_frame::records::formats;
+    use kt_frame::{CliResult, Parsed};
 
     /// Writes keys and values. Those without a schema are written as they are.
     #[derive(Debug)]

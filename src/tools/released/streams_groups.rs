@@ -1,5 +1,5 @@
 //! `scripts::streams_groups`
 
 pub mod internal_topics {
-    pub use crate::tools::groups::streams::internal_topics::is_inferred;
+    pub use crate::requests::groups::streams::internal_topics::is_inferred;
 }

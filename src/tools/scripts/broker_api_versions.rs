@@ -6,19 +6,19 @@
 
 use std::time::Duration;
 
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Access, Target, log_failed_login, warn_unused};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Tool, Ui, runs};
 use kt_client::admin::{Items, NodeInfo};
 use kt_client::config::Address;
 use kt_client::net::route::Route;
 use kt_client::{AdminError, ClientConfig};
 use kt_formats::wire::api::VersionRange;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Access, Target, log_failed_login, warn_unused};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Tool, Ui, runs};
 use kt_java::hash::{JavaHash, hash_map_order};
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server(s) to use for bootstrapping").help("REQUIRED: the Kafka servers to connect to, host:port, comma-separated."),
     COMMAND_CONFIG = Opt::value("command-config", "String: command config property file").help("A properties file for the client."),
     HELP = Opt::flag("help").help("Show this help."),

@@ -10,16 +10,16 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Target, log_client_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{
     Admin, AlterConfigOp, ConfigEntry, ConfigResource, DescribeConfigsOptions, Items, ResourceType,
 };
 use kt_formats::internal_topic::uuid_text;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Target, log_client_error};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::lang::parse_int;
 use kt_ops::plan::{self, configs::AlterConfigs};
@@ -30,7 +30,7 @@ pub static TOOL: Tool = Tool {
     about: "This tool helps to manipulate and describe client metrics configurations.",
     opts: opt::TABLE,
     help_after_error: true,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Choose which metrics clients send to the brokers",
     purpose: Purpose::Cluster,
     verbs: &[opt::LIST, opt::DESCRIBE, opt::ALTER, opt::DELETE],
@@ -47,7 +47,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     ALTER = Opt::flag("alter").help("Create a subscription, or change it."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to")
         .help("REQUIRED: Brokers to connect to."),
@@ -55,7 +55,7 @@ crate::options! {
     DELETE = Opt::flag("delete").help("Delete a subscription."),
     DESCRIBE = Opt::flag("describe").help("Show the settings of one subscription, or of all."),
     GENERATE_NAME = Opt::flag("generate-name").help("With --alter: create a subscription with a random name."),
-    DRY_RUN = *crate::args::opts::DRY_RUN,
+    DRY_RUN = *kt_frame::args::opts::DRY_RUN,
     HELP = Opt::flag("help").help("Print this help."),
     INTERVAL = Opt::value("interval", "String: push interval")
         .help("Milliseconds between two pushes of a client. '' restores the default."),
@@ -305,8 +305,8 @@ fn random_name() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Invocation;
-    use crate::args::opts::parse;
+    use kt_frame::Invocation;
+    use kt_frame::args::opts::parse;
 
     #[test]
     fn lists_are_joined_as_jopt_simple_splits_them() {

@@ -2,25 +2,25 @@
 
 use std::io::Write;
 
-use serde_json::json;
-
-use super::broker_api_versions;
-use crate::args::argparse::{Command, Invoked, Number, Program, Spec};
-use crate::args::opts;
-use crate::args::tool::{Grammar, Line, Purpose};
-use crate::cluster::{Target, report_request};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_client::router::NodeInfo;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::argparse::{Command, Invoked, Number, Program, Spec};
+use kt_frame::args::opts;
+use kt_frame::args::tool::{Grammar, Line, Purpose};
+use kt_frame::cluster::{Target, report_request};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Tool, Ui};
 use kt_java::hash::hash_map_order;
 use kt_ops::plan::{
     self,
     actions::{Intervention, UnregisterController},
 };
+use serde_json::json;
+
+use super::broker_api_versions;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-cluster",
@@ -28,7 +28,7 @@ pub static TOOL: Tool = Tool {
     about: "The Kafka cluster tool.",
     commands: PROGRAM.commands,
     grammar: Grammar::Own,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Show a cluster's id, endpoints and API versions, and unregister nodes",
     purpose: Purpose::Cluster,
     examples: &[
@@ -45,7 +45,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "BOOTSTRAP_SERVER")
         .short('b')
         .help("Brokers to connect to: host:port, comma-separated."),
@@ -72,7 +72,7 @@ const WITH_ID: &[Opt] = &[
     *opt::CONFIG,
     *opt::COMMAND_CONFIG,
     *opt::ID,
-    *crate::args::opts::DRY_RUN,
+    *kt_frame::args::opts::DRY_RUN,
 ];
 
 static PROGRAM: Program = Program {
@@ -221,7 +221,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let access = ui.session().begin_action(
         ui,
         invoked.command.starts_with("unregister"),
-        invoked.options.has(crate::args::opts::DRY_RUN),
+        invoked.options.has(kt_frame::args::opts::DRY_RUN),
     );
     let target = Target::open_over_controllers(ui, &invoked.connection, access)?;
     let admin = target.admin(ui).await?;
@@ -299,7 +299,7 @@ async fn warn_of_replicas(ui: &mut Ui, admin: &Admin, broker: i32) -> CliResult 
         0 => Ok(()),
         replicas => ui.print_err(&format!(
             "warning: broker {broker} still has {}; '{}' moves them",
-            crate::ui::count(replicas, "replica"),
+            kt_frame::ui::count(replicas, "replica"),
             ui.suggestion(&format!("reassign-partitions plan --drain {broker}"))
         )),
     }

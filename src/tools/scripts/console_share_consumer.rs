@@ -6,17 +6,17 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use kt_client::share::{AcknowledgeType, ShareBatch, ShareConsumer, ShareSettings};
+use kt_client::{ApiError, ConnectConfig};
+use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::process::shutdown::{self, ShutdownSignal};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Ui, runs};
+use kt_ops::records::Record;
 use tokio::time::Instant;
 
 use super::console_consumer::options::{DEFAULT_FORMATTER, given_props};
 use super::console_consumer::printing;
-use crate::args::tool::{Line, Purpose, Tool};
-use crate::process::shutdown::{self, ShutdownSignal};
-use crate::tools::console_consumer::printer::{PrintError, Printer, Printing};
-use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};
-use kt_client::share::{AcknowledgeType, ShareBatch, ShareConsumer, ShareSettings};
-use kt_client::{ApiError, ConnectConfig};
-use kt_ops::records::Record;
+use crate::requests::console_consumer::printer::{PrintError, Printer, Printing};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-console-share-consumer",
@@ -41,7 +41,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("REQUIRED: Brokers to connect to: HOST:PORT, separated by commas."),
     COMMAND_CONFIG = Opt::value("command-config", "String: config file").help("File with consumer properties. --command-property overrides it."),
     COMMAND_PROPERTY = Opt::value("command-property", "String: consumer_prop").help("Consumer property, key=value. May be repeated."),
@@ -109,7 +109,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let timeout = u64::try_from(timeout_ms).ok().map(Duration::from_millis);
     let topic = opts.value(opt::TOPIC)?.unwrap_or_default();
     let mut signal = ShutdownSignal::listen()?;
-    crate::cluster::log_invalid_topic(ui, &connect.props, topic)?;
+    kt_frame::cluster::log_invalid_topic(ui, &connect.props, topic)?;
     let consumer = match join(&connect, topic).await {
         Ok(consumer) => consumer,
         Err(e) => return unknown_error(ui, &e),

@@ -9,14 +9,14 @@ use base64::engine::general_purpose::STANDARD;
 use chrono::{DateTime, Local, SecondsFormat};
 use serde_json::{Value, json};
 
-use crate::args::opts::OptError;
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Target, log_client_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreateDelegationTokenOptions, DelegationToken, Principal};
+use kt_frame::args::opts::OptError;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Target, log_client_error};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_java::lang;
 use kt_ops::plan::{self, actions::SetTokenExpiry};
 
@@ -25,7 +25,7 @@ pub static TOOL: Tool = Tool {
     names: &["delegation-tokens"],
     about: "This tool helps to create, renew, expire, or describe delegation tokens.",
     opts: opt::TABLE,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Create, renew, expire and list delegation tokens",
     purpose: Purpose::Security,
     verbs: &[opt::CREATE, opt::RENEW, opt::EXPIRE, opt::DESCRIBE],
@@ -43,7 +43,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String").help("REQUIRED: Brokers to connect to."),
     COMMAND_CONFIG = Opt::value("command-config", "String").help(
         "REQUIRED: Client properties file. Tokens need a connection that is authenticated with SASL or a certificate.",
@@ -53,7 +53,7 @@ crate::options! {
     EXPIRE = Opt::flag("expire").help("Let a token expire. Requires --hmac and --expiry-time-period."),
     EXPIRY_TIME_PERIOD = Opt::optional("expiry-time-period", "Long")
         .help("With --expire: milliseconds until the token expires. -1 means now."),
-    DRY_RUN = *crate::args::opts::DRY_RUN,
+    DRY_RUN = *kt_frame::args::opts::DRY_RUN,
     HELP = Opt::flag("help").help("Print this help."),
     HMAC = Opt::optional("hmac", "String").help("HMAC of the token to renew or expire."),
     MAX_LIFE_TIME_PERIOD = Opt::optional("max-life-time-period", "Long").help(
@@ -347,8 +347,8 @@ fn iso_time(timestamp: i64) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Invocation;
-    use crate::args::opts::parse;
+    use kt_frame::Invocation;
+    use kt_frame::args::opts::parse;
 
     fn error(invocation: Invocation, line: &str) -> String {
         let words: Vec<String> = line.split(' ').map(str::to_string).collect();

@@ -1,23 +1,24 @@
 //! `kafka-delete-records.sh`: deletes the records before an offset (Kafka: `DeleteRecordsCommand`, KIP-107).
 
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Access, Target};
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Access, Target};
+use kt_frame::{CliError, CliResult, Opt, Tool, Ui};
+
+use crate::requests::delete_records::{self, Deletion, Offsets, offsets_file};
 use crate::shared::plan_file;
-use crate::tools::delete_records::{self, Deletion, Offsets, offsets_file};
-use crate::{CliError, CliResult, Opt, Tool, Ui};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-delete-records",
     names: &["delete-records"],
     about: "This tool helps to delete records of the given partitions down to the specified offset.",
     opts: opt::TABLE,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Delete old records up to an offset",
     purpose: Purpose::Topics,
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     @released crate::released::delete_records::opt;
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server(s) to use for bootstrapping")
         .help("REQUIRED: Brokers to connect to."),

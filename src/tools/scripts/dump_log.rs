@@ -3,23 +3,23 @@
 use std::sync::Arc;
 
 use kt_dump_log::{Decoder, Options, Plain, Selection};
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::{CliResult, Opt, Parsed, Tool, Ui};
 
-use crate::args::tool::{Line, Purpose};
-use crate::tools::dump_log::{self, Action, DumpLog, Paths, STRING_DECODER, UNBOUNDED};
-use crate::{CliResult, Opt, Parsed, Tool, Ui};
+use crate::requests::dump_log::{self, Action, DumpLog, Paths, STRING_DECODER, UNBOUNDED};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-dump-log",
     names: &["dump-log"],
     about: "This tool helps to parse a log file and dump its contents to the console, useful for debugging a seemingly corrupt log segment.",
     opts: opt::TABLE,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Print the contents of Kafka's log files",
     purpose: Purpose::Files,
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     PRINT_DATA_LOG = Opt::flag("print-data-log").help(
         "If set, printing the messages content when dumping data logs. Automatically set if any decoder option is specified.",
     ),

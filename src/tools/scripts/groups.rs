@@ -1,11 +1,11 @@
 //! `kafka-groups.sh`: lists groups of all types (Kafka: `GroupsCommand`, KIP-1043).
 
 use kt_client::admin::GroupType;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Access, Target, log_client_error};
-use crate::tools::groups::list_all::{self, ListAllGroups};
-use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
+use crate::requests::groups::list_all::{self, ListAllGroups};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-groups",
@@ -13,14 +13,14 @@ pub static TOOL: Tool = Tool {
     about: "This tool helps to list groups of all types.",
     opts: opt::TABLE,
     help_after_error: true,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "List, describe, reset and delete groups of all types",
     purpose: Purpose::Groups,
     verbs: &[opt::LIST],
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to")
         .required()
         .help("REQUIRED: Brokers to connect to."),

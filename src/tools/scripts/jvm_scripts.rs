@@ -2,8 +2,10 @@
 //!
 //! They have names as `kt` commands, so that `kt trogdor` explains itself, too, but no help, completions or man pages.
 
-use crate::args::tool::{Grammar, Line, Tool};
-use crate::{CliError, CliResult, Ui};
+use kt_frame::args::tool::{Grammar, Line, Tool};
+use kt_frame::dispatch::run_class::PREFERRED_ELECTION;
+pub use kt_frame::dispatch::run_class::RUN_CLASS;
+use kt_frame::{CliError, CliResult, Ui};
 
 /// Sorted by name.
 #[rustfmt::skip] // one per line
@@ -13,12 +15,6 @@ pub static SCRIPTS: &[&Tool] = &[
     &script(RUN_CLASS, &["run-class"], OTHER_CLASS),
     &script("trogdor", &["trogdor"], TROGDOR),
 ];
-
-/// Runs the main classes of Kafka's scripts, see [`super::run_class`].
-pub const RUN_CLASS: &str = "kafka-run-class";
-
-/// Under this name it runs as its successor, see [`super::run_class`].
-pub(super) const PREFERRED_ELECTION: &str = "kafka-preferred-replica-election";
 
 const USE_LEADER_ELECTION: &str = "use 'kt leader-election --election-type preferred'.";
 
@@ -37,7 +33,7 @@ const fn script(script: &'static str, names: &'static [&'static str], about: &'s
         names,
         about,
         grammar: Grammar::Own,
-        run: crate::runs!(explain),
+        run: kt_frame::runs!(explain),
         ..Tool::DEFAULT
     }
 }

@@ -2,26 +2,26 @@
 //!
 //! `-o json|jsonl|csv|table` (only as `kt leader-election`) prints a row of `ELECTIONS` per partition.
 
-use serde_json::json;
-
-use crate::args::opts;
-use crate::args::opts::OptError;
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Choice, ConnectionOptions, Target, log_client_error};
-use crate::shared::json_layouts::{Election, Partitions};
-use crate::shared::json_value::{array, field, integer, missing, object, string};
-use crate::shared::plan_file;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Dialect, Opt, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{ElectionType, Items};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::opts;
+use kt_frame::args::opts::OptError;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Choice, ConnectionOptions, Target, log_client_error};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Dialect, Opt, Parsed, Tool, Ui};
 use kt_java::hash::{duplicates, hash_map_order};
 use kt_java::jackson;
 use kt_ops::plan::{self, leaders::ElectLeaders};
+use serde_json::json;
+
+use crate::shared::json_layouts::{Election, Partitions};
+use crate::shared::json_value::{array, field, integer, missing, object, string};
+use crate::shared::plan_file;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-leader-election",
@@ -29,7 +29,7 @@ pub static TOOL: Tool = Tool {
     about: "This tool attempts to elect a new leader for a set of topic partitions. The type of elections supported \
             are preferred replicas and unclean replicas.",
     opts: opt::TABLE,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Move leadership back to the preferred replicas",
     purpose: Purpose::Cluster,
     subject: Some(opt::TOPIC),
@@ -47,7 +47,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     ADMIN_CONFIG = Opt::value("admin.config", "String: config file").deprecated().help("Use --command-config instead."),
     ALL_TOPIC_PARTITIONS = Opt::flag("all-topic-partitions").help("Elect leaders for all partitions that need one."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: host:port")
@@ -57,7 +57,7 @@ crate::options! {
         "REQUIRED: 'preferred' makes the first replica the leader if it is in sync. 'unclean' gives partitions without a \
          leader a replica that may lack records, which are then lost.",
     ),
-    DRY_RUN = *crate::args::opts::DRY_RUN,
+    DRY_RUN = *kt_frame::args::opts::DRY_RUN,
     HELP = Opt::flag("help").help("Print this help."),
     PARTITION = Opt::value("partition", "Integer: partition id").help("With --topic: the partition. REQUIRED then."),
     PATH_TO_JSON_FILE = Opt::value("path-to-json-file", "String: Path to JSON file").help(

@@ -5,17 +5,17 @@
 
 use serde_json::{Value, json};
 
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Access, Target, log_client_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui, runs};
 use kt_client::admin::{ClusterDescription, DescribeClusterOptions, LogDirDescription};
 use kt_client::{AdminError, ApiError};
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui, runs};
 use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 use kt_java::lang::parse_int;
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: The server(s) to use for bootstrapping").help("REQUIRED: the Kafka servers to connect to, host:port, comma-separated."),
     BROKER_LIST = Opt::value("broker-list", "String: Broker list").default("").help("Ids of the brokers to query: 0,1,2. Empty means all."),
     COMMAND_CONFIG = Opt::value("command-config", "String: Admin client property file").help("A properties file for the Admin client."),

@@ -6,29 +6,29 @@
 
 use std::time::Duration;
 
+use kt_client::admin::{Admin, OffsetSpec, TopicDescription};
+use kt_client::fetch::replica::ReplicaFetchLimits;
+use kt_client::props::Properties;
+use kt_frame::args::time::time_as_meant;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
+use kt_java::regex::JavaRegex;
+use kt_replica_verification::{Difference, Error, Options, Partition, Replicas, Start, Verification};
 use serde_json::json;
 use tokio::time::Instant;
 
 use super::console_producer::options::validate_bootstrap;
-use crate::args::time::time_as_meant;
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Access, Choice, ConnectionOptions};
 use crate::shared::topic_filter::TopicFilter;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Parsed, Tool, Ui};
-use kt_client::admin::{Admin, OffsetSpec, TopicDescription};
-use kt_client::fetch::replica::ReplicaFetchLimits;
-use kt_client::props::Properties;
-use kt_java::regex::JavaRegex;
-use kt_replica_verification::{Difference, Error, Options, Partition, Replicas, Start, Verification};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-replica-verification",
     names: &["replica-verification"],
     about: "Validate that all replicas for a set of topics have the same data.",
     opts: opt::TABLE,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Check that replicas have the same records",
     purpose: Purpose::Cluster,
     examples: &[
@@ -45,7 +45,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "HOST:PORT").extension().help("The same as --broker-list."),
     BROKER_LIST = Opt::value("broker-list", "String: hostname:port,...,hostname:port").help("REQUIRED: Brokers to connect to."),
     COMMAND_CONFIG = Opt::value("command-config", "FILE").extension().help("Client properties file."),

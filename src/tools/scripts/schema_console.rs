@@ -3,11 +3,11 @@
 //!
 //! They take the registry and the schemas as properties, such as `--property schema.registry.url=...`.
 
+use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::{CliResult, Ui};
 use kt_lines::format::Format;
 
 use super::{console_consumer, console_producer};
-use crate::args::tool::{Line, Purpose, Tool};
-use crate::{CliResult, Ui};
 
 pub static AVRO_CONSUMER: Tool = consumer(
     "kafka-avro-console-consumer",
@@ -48,7 +48,7 @@ const fn consumer(script: &'static str, names: &'static [&'static str], summary:
         about: "This tool helps to read data from Kafka topics and outputs it to standard output.",
         opts: opt::TABLE,
         help_after_error: true,
-        run: crate::runs!(consume),
+        run: kt_frame::runs!(consume),
         summary,
         purpose: Purpose::Schemas,
         subject: Some(opt::TOPIC),
@@ -64,7 +64,7 @@ const fn producer(script: &'static str, names: &'static [&'static str], summary:
         about: "This tool helps to read data from standard input and publish it to Kafka.",
         opts: opt::TABLE,
         help_after_error: true,
-        run: crate::runs!(produce),
+        run: kt_frame::runs!(produce),
         summary,
         purpose: Purpose::Schemas,
         subject: Some(opt::TOPIC),

@@ -8,15 +8,14 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use kt_frame::args::argv::SCRIPT_OPTION;
+use kt_frame::args::tool::{Grammar, Line, Purpose};
+use kt_frame::process::system;
+use kt_frame::server::read_properties;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Tool, Ui};
 use serde_json::json;
-
-use crate::args::argv::SCRIPT_OPTION;
-use crate::args::tool::{Grammar, Line, Purpose};
-use crate::process::system;
-use crate::server::read_properties;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Tool, Ui};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-server-stop",
@@ -31,7 +30,7 @@ pub static TOOL: Tool = Tool {
             words
         })
     }),
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Stop the brokers on this machine",
     purpose: Purpose::Broker,
     // A test runs these examples, so none may stop a broker that the test did not start.
@@ -46,7 +45,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     DRY_RUN = Opt::flag("dry-run").extension().help("List the brokers that would be stopped, without stopping them."),
     HELP = Opt::flag("help").help("Print this help."),
     NODE_ID = Opt::value("node-id", "ID").help("Stop only brokers whose configuration has this node.id."),

@@ -5,20 +5,20 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use kt_client::consumer::{Chunk, Consumer, Event, GroupSettings, Settings, Topics};
-use serde_json::json;
-
-use super::verifiable_producer::config_file;
-use crate::args::argparse::{Namespace, Number, Spec};
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::cluster::{Access, Choice, ConnectionOptions};
-use crate::process::shutdown::{self, ShutdownSignal};
-use crate::shared::verifiable_events as events;
-use crate::tools::perf_test::construction_error;
-use crate::{CliError, CliResult, Opt, Ui, runs};
 use kt_client::props::Properties;
 use kt_client::{ApiError, topic_name};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::argparse::{Namespace, Number, Spec};
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::process::shutdown::{self, ShutdownSignal};
+use kt_frame::{CliError, CliResult, Opt, Ui, runs};
+use serde_json::json;
+
+use super::verifiable_producer::config_file;
+use crate::requests::perf_test::construction_error;
+use crate::shared::verifiable_events as events;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-verifiable-consumer",
@@ -32,7 +32,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     TOPIC = Opt::value("topic", "TOPIC").help("Topic to consume."),
     GROUP_PROTOCOL = Opt::value("group-protocol", "GROUP-PROTOCOL")
         .default("classic")

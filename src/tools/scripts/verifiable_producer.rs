@@ -2,19 +2,19 @@
 
 use std::time::{Duration, Instant};
 
-use serde_json::json;
-
-use crate::args::argparse::{Namespace, Number, Spec};
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::cluster::{Access, Choice, ConnectionOptions};
-use crate::process::shutdown::{self, ShutdownSignal};
-use crate::shared::verifiable_events as events;
-use crate::tools::perf_test::construction_error;
-use crate::{CliError, CliResult, Opt, Ui, runs};
 use kt_client::acked::{AckedProducer, Report, Reports};
 use kt_client::produce::{Destination, OutgoingRecord};
 use kt_client::props::Properties;
 use kt_client::{ApiError, record_size};
+use kt_frame::args::argparse::{Namespace, Number, Spec};
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::process::shutdown::{self, ShutdownSignal};
+use kt_frame::{CliError, CliResult, Opt, Ui, runs};
+use serde_json::json;
+
+use crate::requests::perf_test::construction_error;
+use crate::shared::verifiable_events as events;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-verifiable-producer",
@@ -28,7 +28,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     TOPIC = Opt::value("topic", "TOPIC").help("Topic to produce to."),
     MAX_MESSAGES = Opt::value("max-messages", "MAX-MESSAGES")
         .default("-1")
@@ -158,7 +158,7 @@ fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
     props.set("acks", acks.to_string());
     props.set("retries", "0");
     props.override_with(&config);
-    let props = crate::cluster::properties_file::effective(props);
+    let props = kt_frame::cluster::properties_file::effective(props);
     Ok(Plan {
         topic: ns.value(opt::TOPIC).unwrap_or_default().to_owned(),
         records,
@@ -183,7 +183,7 @@ pub(super) fn config_file(ui: &mut Ui, spec: &Spec, ns: &Namespace, old: &Opt) -
         )?;
     }
     match ns.value(opt::COMMAND_CONFIG).or(ns.value(old)) {
-        Some(file) => crate::cluster::properties_file::read(ui.dialect(), file).map_err(|e| spec.error(e.text())),
+        Some(file) => kt_frame::cluster::properties_file::read(ui.dialect(), file).map_err(|e| spec.error(e.text())),
         None => Ok(Properties::new()),
     }
 }

@@ -4,14 +4,14 @@
 use std::path::Path;
 
 use kt_broker::config::Props;
+use kt_frame::args::tool::{Grammar, Line};
+use kt_frame::process::daemon;
+use kt_frame::process::shutdown::ShutdownSignal;
+use kt_frame::server::{LogArgs, read_properties};
+use kt_frame::{CliError, CliResult, Tool, Ui};
 use kt_node_setup::zookeeper::{self, CONNECT, Config, Mode, Server};
 
 use super::server_stop;
-use crate::args::tool::{Grammar, Line};
-use crate::process::daemon;
-use crate::process::shutdown::ShutdownSignal;
-use crate::server::{LogArgs, read_properties};
-use crate::{CliError, CliResult, Tool, Ui};
 
 const LOG_CLASS: &str = "org.apache.zookeeper.server.NIOServerCnxnFactory";
 
@@ -21,21 +21,21 @@ pub static START: Tool = Tool {
     script: zookeeper::START_SCRIPT,
     names: &[zookeeper::START_SCRIPT],
     grammar: Grammar::Own,
-    run: crate::runs!(start),
+    run: kt_frame::runs!(start),
     ..Tool::DEFAULT
 };
 
 static STOP: Tool = Tool {
     script: "zookeeper-server-stop",
     names: &["zookeeper-server-stop"],
-    run: crate::runs!(stop),
+    run: kt_frame::runs!(stop),
     ..START
 };
 
 static SHELL: Tool = Tool {
     script: "zookeeper-shell",
     names: &["zookeeper-shell"],
-    run: crate::runs!(super::zookeeper_shell::run),
+    run: kt_frame::runs!(super::zookeeper_shell::run),
     ..START
 };
 

@@ -2,12 +2,11 @@
 //! use them to see which brokers are up.
 
 use kt_client::props::Properties;
+use kt_frame::args::tool::Line;
+use kt_frame::cluster::zookeeper::connect_timeout;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_node_setup::zookeeper::Reader;
 use tokio::io::{AsyncBufReadExt, BufReader};
-
-use crate::args::tool::Line;
-use crate::cluster::zookeeper::connect_timeout;
-use crate::{CliError, CliResult, Ui};
 
 const USAGE: &str = "USAGE: zookeeper-shell.sh zookeeper_host:port[/path] [args...]";
 

@@ -2,10 +2,10 @@
 
 use serde_json::json;
 
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use kt_formats::features::{FEATURES, Feature, METADATA_VERSION, MetadataVersion};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 
 pub static LEVELS: Shape = Shape {
     action: "version-mapping",

@@ -1,8 +1,7 @@
 //! Reads values from parsed JSON files, with the errors of Kafka's `JsonValue` and `DecodeJson`.
 
+use kt_frame::{CliError, CliResult};
 use serde_json::{Map, Value};
-
-use crate::{CliError, CliResult};
 
 /// Jackson's exception for JSON that is valid but not what the tool expects.
 fn mapping(text: String) -> CliError {

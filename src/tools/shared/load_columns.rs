@@ -4,14 +4,13 @@ use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_formats::boxed;
 use kt_formats::printable;
+use kt_frame::cluster::connect_deadline;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 use kt_ops::broker_load::{self, Load};
 use kt_ops::words::size;
 use serde_json::{Value, json};
-
-use crate::cluster::connect_deadline;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
 
 pub static LOAD: Shape = Shape {
     action: "with kt.jmx.port, in addition",

@@ -1,12 +1,10 @@
 //! What several scripts have in common.
 
-pub(crate) mod copy_metrics;
 pub mod feature_levels;
 pub(crate) mod json_layouts;
 pub mod json_value;
 pub(crate) mod load_columns;
 pub mod moving;
-pub(crate) mod nearest;
 pub(crate) mod nouns;
 pub mod plan_file;
 pub mod topic_filter;

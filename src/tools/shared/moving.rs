@@ -6,6 +6,13 @@ use std::time::{Duration, Instant};
 use kt_client::admin::{Admin, PartitionReassignment};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_frame::args::time::short_duration;
+use kt_frame::cluster::{Session, changes};
+use kt_frame::process::shutdown::{self, ShutdownSignal};
+use kt_frame::ui::progress::{self, Work};
+use kt_frame::ui::table::{self, Column};
+use kt_frame::ui::{Format, count};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_ops::plan::Plan;
 use kt_ops::reassign::mover::{self, Event, Options, Pace, Progress, Stop};
 use kt_ops::reassign::planner::Move;
@@ -14,14 +21,7 @@ pub use kt_ops::words::{parse_rate, size};
 use parking_lot::Mutex;
 use serde_json::Value;
 
-use crate::args::time::short_duration;
-use crate::cluster::{Session, changes};
-use crate::process::shutdown::{self, ShutdownSignal};
-pub use crate::released::session::run_moves as run;
-use crate::ui::progress::{self, Work};
-use crate::ui::table::{self, Column};
-use crate::ui::{Format, count};
-use crate::{CliError, CliResult, Opt, Parsed, Ui};
+pub use crate::released::shared::run_moves as run;
 
 pub const THROTTLE: &Opt = &Opt::value("throttle", "RATE")
     .extension()

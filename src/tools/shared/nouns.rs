@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use kt_client::admin::Admin;
+use kt_frame::cluster::Session;
+use kt_frame::ui::edits;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::plan::Plans;
-
-use crate::cluster::Session;
-use crate::ui::edits;
-use crate::{CliError, CliResult, Ui};
 
 /// How long a table waits for details that it can do without.
 pub const DETAILS_TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,11 +3,11 @@
 
 use std::io;
 
+use kt_formats::text::{self, MAX_FILE_BYTES, json};
+use kt_frame::{CliError, CliResult, Dialect};
 use serde::de::DeserializeOwned;
 
-pub use crate::released::rules::read_json;
-use crate::{CliError, CliResult, Dialect};
-use kt_formats::text::{self, MAX_FILE_BYTES, json};
+pub use crate::released::shared::read_json;
 
 /// Kafka's `Utils.readFileAsString`. `unreadable` makes the tool's error from Kafka's message.
 ///

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::{CliResult, Ui};
 use kt_formats::TopicPartition;
+use kt_frame::{CliResult, Ui};
 
 /// Prints `{"timestamp":MS,"name":NAME,...}`, where `...` are the `fields` in order.
 pub fn print(ui: &mut Ui, name: &str, fields: Value) -> CliResult {

@@ -44,7 +44,7 @@ fn walk(options: &str, before: impl Fn(&mut Pipe) + Sync, between: &str, after: 
         before(&mut pipe);
         pipe
     };
-    let pipes = side_by_side(ROWS.iter().filter(|row| row.is_built), |row| row.name, start);
+    let pipes = side_by_side(ROWS.iter().filter(|row| row.runs()), |row| row.name, start);
     if !between.is_empty() {
         User::of(broker.bootstrap()).succeed(&format!("KT_CONTROL={control} kt broker-ctl {between}"));
     }
@@ -166,7 +166,7 @@ fn a_dead_leader_loses_nothing_and_repeats_nothing() {
 #[test]
 fn a_restart_after_lost_responses_repeats_nothing() {
     let _turn = many_processes();
-    let writers = ROWS.iter().filter(|row| row.is_built && !row.follows());
+    let writers = ROWS.iter().filter(|row| row.runs() && !row.follows());
 
     side_by_side(
         writers,

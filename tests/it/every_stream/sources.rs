@@ -33,7 +33,7 @@ const WITHOUT_A_ROW: [(&str, &str); 14] = [
         "it writes only to clusters of its own; see cli::chaos",
     ),
     (
-        "cli/commands/datagen/mod.rs",
+        "extras/commands/datagen/mod.rs",
         "it takes no input, and makes its records up",
     ),
     ("extras/datagen/demo/mod.rs", "it makes its records up"),

@@ -7,4 +7,5 @@ mod interface;
 mod paths;
 mod programs;
 mod stored;
+mod without_main;
 mod work;

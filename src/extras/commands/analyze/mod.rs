@@ -4,21 +4,23 @@ mod print;
 
 use std::time::Duration;
 
+use kt_frame::args::tool::Purpose;
+use kt_frame::args::{names, values};
+use kt_frame::cluster::{Access, Choice, Session, connect_deadline};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::records::formats::FormatArgs;
+use kt_frame::records::reading::{self, Clients, RangeArgs, Scope};
+use kt_frame::ui::edits;
+use kt_frame::ui::progress::Work;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Formats;
 use kt_pipeline::Pass;
 use kt_pipeline::analyze::{self, unused};
 use serde_json::json;
 
-use super::definition::{Command, Effect, Verb};
-use crate::args::tool::Purpose;
-use crate::args::{names, values};
-use crate::cluster::{Access, Choice, Session, connect_deadline};
-use crate::records::formats::FormatArgs;
-use crate::records::reading::{self, Clients, RangeArgs, Scope};
-use crate::ui::edits;
-use crate::ui::progress::Work;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
+use crate::errors::failed;
+use crate::pass;
 
 pub(crate) static COMMAND: Command = Command {
     name: "analyze",
@@ -183,20 +185,22 @@ impl Verb for Args {
 async fn analyze_topic(ui: &mut Ui, choice: Choice, request: &OfTopic) -> CliResult {
     let selection = reading::selection(ui, &request.formats, choice.props())?;
     let clients = Clients::open(ui, choice, Access::Read).await?;
-    let source = clients.source(ui, &request.topic, request.scope).await?;
+    let source = pass::source(ui, &clients, &request.topic, request.scope).await?;
 
-    let mut pass = Pass::over(&source).await?;
+    let mut pass = Pass::over(&source).await.map_err(failed)?;
     let is_cut = request.last.is_some_and(|last| pass.keep_newest(last as u64));
 
     let bar = ui.progress(Work::Described(0));
-    let mut found = analyze::topic(&source, pass, &selection, &reading::shown_in(&bar)).await?;
+    let mut found = analyze::topic(&source, pass, &selection, &pass::shown_in(&bar))
+        .await
+        .map_err(failed)?;
     drop(bar);
 
     if is_cut {
         found.notes.push("older records were skipped".to_owned());
     }
     #[cfg(feature = "schemas")]
-    if let Some(registry) = crate::records::formats::setup(&request.formats, &source.props).known_registry()? {
+    if let Some(registry) = kt_frame::records::formats::setup(&request.formats, &source.props).known_registry()? {
         found.name_versions(&registry);
     }
 
@@ -212,7 +216,10 @@ async fn analyze_topic(ui: &mut Ui, choice: Choice, request: &OfTopic) -> CliRes
 async fn list_unused(ui: &mut Ui, choice: Choice, idle: Duration) -> CliResult {
     let Clients { admin, props } = Clients::open(ui, choice, Access::Read).await?;
     let admin = admin.with_timeout(connect_deadline::limit(&ui.common, &props)?);
-    let survey = ui.waiting("asking the brokers", unused::survey(&admin, idle)).await?;
+    let survey = ui
+        .waiting("asking the brokers", unused::survey(&admin, idle))
+        .await
+        .map_err(failed)?;
 
     Sheet::of(&UNUSED, survey.topics.iter().map(|topic| json!(topic))).print(ui)?;
     ui.print_err(&survey.summary())?;

@@ -1,11 +1,10 @@
 //! An analysis for people.
 
+use kt_frame::args::time::describe_time;
+use kt_frame::ui::count;
+use kt_frame::{CliResult, Ui};
 use kt_ops::words::size;
 use kt_pipeline::analyze::Analysis;
-
-use crate::args::time::describe_time;
-use crate::ui::count;
-use crate::{CliResult, Ui};
 
 const BAR_WIDTH: u64 = 36;
 /// Of more partitions, only the largest and the smallest are shown.

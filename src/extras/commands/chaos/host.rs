@@ -8,18 +8,20 @@ use futures_util::future::LocalBoxFuture;
 use kt_broker::{Cluster, ClusterBuilder};
 use kt_chaos::{Host, HostError, InputFile, Outcome, Scenario};
 use kt_client::props::Properties;
+use kt_frame::records::reading;
+use kt_frame::server;
+use kt_frame::server::backup::Unpacked;
+use kt_frame::server::sandbox::Sandbox;
+use kt_frame::ui::progress::{Progress, Work};
+use kt_frame::{CliError, Ui};
 use kt_ops::records::Selection;
 use tokio::process::Command;
 
 use super::report::Report;
-use crate::commands::broker::{self, Sandbox, Unpacked};
-use crate::records::reading;
-use crate::ui::progress::{Progress, Work};
-use crate::{CliError, Ui};
 
 pub struct CommandHost<'a, 'words> {
     ui: &'a mut Ui,
-    broker: &'a broker::Args,
+    broker: &'a server::options::Args,
     report: &'a mut Report<'words>,
     /// Every cluster has the same options, so the advice about them is logged only once.
     has_logged_advice: bool,
@@ -30,7 +32,12 @@ pub struct CommandHost<'a, 'words> {
 }
 
 impl<'a, 'words> CommandHost<'a, 'words> {
-    pub fn new(ui: &'a mut Ui, broker: &'a broker::Args, report: &'a mut Report<'words>, scenarios: usize) -> Self {
+    pub fn new(
+        ui: &'a mut Ui,
+        broker: &'a server::options::Args,
+        report: &'a mut Report<'words>,
+        scenarios: usize,
+    ) -> Self {
         Self {
             ui,
             broker,

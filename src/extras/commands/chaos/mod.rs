@@ -7,15 +7,16 @@ mod options;
 mod report;
 mod schemas;
 
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::{Command, Effect, Standalone};
+use kt_frame::process::runtime;
+use kt_frame::process::system;
+use kt_frame::{CliError, CliResult, Ui};
+
 use self::host::CommandHost;
 pub use self::options::Args;
 use self::report::Report;
 pub use self::report::SCENARIOS;
-use crate::args::tool::Purpose;
-use crate::commands::definition::{Command, Effect, Standalone};
-use crate::process::runtime;
-use crate::process::system;
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "chaos",

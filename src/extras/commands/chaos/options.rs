@@ -6,13 +6,13 @@ use std::time::Duration;
 use clap::ArgGroup;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use kt_chaos::{InputFile, Options, Scenario};
+use kt_frame::args::time::parse_duration;
+use kt_frame::server;
+use kt_frame::ui::OutputArgs;
+use kt_frame::{CliError, CliResult};
 use kt_pipeline::expect::Ignored;
 
 use super::schemas::SchemaArgs;
-use crate::args::time::parse_duration;
-use crate::commands::broker;
-use crate::ui::OutputArgs;
-use crate::{CliError, CliResult};
 
 const MAX_WAIT: Duration = Duration::from_secs(24 * 3600);
 
@@ -30,7 +30,7 @@ pub struct Args {
     #[arg(long, value_name = "COMMAND", conflicts_with = "SchemaArgs")]
     drive: Option<String>,
     /// A topic that the application writes to. Repeatable.
-    #[arg(long, value_name = "TOPIC", value_parser = crate::args::names::parse)]
+    #[arg(long, value_name = "TOPIC", value_parser = kt_frame::args::names::parse)]
     observe: Vec<String>,
     /// For output outside Kafka: a shell command that prints it, one line for each row, or fails if it is wrong.
     #[arg(long, value_name = "COMMAND", requires = "reset")]
@@ -76,7 +76,7 @@ pub struct Args {
     #[command(flatten)]
     schemas: SchemaArgs,
     #[command(flatten, next_help_heading = "Cluster options")]
-    pub(super) broker: broker::Args,
+    pub(super) broker: server::options::Args,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

@@ -1,16 +1,12 @@
 //! The commands that change connectors. Each plans all its steps before it makes the first, and prints their edits.
 
-use std::time::Duration;
-
+use kt_frame::cluster::workers::Connect;
+use kt_frame::process::shutdown;
+use kt_frame::ui::edits;
+use kt_frame::ui::progress::Work;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::connect::offsets::Offset;
 use kt_ops::connect::{Error, Restart, Spec, Step, Target, Workers};
-
-use crate::args::time::parse_duration;
-use crate::cluster::workers::Connect;
-use crate::process::shutdown;
-use crate::ui::edits;
-use crate::ui::progress::Work;
-use crate::{CliError, CliResult, Ui};
 
 #[derive(Debug, clap::Args)]
 pub struct Chosen {
@@ -25,32 +21,6 @@ pub struct Chosen {
 impl Chosen {
     fn names(self, workers: &Workers) -> CliResult<Vec<String>> {
         Ok(if self.all { workers.names()? } else { self.names })
-    }
-}
-
-#[derive(Debug, clap::Args)]
-pub struct Running {
-    /// Wait until the connector and all its tasks are RUNNING, by default up to 60s. Exit with 1 if one fails.
-    #[arg(long, value_name = "DURATION", num_args = 0..=1, require_equals = true, default_missing_value = "60s", value_parser = parse_duration)]
-    wait_running: Option<Duration>,
-}
-
-impl Running {
-    /// # Errors
-    /// It was asked for, and a connector does not get to run.
-    pub fn wait(&self, ui: &mut Ui, workers: &Workers, names: &[String]) -> CliResult {
-        let Some(limit) = self
-            .wait_running
-            .filter(|_| !ui.session().is_dry_run() && !names.is_empty())
-        else {
-            return Ok(());
-        };
-        shutdown::report_progress(|| "the change was made, but the connector may not be RUNNING yet".to_owned());
-        let spinner = ui.progress(Work::Waiting("waiting for the tasks to run"));
-        let failures = workers.await_running(names, limit)?;
-        drop(spinner);
-        edits::fail_with(failures, "'kt connect describe NAME --trace' shows more")?;
-        ui.print_err(&format!("RUNNING: {}", kt_client::wording::brief(names)))
     }
 }
 

@@ -3,11 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use kt_formats::text;
+use kt_frame::{CliError, CliResult};
 use kt_ops::apply::files::one_connector;
 use kt_ops::connect::Spec;
 use kt_ops::connect::offsets::Offset;
-
-use crate::{CliError, CliResult};
 
 #[derive(Debug, clap::Args)]
 pub struct ConnectorArgs {

@@ -6,21 +6,20 @@ mod show;
 
 use std::path::PathBuf;
 
+use kt_frame::args::opts;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::route::RouteArgs;
+use kt_frame::cluster::workers::{Connect, Running};
+use kt_frame::cluster::{Choice, ConnectionOptions};
+use kt_frame::definition::{self, Standalone, Subcommand};
+use kt_frame::process::shutdown;
+use kt_frame::ui::OutputArgs;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::connect::Target;
 
 use self::changes::Chosen;
-pub(crate) use self::changes::Running;
 use self::file::ConnectorArgs;
 pub use self::show::{CONNECTOR, CONNECTORS, MISTAKES, OFFSETS, PLUGINS, SETTINGS};
-use crate::args::opts;
-use crate::args::tool::Purpose;
-use crate::cluster::route::RouteArgs;
-use crate::cluster::workers::Connect;
-use crate::cluster::{Choice, ConnectionOptions};
-use crate::commands::definition::{self, Standalone, Subcommand};
-use crate::process::shutdown;
-use crate::ui::OutputArgs;
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
     name: "connect",
@@ -62,16 +61,16 @@ pub(crate) static COMMAND: definition::Command = definition::Command {
         ("kt connect plugins CLASS", "Show the settings of a plugin"),
     ],
     subcommands: &[
-        Subcommand::printing("connect create", &[&crate::ui::edits::EDITS]),
-        Subcommand::printing("connect delete", &[&crate::ui::edits::EDITS]),
+        Subcommand::printing("connect create", &[&kt_frame::ui::edits::EDITS]),
+        Subcommand::printing("connect delete", &[&kt_frame::ui::edits::EDITS]),
         Subcommand::printing("connect describe", &[&CONNECTOR]),
         Subcommand::printing("connect list", &[&CONNECTORS]),
         Subcommand::printing("connect offsets", &[&OFFSETS]),
-        Subcommand::printing("connect pause", &[&crate::ui::edits::EDITS]),
+        Subcommand::printing("connect pause", &[&kt_frame::ui::edits::EDITS]),
         Subcommand::printing("connect plugins", &[&PLUGINS, &SETTINGS]),
-        Subcommand::printing("connect restart", &[&crate::ui::edits::EDITS]),
-        Subcommand::printing("connect resume", &[&crate::ui::edits::EDITS]),
-        Subcommand::printing("connect stop", &[&crate::ui::edits::EDITS]),
+        Subcommand::printing("connect restart", &[&kt_frame::ui::edits::EDITS]),
+        Subcommand::printing("connect resume", &[&kt_frame::ui::edits::EDITS]),
+        Subcommand::printing("connect stop", &[&kt_frame::ui::edits::EDITS]),
         Subcommand {
             exit_codes: ["The config is valid.", "It is not, or the workers cannot validate it."],
             ..Subcommand::printing("connect validate", &[&MISTAKES])

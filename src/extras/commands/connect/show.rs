@@ -1,14 +1,13 @@
 //! What `kt connect` prints about connectors and plugins.
 
 use kt_formats::printable;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{Format, count};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::connect::Workers;
 use kt_ops::connect::plugins::Mistake;
 use kt_ops::rows;
 use serde_json::json;
-
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{Format, count};
-use crate::{CliError, CliResult, Ui};
 
 pub static CONNECTORS: Shape = Shape {
     action: "",

@@ -6,9 +6,8 @@ use std::time::Duration;
 use kt_console::{Config, Finding, UserView};
 use kt_formats::check::Truth;
 use kt_formats::printable;
-
-use crate::cluster::connect_deadline;
-use crate::{CliError, CliResult, Ui};
+use kt_frame::cluster::connect_deadline;
+use kt_frame::{CliError, CliResult, Ui};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(15);
 

@@ -12,23 +12,21 @@ use std::time::Duration;
 use chrono::{DateTime, TimeDelta, Utc};
 use kt_copy::backup::Recipient;
 use kt_copy::{Mask, Options, Start, With};
+use kt_frame::args::time;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, ServerArgs};
+use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::server::backup::KeyArgs;
+use kt_frame::ui::OutputArgs;
+use kt_frame::ui::table::{self, Shape};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::records::{Filter, Selection};
 
 use self::registry::Registries;
 use self::side::Side;
 pub use self::verify::COMPARED;
-use crate::args::time;
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs};
-use crate::commands::backup::{KeyArgs, parse_keep};
-use crate::commands::definition::{self, Command, Standalone};
-use crate::shared::copy_metrics::Listener;
-
-use crate::shared::moving;
-
-use crate::ui::OutputArgs;
-use crate::ui::table::{self, Shape};
-use crate::{CliError, CliResult, Ui};
+use crate::backup::parse_keep;
+use crate::copy_metrics::Listener;
 
 pub(crate) static COMMAND: Command = Command {
     name: "copy",
@@ -119,7 +117,7 @@ pub struct Args {
     #[arg(long, value_name = "DURATION", value_parser = parse_keep)]
     keep: Option<Duration>,
     /// Rate limit in bytes per second, such as 10MB.
-    #[arg(long, value_name = "RATE", value_parser = moving::parse_rate)]
+    #[arg(long, value_name = "RATE", value_parser = kt_ops::words::parse_rate)]
     rate: Option<i64>,
     /// Keep running and copy new records as they arrive.
     #[arg(long)]

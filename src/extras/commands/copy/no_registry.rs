@@ -1,10 +1,10 @@
 //! Stands in for `registry.rs` in a build without the feature `schemas`.
 
 use kt_copy::{SchemaTranslator, Source, Topic};
+use kt_frame::{CliError, CliResult};
 use kt_ops::records::Decoder;
 
 use super::{Args, Side};
-use crate::{CliError, CliResult};
 
 #[derive(Debug)]
 pub struct Registries {

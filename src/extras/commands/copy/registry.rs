@@ -5,6 +5,9 @@ use kt_client::net::route;
 use kt_client::props::Properties;
 use kt_copy::registry::{Route, SchemaCopier};
 use kt_copy::{SchemaTranslator, Source, Topic};
+use kt_frame::records::registry::{self, URL};
+use kt_frame::ui::{edits, progress};
+use kt_frame::{CliError, CliResult};
 use kt_ops::plan::Gate;
 use kt_ops::records::Decoder;
 use kt_ops::records::decode::SchemaDecoder;
@@ -12,9 +15,7 @@ use kt_schemas::client::Client;
 use kt_schemas::record::Dialect;
 
 use super::{Args, Side};
-use crate::commands::schema::registry::{self, URL};
-use crate::ui::{edits, progress};
-use crate::{CliError, CliResult};
+use crate::errors::copy_failed;
 
 #[derive(Debug)]
 pub struct Registries {
@@ -137,7 +138,7 @@ impl Registries {
                 |edit| progress::tell(&edits::line(edit))
             },
         };
-        let copier = SchemaCopier::new(route, source, topics, names)?;
+        let copier = SchemaCopier::new(route, source, topics, names).map_err(copy_failed)?;
         let is_stored = self.from.is_some() && self.to.is_none();
         Ok((self.translates() || is_stored).then(|| Box::new(copier) as _))
     }

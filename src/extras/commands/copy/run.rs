@@ -9,18 +9,19 @@ use kt_copy::backup::BackupOptions;
 use kt_copy::meter::Gauge;
 use kt_copy::{
     Destination, Ending, Handover, Job, JobOptions, NewerKeys, SCHEMAS_TOPIC, SchemaTranslator, Shortfall, Source,
-    Summary, Watcher,
+    Summary,
 };
+use kt_frame::cluster::{changes, connect_deadline};
+use kt_frame::process::shutdown::{self, ShutdownSignal};
+use kt_frame::ui::edits;
+use kt_frame::ui::progress::{self, Progress, Work};
+use kt_frame::ui::table::Sheet;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::records::Pattern;
 use serde_json::json;
 
 use super::{Args, COPIED, Registries, Side, is_relative};
-use crate::cluster::{changes, connect_deadline};
-use crate::process::shutdown::{self, ShutdownSignal};
-use crate::ui::edits;
-use crate::ui::progress::{self, Progress, Work};
-use crate::ui::table::Sheet;
-use crate::{CliError, CliResult, Ui};
+use crate::errors::copy_failed;
 
 /// How long a backup waits for the leader of a partition before it continues without it, unless `--wait` is given.
 const LEADER_LIMIT: Duration = Duration::from_secs(8);
@@ -55,25 +56,6 @@ struct Planned<'a> {
     job: Job,
     names: Vec<String>,
     translator: Option<Box<dyn SchemaTranslator + 'a>>,
-}
-
-impl From<kt_copy::Error> for CliError {
-    fn from(e: kt_copy::Error) -> Self {
-        match e {
-            kt_copy::Error::Kafka(e) => e.into(),
-            other => Self::failed(other.to_string()),
-        }
-    }
-}
-
-impl Watcher for Progress {
-    fn advance(&self, offsets: u64) {
-        Progress::advance(self, offsets);
-    }
-
-    fn tell(&self, line: &str) {
-        progress::tell(line);
-    }
 }
 
 /// Where copies note how far they have come. Without it, they work all the same.
@@ -138,7 +120,7 @@ impl<'a> Run<'a> {
                 (row.records, row.bytes) = (offsets, None);
             }
             let dry_run = planned.job.dry_run(planned.translator.as_deref(), &progress::tell);
-            let gaps = ui.waiting("reading the records", dry_run).await?;
+            let gaps = ui.waiting("reading the records", dry_run).await.map_err(copy_failed)?;
             self.print(ui)?;
             edits::fail_with(self.problems(&gaps), "dry run: the copy would be incomplete")?;
             return ui.print_err("dry run: nothing was changed");
@@ -159,7 +141,7 @@ impl<'a> Run<'a> {
 
             let handover = match summary.ending {
                 Ending::Done | Ending::Stopped => break None,
-                Ending::Failed(e) => break Some(e.into()),
+                Ending::Failed(e) => break Some(copy_failed(e)),
                 Ending::Changed(handover) => handover,
             };
             is_first = false;
@@ -198,7 +180,10 @@ impl<'a> Run<'a> {
         let source = self.from.source(&self.args.keys).await?;
         let names = self.choose_topics(&source, true).await?;
         let job_options = self.job_options(&names, None)?;
-        let inventory = source.survey(&names, self.args.with(), &progress::tell).await?;
+        let inventory = source
+            .survey(&names, self.args.with(), &progress::tell)
+            .await
+            .map_err(copy_failed)?;
 
         let gaps = kt_copy::restore_groups(
             &source,
@@ -209,7 +194,8 @@ impl<'a> Run<'a> {
             &state,
             &progress::tell,
         )
-        .await?;
+        .await
+        .map_err(copy_failed)?;
         edits::fail_with(texts(&gaps), "not all offsets were set")?;
 
         if self.args.dry_run {
@@ -311,7 +297,7 @@ impl<'a> Run<'a> {
                 Err(kt_copy::Error::Topics(unfit)) if self.to.is_backup() && unfit.len() < names.len() => {
                     self.skip(unfit)
                 }
-                job => return Ok(job?),
+                job => return job.map_err(copy_failed),
             }
         }
     }
@@ -382,7 +368,10 @@ impl<'a> Run<'a> {
             false => None,
         };
         let stop = Box::pin(async move { drop(signal.requested().await) });
-        let summary = job.execute(translator.as_deref(), pattern, bar, stop).await?;
+        let summary = job
+            .execute(translator.as_deref(), pattern, bar, stop)
+            .await
+            .map_err(copy_failed)?;
         for (name, count) in names.iter().zip(&summary.counts) {
             if let Some(row) = self.rows.get_mut(name) {
                 row.records += count.records;

@@ -5,12 +5,13 @@ use std::path::Path;
 use kt_client::props::Properties;
 use kt_copy::backup::Place;
 use kt_copy::{Cluster, Source};
+use kt_frame::args::opts::{PROPERTY, ROUTE};
+use kt_frame::cluster::contexts_file::Contexts;
+use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::server::backup::KeyArgs;
+use kt_frame::{CliError, CliResult, Ui};
 
-use crate::args::opts::{PROPERTY, ROUTE};
-use crate::cluster::contexts_file::Contexts;
-use crate::cluster::{Access, Choice, ConnectionOptions};
-use crate::commands::backup::KeyArgs;
-use crate::{CliError, CliResult, Ui};
+use crate::backup;
 
 #[derive(Clone, Debug)]
 pub enum Side {
@@ -96,7 +97,7 @@ impl Side {
     pub async fn source(&self, keys: &KeyArgs) -> CliResult<Source> {
         Ok(match self {
             Self::Cluster(cluster) => Source::cluster(Cluster::clone(cluster)),
-            Self::Backup(place) => keys.open(place.clone()).await?.into(),
+            Self::Backup(place) => backup::open(place.clone(), keys).await?.into(),
         })
     }
 

@@ -3,16 +3,17 @@
 use std::collections::BTreeSet;
 
 use kt_copy::{SCHEMAS_TOPIC, Source};
+use kt_frame::ui::progress;
+use kt_frame::{CliError, CliResult};
 use kt_java::regex::JavaRegex;
 use kt_ops::records::Pattern;
 
-use crate::ui::progress;
-use crate::{CliError, CliResult};
+use crate::errors::copy_failed;
 
 #[derive(Debug, clap::Args)]
 pub struct TopicArgs {
     /// A topic to copy. May be repeated. Of a backup, the default is all.
-    #[arg(long, value_name = "TOPIC", value_parser = crate::args::names::parse, value_delimiter = ',')]
+    #[arg(long, value_name = "TOPIC", value_parser = kt_frame::args::names::parse, value_delimiter = ',')]
     topic: Vec<String>,
     /// Also the topics whose whole name matches.
     #[arg(long, value_name = "REGEX")]
@@ -33,7 +34,7 @@ impl TopicArgs {
         if let Some(pattern) = pattern {
             let invalid = |why| CliError::usage(format!("--include: {why}"));
             let regex = JavaRegex::new(pattern).map_err(|why| invalid(why.to_string()))?;
-            for name in source.list_topics().await? {
+            for name in source.list_topics().await.map_err(copy_failed)? {
                 if regex.try_matches(&name).map_err(|why| invalid(why.to_string()))? {
                     match has_registry && name == SCHEMAS_TOPIC && !names.contains(&name) {
                         true => progress::tell(&format!(

@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 use kt_copy::compare::{Comparison, Verdict};
 use kt_copy::{Options, With};
 use kt_formats::check::Truth;
+use kt_frame::ui::edits;
+use kt_frame::ui::progress::{self, Work};
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 use serde_json::json;
 
 use super::{Args, Registries, Side};
-use crate::ui::edits;
-use crate::ui::progress::{self, Work};
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
+use crate::errors::copy_failed;
 
 pub static COMPARED: Shape = Shape {
     action: "--verify",
@@ -54,7 +55,8 @@ pub(super) async fn run(
     };
     let mut topics = ui
         .waiting("asking the source", source.survey(&names, with, &progress::tell))
-        .await?
+        .await
+        .map_err(copy_failed)?
         .topics;
     registries.read(&mut topics)?;
     let translator = registries.translator(args, &source, &topics, &options.names)?;
@@ -71,7 +73,10 @@ pub(super) async fn run(
         translator: translator.as_deref(),
         watcher: &bar,
     };
-    let verdicts = comparison.run_with_groups(with, args.group.clone()).await?;
+    let verdicts = comparison
+        .run_with_groups(with, args.group.clone())
+        .await
+        .map_err(copy_failed)?;
     drop(bar);
 
     let mut sheet = Sheet::new(&COMPARED);

@@ -4,12 +4,13 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use kt_datagen::{Clock, Options, Setting};
+use kt_frame::args::names;
+use kt_frame::args::values::{self, InvalidValue};
+use kt_frame::records::formats::{FormatArgs, FormatName};
+use kt_frame::{CliError, CliResult};
 
 use super::{Request, inputs};
-use crate::args::names;
-use crate::args::values::{self, InvalidValue};
-use crate::records::formats::{FormatArgs, FormatName};
-use crate::{CliError, CliResult};
+use crate::errors::failed;
 
 const DEFAULT_COUNT: u64 = 10;
 /// It gives a step of 1 ms between the timestamps of two records.
@@ -146,8 +147,13 @@ impl Args {
             late_by: self.late_by,
             clock: self.clock()?,
             settings: settings.map_err(|e| CliError::usage(e.to_string()))?,
-            headers: self.header.iter().map(|text| text.parse()).collect::<Result<_, _>>()?,
-            key_field: self.key_field.as_deref().map(str::parse).transpose()?,
+            headers: self
+                .header
+                .iter()
+                .map(|text| text.parse())
+                .collect::<Result<_, _>>()
+                .map_err(failed)?,
+            key_field: self.key_field.as_deref().map(str::parse).transpose().map_err(failed)?,
         })
     }
 

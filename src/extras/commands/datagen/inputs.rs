@@ -7,6 +7,9 @@ use std::ops::ControlFlow;
 use kt_client::props::Properties;
 use kt_datagen::Model;
 use kt_formats::text;
+use kt_frame::records::formats;
+use kt_frame::records::reading::{self, Clients, RangeArgs};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{Format, Formats, Framing, Setup, Writer};
 use kt_ops::records::Received;
 use kt_pipeline::Pass;
@@ -14,9 +17,8 @@ use kt_schemas::client::{Client, ClientError};
 use kt_schemas::value::{self, Value};
 
 use super::Request;
-use crate::records::formats;
-use crate::records::reading::{self, Clients, RangeArgs};
-use crate::{CliError, CliResult, Ui};
+use crate::errors::failed;
+use crate::pass;
 
 const OTHER_WAYS: &str = "describe the values with --avsc, --proto, --json-schema or --sample";
 
@@ -75,9 +77,9 @@ impl<'a> Inputs<'a> {
         let (key, value) = Writer::new(setup, self.topic)?.into_encoders()?;
 
         Ok(Models {
-            key: key.map(Model::of).transpose()?.unwrap_or(Model::Text),
+            key: key.map(Model::of).transpose().map_err(failed)?.unwrap_or(Model::Text),
             value: match value {
-                Some(encoder) => Model::of(encoder)?,
+                Some(encoder) => Model::of(encoder).map_err(failed)?,
                 None => self.sample.cloned().map_or(Model::Text, Model::Sample),
             },
         })
@@ -146,8 +148,8 @@ pub async fn keys_of(ui: &Ui, formats: &Formats, clients: &Clients, topic: &str)
     };
     let selection = reading::selection(ui, &of_registry, &clients.props)?;
 
-    let source = clients.source(ui, topic, RangeArgs::default().scope()?).await?;
-    let mut pass = Pass::over(&source).await?;
+    let source = pass::source(ui, &clients, topic, RangeArgs::default().scope()?).await?;
+    let mut pass = Pass::over(&source).await.map_err(failed)?;
 
     let mut keys = BTreeSet::new();
     let mut is_binary = false;
@@ -172,7 +174,8 @@ pub async fn keys_of(ui: &Ui, formats: &Formats, clients: &Clients, topic: &str)
         ControlFlow::Continue(())
     };
     pass.read(&|_, _| {}, |chunk| Ok(chunk.visit(&mut note).map(drop)?))
-        .await?;
+        .await
+        .map_err(failed)?;
     match pass.gaps.pop() {
         Some(gap) => Err(CliError::failed(gap)),
         None if is_binary => Err(CliError::failed(format!(

@@ -2,6 +2,7 @@
 
 mod args;
 mod inputs;
+pub(crate) mod perf_values;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,23 +10,23 @@ use std::time::Instant;
 
 use kt_client::producer::{self, Producer};
 use kt_datagen::{Generator, Model, Options, Pace, Rule};
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, Choice, Session, connect_deadline};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::process::shutdown;
+use kt_frame::records::reading::Clients;
+use kt_frame::ui::progress::Work;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{Format, count};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Formats;
 use kt_schemas::record::Dialect;
 use kt_schemas::value::Value;
 use serde_json::json;
 
 use self::args::Args;
-pub(crate) use self::inputs::read_sample;
 use self::inputs::{Inputs, Models};
-use super::definition::{Command, Effect, Verb};
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, Choice, Session, connect_deadline};
-use crate::process::shutdown;
-use crate::records::reading::Clients;
-use crate::ui::progress::Work;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{Format, count};
-use crate::{CliError, CliResult, Ui};
+use crate::errors::failed;
 
 pub(crate) static COMMAND: Command = Command {
     name: "datagen",
@@ -103,7 +104,8 @@ impl Verb for Args {
         let mut options = request.options.clone();
         let clients = open_cluster(ui, &choice, &request, &mut options).await?;
 
-        let mut generator = Generator::new(models.key.clone(), models.value.clone(), options.clone())?;
+        let mut generator =
+            Generator::new(models.key.clone(), models.value.clone(), options.clone()).map_err(failed)?;
         generator.notes().try_for_each(|note| ui.print_err(note))?;
 
         let target = request.topic.as_deref().filter(|_| !request.prints);
@@ -118,16 +120,18 @@ impl Verb for Args {
         };
         let producer = Producer::start(clients.admin, settings)
             .await
-            .map_err(kt_datagen::Error::from)?;
+            .map_err(kt_datagen::Error::from)
+            .map_err(failed)?;
         producer
             .destination(&topic, None)
             .await
-            .map_err(kt_datagen::Error::from)?;
+            .map_err(kt_datagen::Error::from)
+            .map_err(failed)?;
 
         // Schemas are registered only now that everything else has been checked.
         if request.formats.has_files() {
             let Models { key, value } = inputs.models(true)?;
-            generator = Generator::new(key, value, options)?;
+            generator = Generator::new(key, value, options).map_err(failed)?;
         }
         write(ui, producer, &topic, generator, request.options.count, request.rate).await
     }
@@ -152,7 +156,7 @@ async fn open_cluster(
     for setting in settings {
         if let Rule::KeysOf(topic) = &setting.rule {
             let keys = inputs::keys_of(ui, &request.formats, &clients, topic).await;
-            setting.rule = Rule::Choice(keys.map_err(|e| setting.error(e.plain_text()))?);
+            setting.rule = Rule::Choice(keys.map_err(|e| setting.error(e.plain_text())).map_err(failed)?);
         }
     }
     Ok(Some(clients))
@@ -216,16 +220,16 @@ async fn print(ui: &mut Ui, request: &Request, models: &Models, mut generator: G
     let mut line = String::new();
     while let due @ 1.. = pace.due().await {
         for _ in 0..due {
-            let made = generator.make()?;
+            let made = generator.make().map_err(failed)?;
             line.clear();
             if is_array {
                 line.push_str(if pace.made == 0 { "[\n" } else { ",\n" });
             }
             line.extend([
                 r#"{"key":"#,
-                &json(&models.key, made.key)?,
+                &json(&models.key, made.key).map_err(failed)?,
                 r#","value":"#,
-                &json(&models.value, made.value)?,
+                &json(&models.value, made.value).map_err(failed)?,
             ]);
             if request.prints_timestamps {
                 line += &format!(r#","timestamp":{}"#, made.time_ms);

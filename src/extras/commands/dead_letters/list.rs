@@ -1,12 +1,12 @@
 //! `kt dead-letters list`
 
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 use kt_pipeline::dead_letters::Group;
 
 use super::survey::{self, Query, SurveyArgs};
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Effect, Verb};
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "dead-letters list",

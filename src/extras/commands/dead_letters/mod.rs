@@ -4,8 +4,8 @@ mod list;
 mod resend;
 mod survey;
 
-use super::definition::Noun;
-use crate::args::tool::Purpose;
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::Noun;
 
 pub(crate) static NOUN: Noun = Noun {
     name: "dead-letters",

@@ -3,17 +3,17 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::process::shutdown;
+use kt_frame::ui::count;
+use kt_frame::ui::progress::Work;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_pipeline::dead_letters::{Sent, Survey};
 use serde_json::json;
 
 use super::survey::{self, Query, SurveyArgs};
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Effect, Verb};
-use crate::process::shutdown;
-use crate::ui::count;
-use crate::ui::progress::Work;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "dead-letters resend",

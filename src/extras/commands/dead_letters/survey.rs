@@ -1,17 +1,19 @@
 //! What both verbs do first: they choose dead letters, and group them by origin, cause and state.
 
 use clap::ArgGroup;
+use kt_frame::args::time::describe_time;
+use kt_frame::args::{names, values};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::records::formats::FormatArgs;
+use kt_frame::records::reading::{self, Clients, FilterArgs, RangeArgs, Scope};
+use kt_frame::ui::progress::Work;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Formats;
 use kt_ops::records::Selection;
 use kt_pipeline::dead_letters::{self, Custom, DEFAULT_MAX_ATTEMPTS, Group, Survey};
 
-use crate::args::time::describe_time;
-use crate::args::{names, values};
-use crate::cluster::{Access, Session};
-use crate::records::formats::FormatArgs;
-use crate::records::reading::{self, Clients, FilterArgs, RangeArgs, Scope};
-use crate::ui::progress::Work;
-use crate::{CliError, CliResult, Ui};
+use crate::errors::failed;
+use crate::pass;
 
 const HEADERS: &str = "Custom headers";
 
@@ -106,10 +108,12 @@ impl Query {
         self.letters.selection.decoders = reading::selection(ui, &self.formats, choice.props())?.decoders;
 
         let clients = Clients::open(ui, choice, access).await?;
-        let source = clients.source(ui, &self.topic, self.scope).await?;
+        let source = pass::source(ui, &clients, &self.topic, self.scope).await?;
 
         let bar = ui.progress(Work::Described(0));
-        let survey = Survey::take(source, self.letters, &reading::shown_in(&bar)).await?;
+        let survey = Survey::take(source, self.letters, &pass::shown_in(&bar))
+            .await
+            .map_err(failed)?;
         drop(bar);
 
         for note in survey.notes() {

@@ -3,13 +3,13 @@
 use std::path::Path;
 use std::time::Duration;
 
+use kt_frame::args::{names, values};
+use kt_frame::records::formats::FormatArgs;
+use kt_frame::records::reading::{FilterArgs, RangeArgs};
+use kt_frame::{CliError, CliResult};
 use kt_pipeline::expect::{Amount, Expectation, Expected, Timing, Where};
 
 use super::{Request, Task};
-use crate::args::{names, values};
-use crate::records::formats::FormatArgs;
-use crate::records::reading::{FilterArgs, RangeArgs};
-use crate::{CliError, CliResult};
 
 const DEFAULT_WITHIN: Duration = Duration::from_secs(10);
 const COMPARING: &str = "Comparing with a file";

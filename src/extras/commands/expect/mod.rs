@@ -7,19 +7,20 @@ use std::path::Path;
 use std::time::Instant;
 
 use kt_formats::check::Truth;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, Choice, Session, connect_deadline};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::process::system;
+use kt_frame::records::reading::{self, Clients};
+use kt_frame::ui::count;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Formats;
 use kt_ops::records::Filter;
 use kt_pipeline::expect::{self, Expectation, Finding, Judge, Timing, Watch, Where};
 
 use self::args::Args;
 use self::report::Report;
-use super::definition::{Command, Effect, Verb};
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, Choice, Session, connect_deadline};
-use crate::process::system;
-use crate::records::reading::{self, Clients};
-use crate::ui::count;
-use crate::{CliError, CliResult, Ui};
+use crate::errors::failed;
 
 pub(crate) static COMMAND: Command = Command {
     name: "expect",
@@ -145,7 +146,7 @@ fn save_junit(file: Option<&str>, report: &Report) -> CliResult {
 async fn check(ui: &mut Ui, choice: Choice, task: Task, judge: &mut Judge) -> CliResult<Vec<Finding>> {
     let Clients { admin, props } = Clients::open(ui, choice, Access::Read).await?;
     let admin = admin.with_timeout(connect_deadline::limit(&ui.common, &props)?);
-    let mut watch = Watch::begin(admin, &props, task.place).await?;
+    let mut watch = Watch::begin(admin, &props, task.place).await.map_err(failed)?;
 
     if let [program, words @ ..] = &task.command[..] {
         let mut command = tokio::process::Command::new(system::find_program(program));
@@ -179,7 +180,7 @@ async fn check(ui: &mut Ui, choice: Choice, task: Task, judge: &mut Judge) -> Cl
         }
         reading::ensure_exists(&props, topic, None).await?;
     }
-    Ok(findings?)
+    findings.map_err(failed)
 }
 
 /// Replaces a file as a whole. Unlike a file with secrets, it keeps its permissions or gets the usual ones.
@@ -194,7 +195,7 @@ fn write(file: &str, text: &str) -> CliResult {
         if !before.is_file() {
             return std::fs::write(file, text);
         }
-        crate::process::files::write_atomically(&std::fs::canonicalize(file)?, text)?;
+        kt_frame::process::files::write_atomically(&std::fs::canonicalize(file)?, text)?;
         std::fs::set_permissions(file, before.permissions())
     };
     replace().map_err(|e| CliError::failed(format!("{file}: {e}")))

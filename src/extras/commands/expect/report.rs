@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use kt_formats::check::Truth;
 use kt_formats::printable;
+use kt_frame::args::time::short_duration;
+use kt_frame::ui::count;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_pipeline::expect::{Evidence, Finding};
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use serde_json::json;
-
-use crate::args::time::short_duration;
-use crate::ui::count;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 pub static FINDINGS: Shape = Shape {
     action: "",

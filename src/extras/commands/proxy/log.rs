@@ -1,11 +1,10 @@
 //! The lines of `kt proxy --log`.
 
 use chrono::{DateTime, Local};
+use kt_frame::ui::table::{self, Shape};
+use kt_frame::{CliResult, Ui};
 use kt_proxy::{Entry, Event};
 use serde_json::{Map, Value, json};
-
-use crate::ui::table::{self, Shape};
-use crate::{CliResult, Ui};
 
 /// How many entries of a list a line of text shows.
 const SHOWN_ENTRIES: usize = 3;

@@ -9,18 +9,18 @@ use kt_broker::api_faults::Effect;
 use kt_broker::control::ProxyFaults;
 use kt_client::config::Address;
 use kt_formats::wire::api::ApiKey;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, ServerArgs, protection};
+use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::process::runtime;
+use kt_frame::process::system;
+use kt_frame::server::{LogArgs, StopCondition};
+use kt_frame::ui::{Format, OutputArgs};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_proxy::{Fault, Operator, Options};
 use tokio::sync::mpsc;
 
 pub use self::log::ENTRIES;
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs, protection};
-use crate::commands::definition::{self, Command, Standalone};
-use crate::process::runtime;
-use crate::process::system;
-use crate::server::{LogArgs, StopCondition};
-use crate::ui::{Format, OutputArgs};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "proxy",

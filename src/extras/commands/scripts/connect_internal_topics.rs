@@ -5,17 +5,16 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, NewTopic};
 use kt_client::props::Properties;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::argparse::{Command, Invoked, Program, Spec};
+use kt_frame::args::opts::{BOOTSTRAP_SERVER, DRY_RUN};
+use kt_frame::args::tool::{Grammar, Line, Purpose};
+use kt_frame::cluster::{Choice, ConnectionOptions, properties_file};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Tool, Ui, runs};
 use kt_ops::plan;
 use kt_ops::storage::Topic;
 use serde_json::json;
-
-use crate::args::argparse::{Command, Invoked, Program, Spec};
-use crate::args::opts::{BOOTSTRAP_SERVER, DRY_RUN};
-use crate::args::tool::{Grammar, Line, Purpose};
-use crate::cluster::{Choice, ConnectionOptions, properties_file};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Tool, Ui, runs};
 
 pub static TOOL: Tool = Tool {
     script: PROG,

@@ -3,14 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use kt_connect::plugin_path::{self, Change, Declared, Location};
+use kt_frame::args::argparse::{Command, Invoked, Namespace, Program, Spec};
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::properties_file;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Ui, runs};
 use serde_json::json;
-
-use crate::args::argparse::{Command, Invoked, Namespace, Program, Spec};
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::cluster::properties_file;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Ui, runs};
 
 pub static TOOL: Tool = Tool {
     script: "connect-plugin-path",
@@ -29,7 +28,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     PLUGIN_LOCATION = Opt::value("plugin-location", "PLUGIN_LOCATION").help("The jar or directory of one plugin."),
     PLUGIN_PATH = Opt::value("plugin-path", "PLUGIN_PATH").help("Directories of plugins, comma-separated."),
     WORKER_CONFIG = Opt::value("worker-config", "WORKER_CONFIG").help("A worker's properties file with a plugin.path."),

@@ -3,13 +3,12 @@
 use kt_client::props::Properties;
 use kt_connect::{Mode, Worker};
 use kt_formats::text;
-
-use crate::args::help;
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::cluster::properties_file;
-use crate::process::shutdown::ShutdownSignal;
-use crate::server::LogArgs;
-use crate::{CliError, CliResult, Ui, runs};
+use kt_frame::args::help;
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::properties_file;
+use kt_frame::process::shutdown::ShutdownSignal;
+use kt_frame::server::LogArgs;
+use kt_frame::{CliError, CliResult, Ui, runs};
 
 pub static DISTRIBUTED: Tool = Tool {
     script: "connect-distributed",
@@ -98,10 +97,10 @@ async fn run(ui: &mut Ui, line: Line, mode: Mode, usage: &str) -> CliResult {
         } else {
             "connectDistributed.out"
         };
-        return crate::process::daemon::start(ui, line.tool, log, words);
+        return kt_frame::process::daemon::start(ui, line.tool, log, words);
     }
     let mut props = load(ui, file, WORKER_EXIT)?;
-    props.override_with(&crate::cluster::route::properties(&ui.common)?);
+    props.override_with(&kt_frame::cluster::route::properties(&ui.common)?);
     let connectors = connector_files
         .iter()
         .map(|file| read_connector(ui, file))

@@ -1,18 +1,18 @@
 //! `connect-mirror-maker.sh` (Kafka: `MirrorMaker`): keeps topics of one cluster in another, as an mm2.properties says.
 
 use kt_copy::mirror::{self, Config};
+use kt_frame::args::argparse::Spec;
+use kt_frame::args::extensions::take_value;
+use kt_frame::args::help;
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::properties_file;
+use kt_frame::process::shutdown::ShutdownSignal;
+use kt_frame::server::LogArgs;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Ui, runs};
 use serde_json::json;
 
-use crate::args::argparse::Spec;
-use crate::args::extensions::take_value;
-use crate::args::help;
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::cluster::properties_file;
-use crate::process::shutdown::ShutdownSignal;
-use crate::server::LogArgs;
-use crate::shared::copy_metrics::Listener;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Ui, runs};
+use crate::copy_metrics::Listener;
 
 pub static TOOL: Tool = Tool {
     script: "connect-mirror-maker",
@@ -38,7 +38,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     CLUSTERS = Opt::value("clusters", "CLUSTER [CLUSTER ...]").help("Only run the flows that lead to these clusters."),
     DRY_RUN = Opt::flag("dry-run").extension().help("List the topics that would be copied, and change nothing."),
     METRICS = Opt::value("metrics", "[HOST:]PORT").extension().help("Serve lag, rates and errors to Prometheus. The host is 127.0.0.1 by default."),
@@ -135,7 +135,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         }
     };
     let mut props = properties_file::read(ui.dialect(), &options.file)?;
-    props.override_with(&crate::cluster::route::properties(&ui.common)?);
+    props.override_with(&kt_frame::cluster::route::properties(&ui.common)?);
     let config = Config::new(&props, &options.targets).map_err(|e| CliError::Failed {
         message: format!("{}: {}", options.file, e.text()),
         script_exit: CONFIG_EXIT,

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use kt_broker::{Cluster, ClusterBuilder, Node};
+use kt_broker::{Cluster, Node};
 use kt_client::admin::Admin;
 use kt_client::{Bootstrap, ConnectConfig};
 use kt_copy::backup::Place;
@@ -14,78 +14,47 @@ use kt_formats::TopicPartition;
 use kt_formats::files::ScratchDir;
 use kt_formats::log::{LogError, PartitionLog};
 use kt_formats::record::BatchHeader;
+use kt_frame::server::backup::{KeyArgs, Unpacked};
+use kt_frame::server::options::start_cluster;
+use kt_frame::ui::progress::{self, Work};
+use kt_frame::{CliResult, Ui};
 use kt_java::lang::now_ms;
 
-use crate::commands::backup::KeyArgs;
-use crate::ui::progress::{self, Work};
-use crate::{CliResult, Ui};
+use crate::backup;
+use crate::errors::copy_failed;
 
-#[derive(Debug, clap::Args)]
-pub struct BackupArgs {
-    /// Serve a backup of 'kt copy' with its original offsets, groups and schemas: a directory, or a bucket such as
-    /// s3://BUCKET/PATH. It is unpacked into a temporary directory, and never changed.
-    #[arg(long, value_name = "PLACE", conflicts_with_all = ["data_dir", "nodes", "config"])]
-    from_backup: Option<String>,
-    #[command(flatten)]
-    keys: KeyArgs,
-}
-
-/// Deleted when it is dropped.
-#[derive(Debug)]
-pub struct Unpacked {
-    dir: ScratchDir,
+/// # Errors
+/// The backup cannot be read, or there is no room for it.
+pub async fn unpack(ui: &mut Ui, place: &str, keys: &KeyArgs) -> CliResult<Unpacked> {
+    let restore = Restore::new(backup::open(Place::of(place), keys).await?);
+    let unpacked = Unpacked {
+        dir: ScratchDir::new("broker")?,
+        has_schemas: restore.has_schemas(),
+    };
+    let cluster = start_cluster(unpacked.configure(Cluster::builder())).await?;
+    let connect = ConnectConfig {
+        bootstrap: Bootstrap::Servers(cluster.bootstrap_servers().to_owned()),
+        ..ConnectConfig::default()
+    };
+    let bar = ui.progress(Work::Items("records", Some(restore.offsets())));
+    let gaps = restore
+        .fill(&Admin::connect(&connect).await?, &NodeLogs(cluster.node()), &bar)
+        .await
+        .map_err(copy_failed)?;
+    gaps.iter().for_each(|gap| progress::tell(&format!("warning: {gap}")));
     #[cfg(feature = "schemas")]
-    pub has_schemas: bool,
-}
-
-impl Unpacked {
-    /// Compaction would remove records that the backup has.
-    pub fn configure(&self, builder: ClusterBuilder) -> ClusterBuilder {
-        builder.data_dir(self.dir.path()).config("log.cleaner.enable", "false")
+    if unpacked.has_schemas {
+        import_schemas(&restore, connect).await?;
     }
-}
-
-impl BackupArgs {
-    pub fn is_given(&self) -> bool {
-        self.from_backup.is_some()
-    }
-
-    /// # Errors
-    /// The backup cannot be read, or there is no room for it.
-    pub async fn unpack(&self, ui: &mut Ui) -> CliResult<Option<Unpacked>> {
-        let Some(place) = &self.from_backup else {
-            return Ok(None);
-        };
-        let restore = Restore::new(self.keys.open(Place::of(place)).await?);
-        let unpacked = Unpacked {
-            dir: ScratchDir::new("broker")?,
-            #[cfg(feature = "schemas")]
-            has_schemas: restore.has_schemas(),
-        };
-        let cluster = super::start_cluster(unpacked.configure(Cluster::builder())).await?;
-        let connect = ConnectConfig {
-            bootstrap: Bootstrap::Servers(cluster.bootstrap_servers().to_owned()),
-            ..ConnectConfig::default()
-        };
-        let bar = ui.progress(Work::Items("records", Some(restore.offsets())));
-        let gaps = restore
-            .fill(&Admin::connect(&connect).await?, &NodeLogs(cluster.node()), &bar)
-            .await?;
-        gaps.iter().for_each(|gap| progress::tell(&format!("warning: {gap}")));
-        #[cfg(feature = "schemas")]
-        if unpacked.has_schemas {
-            import_schemas(&restore, connect).await?;
-        }
-        cluster.stop().await;
-        Ok(Some(unpacked))
-    }
+    cluster.stop().await;
+    Ok(unpacked)
 }
 
 #[cfg(feature = "schemas")]
 async fn import_schemas(restore: &Restore, connect: ConnectConfig) -> CliResult {
     use kt_schemas::registry::{Registry, RegistryOptions};
 
-    use crate::commands::schema::registry::{self, URL};
+    use kt_frame::records::registry::{self, URL};
 
     let started = Registry::start(RegistryOptions {
         connect,
@@ -93,8 +62,10 @@ async fn import_schemas(restore: &Restore, connect: ConnectConfig) -> CliResult 
         ..RegistryOptions::default()
     })
     .await;
-    let server = started.map_err(|e| crate::CliError::failed(format!("schema registry: {e}")))?;
-    Ok(restore.import_schemas(&registry::connect(&[(URL, server.url())].into_iter().collect())?)?)
+    let server = started.map_err(|e| kt_frame::CliError::failed(format!("schema registry: {e}")))?;
+    Ok(restore
+        .import_schemas(&registry::connect(&[(URL, server.url())].into_iter().collect())?)
+        .map_err(copy_failed)?)
 }
 
 struct NodeLogs(Arc<Node>);

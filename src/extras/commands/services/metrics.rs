@@ -2,21 +2,26 @@
 
 use std::time::Duration;
 
-use kt_client::props::Properties;
+use futures_util::future::LocalBoxFuture;
 use kt_client::{Bootstrap, ConnectConfig};
+use kt_frame::CliResult;
+use kt_frame::server::services::{Kind, Launch, RunningService, Service};
 use kt_monitor::{Cluster, Monitor};
 
-use crate::CliResult;
-use crate::commands::monitor;
+use crate::monitor;
 
 /// Tests and lessons do not wait ten seconds.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// `client_config` is the text of a properties file.
-pub async fn serve(client_config: &str, (host, port): (&str, u16)) -> CliResult<Monitor> {
+pub(super) const SERVICE: Service = Service {
+    kind: Kind::Metrics,
+    start: |launch| Box::pin(start(launch)),
+};
+
+async fn start(launch: Launch<'_>) -> CliResult<Box<dyn RunningService>> {
     let mut connect = ConnectConfig {
         bootstrap: Bootstrap::FromProps,
-        props: Properties::parse(client_config.as_bytes())?,
+        props: launch.client,
     };
     connect
         .props
@@ -28,13 +33,27 @@ pub async fn serve(client_config: &str, (host, port): (&str, u16)) -> CliResult<
         interval: INTERVAL,
         lag: kt_ops::lag::Options::default(),
     };
-    monitor::start(
-        host,
-        port,
+    let monitor = monitor::start(
+        launch.host,
+        launch.port.unwrap_or(kt_monitor::DEFAULT_PORT),
         vec![cluster],
         Default::default(),
         Default::default(),
         Default::default(),
     )
-    .await
+    .await?;
+    Ok(Box::new(RunningMonitor(monitor)))
+}
+
+#[derive(Debug)]
+struct RunningMonitor(Monitor);
+
+impl RunningService for RunningMonitor {
+    fn url(&self) -> Option<String> {
+        Some(monitor::metrics_url(&self.0))
+    }
+
+    fn stop(self: Box<Self>) -> LocalBoxFuture<'static, ()> {
+        Box::pin(async move { drop(self) })
+    }
 }

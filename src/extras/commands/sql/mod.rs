@@ -11,13 +11,13 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use bytesize::ByteSize;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::ServerArgs;
+use kt_frame::definition::{Command, Effect, Standalone};
+use kt_frame::ui::OutputArgs;
 
 #[cfg(feature = "sql")]
 pub use self::shell::run;
-use crate::args::tool::Purpose;
-use crate::cluster::ServerArgs;
-use crate::commands::definition::{Command, Effect, Standalone};
-use crate::ui::OutputArgs;
 
 pub(crate) static COMMAND: Command = Command {
     name: "sql",
@@ -45,7 +45,7 @@ pub(crate) static COMMAND: Command = Command {
 };
 
 impl Standalone for Args {
-    fn run(self, ui: &mut crate::Ui) -> crate::CliResult {
+    fn run(self, ui: &mut kt_frame::Ui) -> kt_frame::CliResult {
         run(ui, self)
     }
 }
@@ -119,10 +119,6 @@ fn parse_memory(text: &str) -> Result<usize, String> {
 /// # Errors
 /// Always.
 #[cfg(not(feature = "sql"))]
-pub fn run(_: &mut crate::Ui, _: Args) -> crate::CliResult {
-    Err(crate::CliError::failed(
-        "this kt was built without SQL, which is large. Replace it with kt-kafka-sql (pip, apt, npm), kt-kafka-sql-OS-CPU (npm), or \
-         kt-sql (Homebrew, Scoop, archives). In kt's source directory, with Rust 1.95:\n  \
-         cargo install --locked --path . --features sql",
-    ))
+pub fn run(_: &mut kt_frame::Ui, _: Args) -> kt_frame::CliResult {
+    Err(kt_frame::parts::without_sql())
 }

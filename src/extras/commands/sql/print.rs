@@ -1,14 +1,13 @@
-//! Prints the rows of a query as they come. A [`Sheet`](crate::ui::table::Sheet) would need their shape beforehand, and all of
+//! Prints the rows of a query as they come. A [`Sheet`](kt_frame::ui::table::Sheet) would need their shape beforehand, and all of
 //! them at once.
 
+use kt_frame::ui::Format;
+use kt_frame::ui::layout::{Field, Table};
+use kt_frame::ui::progress::Progress;
+use kt_frame::ui::table::{Place, csv_cell};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_sql::{Heading, Page, Rows};
 use unicode_width::UnicodeWidthStr;
-
-use crate::ui::Format;
-use crate::ui::layout::{Field, Table};
-use crate::ui::progress::Progress;
-use crate::ui::table::{Place, csv_cell};
-use crate::{CliError, CliResult, Ui};
 
 /// A longer table is printed in parts, each with its headings.
 const TABLE_ROWS: usize = 10_000;

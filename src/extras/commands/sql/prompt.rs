@@ -5,6 +5,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use kt_frame::cluster::changes;
+use kt_frame::process::system;
+use kt_frame::{CliError, CliResult, Ui};
 use rustyline::completion::{Completer, FilenameCompleter, Pair};
 use rustyline::error::ReadlineError;
 use rustyline::highlight::Highlighter;
@@ -15,9 +18,6 @@ use rustyline::{CompletionType, Config, Context, Editor, Helper};
 
 use super::STATEMENTS_HELP;
 use super::shell::Shell;
-use crate::cluster::changes;
-use crate::process::system;
-use crate::{CliError, CliResult, Ui};
 
 /// How long the prompt waits for the names of the topics.
 const TOPICS_LIMIT: Duration = Duration::from_millis(300);
@@ -85,7 +85,7 @@ pub async fn run(mut shell: Shell, ui: &mut Ui) -> CliResult {
     }
     tokio::select! {
         stopped = shell.session.stop() => Ok(stopped?),
-        _ = interrupt.recv() => crate::process::ending::end(crate::process::ending::End::Signal(libc::SIGINT)),
+        _ = interrupt.recv() => kt_frame::process::ending::end(kt_frame::process::ending::End::Signal(libc::SIGINT)),
     }
 }
 

@@ -5,22 +5,15 @@ use std::time::Duration;
 
 use kt_client::ConnectConfig;
 use kt_formats::text;
+use kt_frame::cluster::{Access, protection};
+use kt_frame::process::runtime;
+use kt_frame::process::shutdown::{self, ShutdownSignal, interruptible};
+use kt_frame::records::registry;
+use kt_frame::ui::progress::{self, Work};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_sql::{Answer, Options, Session, Statement};
 
 use super::{Args, print, prompt};
-
-use crate::cluster::{Access, protection};
-use crate::commands::schema::registry;
-use crate::process::runtime;
-use crate::process::shutdown::{self, ShutdownSignal, interruptible};
-use crate::ui::progress::{self, Work};
-use crate::{CliError, CliResult, Ui};
-
-impl From<kt_sql::Error> for CliError {
-    fn from(e: kt_sql::Error) -> Self {
-        Self::failed(e.to_string())
-    }
-}
 
 pub struct Shell {
     pub session: Session,

@@ -19,9 +19,9 @@ use super::read::{Backup, Damage, READERS};
 use super::segment::{Flaw, RecordSummary, Segment};
 use super::store::{Revision, Store, run_blocking};
 use super::unlisted;
+use crate::Watcher;
 use crate::accounting::shortfall::Shortfall;
 use crate::error::{Error, Result};
-use crate::transfer::read_loop::Watcher;
 
 /// What a backup holds of a partition. The record count and the timestamps are unknown for files of format version 1.
 #[derive(Debug)]

@@ -22,12 +22,12 @@ use super::segment::{Flaw, Segment};
 use super::store::{Listing, Place, Revision, Store, run_blocking};
 use super::unlisted;
 use super::write::Writer;
+use crate::Watcher;
 use crate::catalog::Catalog;
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Groups, Inventory, Topic, TopicDetails};
 use crate::options::Options;
 use crate::planning::read_plan::ReadPlan;
-use crate::transfer::read_loop::Watcher;
 use crate::transfer::sink::{ResumePoint, SourcePartition};
 
 /// The options for writing to a backup. Without `compresses` or `recipients`, the settings of the last run apply.

@@ -25,13 +25,13 @@ use kt_formats::check::Truth;
 
 use self::align::{Alignment, SOURCE, TARGET, Tally};
 use self::digests::Log;
+use crate::Watcher;
 use crate::catalog::SchemaTranslator;
 use crate::cluster::groups::{Commit, commits};
 use crate::cluster::survey;
 use crate::error::{Result, refused};
 use crate::inventory::{Topic, TopicDetails, With};
 use crate::options::Options;
-use crate::transfer::read_loop::Watcher;
 use crate::transfer::shape::Shaper;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::{Kind, Source};

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::admin::{Admin, ResourceType};
 
+use crate::Watcher;
 use crate::cluster::prepare::{MAX_BYTES, is_never_copied};
 use crate::cluster::survey;
 use crate::error::Result;
 use crate::inventory::Topic;
-use crate::transfer::read_loop::Watcher;
 use crate::transfer::source::Source;
 
 /// Returns a topic's effective configs. For a cluster, they include the defaults. A backup only has what it stored.

@@ -16,6 +16,7 @@ use kt_client::consumer::Scope;
 use kt_ops::plan::Edit;
 use kt_ops::records::{Filter, Pattern};
 
+use crate::Watcher;
 use crate::accounting::shortfall::Shortfall;
 use crate::catalog::SchemaTranslator;
 use crate::error::{Result, about, refused};
@@ -23,7 +24,7 @@ use crate::hazards::{self, Hazard};
 use crate::inventory::{Inventory, Topic};
 use crate::options::JobOptions;
 use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
-use crate::transfer::read_loop::{ReadLoop, Summary, Watcher};
+use crate::transfer::read_loop::{ReadLoop, Summary};
 use crate::transfer::sink::{ResumePoint, Sink, SourcePartition};
 use crate::transfer::source::{Cluster, Kind, Source};
 use crate::{backup, cluster};

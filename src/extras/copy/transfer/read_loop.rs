@@ -17,6 +17,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use kt_java::lang::now_ms;
+use kt_ops::progress::Watcher;
 use kt_ops::records::{Cause, Gap};
 use tokio::time::Instant;
 
@@ -72,14 +73,6 @@ pub struct Summary {
     /// What should have been copied and was not.
     pub gaps: Vec<Shortfall>,
     pub ending: Ending,
-}
-
-/// Shows the progress of a copy to the user.
-pub trait Watcher {
-    /// Reports that this many more offsets of the source are done.
-    fn advance(&self, offsets: u64);
-    /// Shows a note or a warning.
-    fn tell(&self, line: &str);
 }
 
 pub(crate) struct ReadLoop<'a> {

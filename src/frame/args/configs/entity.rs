@@ -58,7 +58,8 @@ impl EntityType {
         }
     }
 
-    pub(crate) fn by_name(name: &str) -> Option<Self> {
+    #[doc(hidden)]
+    pub fn by_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|t| t.name() == name)
     }
 
@@ -81,12 +82,14 @@ impl EntityType {
     }
 
     /// Whether there are defaults for all entities of this type.
-    pub(crate) fn has_default(self) -> bool {
+    #[doc(hidden)]
+    pub fn has_default(self) -> bool {
         matches!(self, Users | Clients | Brokers | Ips)
     }
 
     /// Whether entities of this type have quotas instead of configurations.
-    pub(crate) fn has_quotas(self) -> bool {
+    #[doc(hidden)]
+    pub fn has_quotas(self) -> bool {
         matches!(self, Users | Clients | Ips)
     }
 }
@@ -96,7 +99,7 @@ impl EntityType {
 /// There is at least one type, and the names belong to the types in their order. An empty name means the defaults of
 /// its type. A type without a name stands for all of its entities.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Entity {
+pub struct Entity {
     pub types: Vec<EntityType>,
     pub names: Vec<String>,
 }
@@ -132,6 +135,6 @@ impl Entity {
 }
 
 /// Whether Java's `InetAddress.getByName` would resolve `name`.
-pub(crate) fn is_host(name: &str) -> bool {
+pub fn is_host(name: &str) -> bool {
     name.is_empty() || name.parse::<IpAddr>().is_ok() || (name, 0).to_socket_addrs().is_ok()
 }

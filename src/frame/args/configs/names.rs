@@ -13,7 +13,7 @@ pub fn names_for(entity_type: EntityType) -> impl Iterator<Item = &'static str> 
 
 /// Prepares a hint for each key that Apache Kafka does not know. Only the cluster can refuse such a key, because hosted
 /// services and newer releases have more.
-pub(crate) fn hint_at_topic_configs<'a>(ui: &Ui, keys: impl Iterator<Item = &'a str>) {
+pub fn hint_at_topic_configs<'a>(ui: &Ui, keys: impl Iterator<Item = &'a str>) {
     for key in keys.filter(|key| names_for(EntityType::Topics).all(|known| known != *key)) {
         let Some(nearest) = nearest_topic_config(key) else {
             continue;
@@ -37,7 +37,7 @@ fn nearest_topic_config(key: &str) -> Option<&'static str> {
 
 /// The name that `key` is a typo of, or else the shortest that has all its words. Similar spelling is not enough:
 /// `log.retention.ms` is the brokers' name for `retention.ms`, and not a typo of `local.retention.ms`.
-pub(super) fn nearest_config<'a>(key: &str, names: &[&'a str]) -> Option<&'a str> {
+pub fn nearest_config<'a>(key: &str, names: &[&'a str]) -> Option<&'a str> {
     let nearest = |key| corrected(key, names.iter().copied()).or_else(|| shortest_with_words_of(key, names));
 
     nearest(key).or_else(|| nearest(key.strip_prefix("log.")?))
@@ -59,7 +59,7 @@ fn shortest_with_words_of<'a>(key: &str, names: &[&'a str]) -> Option<&'a str> {
 }
 
 /// The help of `--add-config`.
-pub(crate) const ADD_CONFIG_HELP: &str = "\
+pub const ADD_CONFIG_HELP: &str = "\
 Configurations to set: k1=v1,k2=[v1,v2],k3=v3. Values that contain commas need brackets. Names:\n\
 topics: cleanup.policy, compression.gzip.level, compression.lz4.level, compression.type, \
 compression.zstd.level, delete.retention.ms, file.delete.delay.ms, flush.messages, flush.ms, \

@@ -3,7 +3,7 @@
 use super::syntax::Syntax;
 use super::tokens::{self, Token};
 use super::{vocabulary, with_command};
-use crate::commands::copy;
+use crate::dispatch::registry;
 
 /// `None` without a place, so that clap prints the help or the error.
 pub(super) fn as_copy(verb: &str, words: &[String]) -> Option<Vec<String>> {
@@ -44,7 +44,10 @@ pub(super) fn as_copy(verb: &str, words: &[String]) -> Option<Vec<String>> {
 
 /// Only for help and completions. [`as_copy`] turns these commands into `kt copy`.
 pub(in crate::dispatch) fn with_forms_of_copy(backup: clap::Command) -> clap::Command {
-    let copy = <copy::Args as clap::Args>::augment_args(clap::Command::new("copy"));
+    let Some(copy) = registry::command("copy") else {
+        return backup;
+    };
+    let copy = (copy.add_options)(clap::Command::new("copy"));
 
     let form = |name: &'static str, about: &'static str, unsuitable: &[&str]| {
         let hide = |arg: clap::Arg| {

@@ -5,17 +5,15 @@
 //! A new command or option needs no entry here.
 
 mod backup;
-pub(super) mod guesses;
+pub mod guesses;
 mod names;
-pub(super) mod released;
-pub(crate) mod removed;
+pub mod released;
+pub mod removed;
 mod scripts;
 mod stray_words;
 mod strict;
 mod synonyms;
-pub(super) mod syntax;
-#[cfg(test)]
-mod tests;
+pub mod syntax;
 mod tokens;
 mod values;
 mod verbs;
@@ -23,7 +21,7 @@ pub(super) mod vocabulary;
 
 pub(super) use self::backup::with_forms_of_copy;
 pub(super) use self::names::spell_out;
-pub(crate) use self::names::{Named, find};
+pub use self::names::{Named, find};
 use self::syntax::Syntax;
 use self::tokens::{GivenOption, Token};
 pub(super) use self::verbs::put_verb_first;
@@ -31,7 +29,8 @@ use super::registry::{self, Target};
 use crate::args::opts;
 
 /// What the words after `kt` ask for.
-pub(crate) enum Meaning {
+#[derive(Debug)]
+pub enum Meaning {
     Overview,
     OverviewAsJson,
     Version,
@@ -39,7 +38,8 @@ pub(crate) enum Meaning {
 }
 
 /// A command with the arguments that its parser expects.
-pub(crate) struct Canonical {
+#[derive(Debug)]
+pub struct Canonical {
     pub target: Target,
     /// For a script, they begin with its verb if that was typed as a word.
     pub arguments: Vec<String>,
@@ -53,8 +53,8 @@ pub(crate) struct Canonical {
 }
 
 /// What the translation has taken out of a command line.
-#[derive(Default)]
-pub(crate) struct Notes {
+#[derive(Debug, Default)]
+pub struct Notes {
     /// The values of `-X`, for a script whose parser lacks that option.
     pub properties: Vec<String>,
     /// `-v`
@@ -70,7 +70,7 @@ pub(crate) struct Notes {
 
 /// Why a command line has no canonical form.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Refusal {
+pub enum Refusal {
     #[error("{0} must come after a command; try 'kt topics {0}'")]
     OptionWithoutCommand(String),
     #[error("there is no command '{0}'; see 'kt --help'")]
@@ -85,7 +85,7 @@ pub(crate) enum Refusal {
 
 /// What is wrong with the arguments of a command.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Mistake {
+pub enum Mistake {
     #[error("{}", opts::choose(&.0.iter().map(String::as_str).collect::<Vec<_>>()))]
     NoVerb(Vec<String>),
     #[error("there is no action '{word}'; {}", opts::choose(&.verbs.iter().map(String::as_str).collect::<Vec<_>>()))]
@@ -138,7 +138,7 @@ pub(crate) enum Mistake {
 ///
 /// `files` are the words after a `--json` that name a file. Before one of them, `--json` is the released abbreviation
 /// of `--json-schema`, and otherwise it is the output format.
-pub(crate) fn canonical(words: &[String], files: &[String]) -> Result<Meaning, Refusal> {
+pub fn canonical(words: &[String], files: &[String]) -> Result<Meaning, Refusal> {
     let mut line = match names::find(words)? {
         Named::Overview => return Ok(Meaning::Overview),
         Named::OverviewAsJson => return Ok(Meaning::OverviewAsJson),
@@ -163,14 +163,15 @@ pub(crate) fn canonical(words: &[String], files: &[String]) -> Result<Meaning, R
     }
 }
 
-fn with_command(name: &str, arguments: Vec<String>) -> Vec<String> {
+pub fn with_command(name: &str, arguments: Vec<String>) -> Vec<String> {
     name.split(' ').map(str::to_owned).chain(arguments).collect()
 }
 
 /// The arguments of a command, on their way to the canonical form.
-struct Line {
+#[derive(Debug)]
+pub struct Line {
     name: &'static str,
-    syntax: Syntax,
+    pub syntax: Syntax,
     tokens: Vec<Token>,
     files: Vec<String>,
     /// Once it has been taken out of the tokens.
@@ -181,7 +182,7 @@ struct Line {
 }
 
 impl Line {
-    fn new(name: &'static str, arguments: &[String], files: &[String]) -> Self {
+    pub fn new(name: &'static str, arguments: &[String], files: &[String]) -> Self {
         let syntax = Syntax::of(name);
         let tokens = if registry::passes_arguments_on(name) {
             vec![Token::Rest(arguments.to_vec())]
@@ -203,7 +204,7 @@ impl Line {
         }
     }
 
-    fn options(&self) -> impl Iterator<Item = &GivenOption> {
+    pub fn options(&self) -> impl Iterator<Item = &GivenOption> {
         self.tokens.iter().filter_map(Token::as_option)
     }
 
@@ -245,7 +246,7 @@ impl Line {
         registry::target(self.name, self.verb.as_ref().map(|verb| verb.name.as_str()))
     }
 
-    fn translate(&mut self) -> Result<Target, Mistake> {
+    pub fn translate(&mut self) -> Result<Target, Mistake> {
         values::refuse_options_as_values(self)?;
         self.replace_options(removed::replace)?;
         strict::attach_values_of_flags(self);

@@ -46,7 +46,7 @@ pub(super) fn abbreviable_commands() -> Vec<String> {
         .collect()
 }
 
-pub(in crate::dispatch) fn syntax(name: &str) -> Option<Syntax> {
+pub fn syntax(name: &str) -> Option<Syntax> {
     let mut syntax = Syntax::named(name);
     syntax.is_released_table = true;
 

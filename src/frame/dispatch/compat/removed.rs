@@ -12,7 +12,7 @@ use crate::cluster::zookeeper;
 
 /// What has become of an option or a class.
 #[derive(Clone, Copy, Debug)]
-enum Fate {
+pub enum Fate {
     Renamed(&'static str),
     /// It had no effect in the end, or what it chose is the only way now.
     Ignored(Arity),
@@ -41,7 +41,7 @@ const SENDS_BYTES: Fate = Gone("lines are sent as they are. To encode them, use 
 
 /// The old name, the tools that had it, and its fate. It applies only if the tool has no option of that name.
 #[rustfmt::skip] // one per line
-const OPTIONS: &[(&str, &[&str], Fate)] = &[
+pub const OPTIONS: &[(&str, &[&str], Fate)] = &[
     ("authorizer", &["acls"], Ignored(Arity::Required)),
     ("authorizer-properties", &["acls"], ZooKeeperProperty),
     ("blacklist", &[CONSUMER], Gone("use --include with a regular expression for the topics to read")),
@@ -88,12 +88,13 @@ const FORMATTERS: &str = "org.apache.kafka.tools.consumer.";
 const GROUP_FORMATTERS: &[&str] = &["OffsetsMessageFormatter", "GroupMetadataMessageFormatter"];
 
 /// A script's arguments with today's names, and what to tell its user about them.
-pub(crate) struct Updated {
+#[derive(Debug)]
+pub struct Updated {
     pub arguments: Vec<String>,
     pub notes: Notes,
 }
 
-pub(crate) fn update(tool: &Tool, arguments: &[String]) -> Result<Updated, Mistake> {
+pub fn update(tool: &Tool, arguments: &[String]) -> Result<Updated, Mistake> {
     let mut line = Line::new(tool.names[0], arguments, &[]);
     line.replace_options(replace)?;
 
@@ -210,7 +211,7 @@ pub(super) fn was_option(syntax: &Syntax, spelling: &str) -> bool {
     fate(syntax, spelling.trim_start_matches('-')).is_some()
 }
 
-fn fate(syntax: &Syntax, name: &str) -> Option<Fate> {
+pub fn fate(syntax: &Syntax, name: &str) -> Option<Fate> {
     let (_, tools, fate) = OPTIONS.iter().find(|(old, ..)| *old == name)?;
     let had_it = match tools {
         [] => syntax.has_anywhere(BOOTSTRAP_SERVER.name),
@@ -238,86 +239,4 @@ fn class_today(class: &str, notes: &mut Vec<String>) -> Result<String, Mistake> 
         }
     }
     Ok(class.to_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::dispatch::multicall::find_script;
-
-    fn today(line: &str) -> String {
-        let mut words = line.split(' ').map(str::to_owned);
-        let tool = find_script(&words.next().unwrap()).unwrap();
-        let updated = update(tool, &words.collect::<Vec<_>>());
-        updated.map_or_else(|e| e.to_string(), |updated| updated.arguments.join(" "))
-    }
-
-    #[test]
-    fn options_with_one_meaning_are_replaced() {
-        for (old, new) in [
-            ("kafka-console-producer --broker-list=a:1", "--bootstrap-server a:1"),
-            ("kafka-verifiable-producer --broker-list a:1", "--bootstrap-server a:1"),
-            ("kafka-console-consumer --new-consumer -whitelist a.*", "--include a.*"),
-            (
-                "kafka-topics --zookeeper z/a --list",
-                "--bootstrap-server zookeeper://z/a --list",
-            ),
-            (
-                "kafka-reassign-partitions --zookeeper z --bootstrap-server b",
-                "--bootstrap-server b",
-            ),
-            (
-                "kafka-acls --authorizer-properties zookeeper.set.acl=true --authorizer-properties zookeeper.connect=z",
-                "--bootstrap-server zookeeper://z",
-            ),
-            ("kafka-consumer-perf-test --threads 4 --topic t", "--topic t"),
-            (
-                r"kafka-console-consumer --formatter kafka.coordinator.group.GroupMetadataManager\$OffsetsMessageFormatter",
-                "--formatter org.apache.kafka.tools.consumer.OffsetsMessageFormatter",
-            ),
-        ] {
-            assert_eq!(today(old), new);
-        }
-    }
-
-    #[test]
-    fn todays_options_and_all_values_stay() {
-        for line in [
-            "kafka-log-dirs --broker-list 1,2",
-            "kafka-reassign-partitions --broker-list 1,2",
-            "kafka-console-consumer --group --zookeeper --topic kafka.tools.NoOpMessageFormatter -- --whitelist -",
-            "kafka-dump-log --zookeeper",
-        ] {
-            assert_eq!(today(line), line.split_once(' ').unwrap().1);
-        }
-    }
-
-    #[test]
-    fn the_addresses_of_two_clusters_are_refused() {
-        let said = today("kafka-topics --zookeeper z --bootstrap-server b --delete --topic t");
-        assert!(said.contains("only without --bootstrap-server"), "{said}");
-    }
-
-    #[test]
-    fn a_class_that_the_shell_cut_short_is_not_guessed() {
-        let said = today("kafka-console-consumer --formatter kafka.coordinator.group.GroupMetadataManager");
-        assert!(
-            said.ends_with(
-                ".OffsetsMessageFormatter or org.apache.kafka.tools.consumer.GroupMetadataMessageFormatter."
-            )
-        );
-    }
-
-    #[test]
-    fn every_entry_applies_and_names_an_option_that_exists() {
-        for (old, tools, _) in OPTIONS {
-            for syntax in tools.iter().map(|name| Syntax::of(name)) {
-                assert!(syntax.is_released_table, "{}", syntax.name);
-                match fate(&syntax, old) {
-                    Some(Renamed(new)) => assert!(syntax.has_anywhere(new), "{new}"),
-                    other => assert!(other.is_some(), "{} still has --{old}", syntax.name),
-                }
-            }
-        }
-    }
 }

@@ -9,7 +9,7 @@ use super::tokens::{self, GivenOption, Token};
 use super::{Line, Mistake, vocabulary};
 use crate::args::opts::CONTEXT;
 use crate::args::tool::Grammar;
-use crate::commands::definition::Command;
+use crate::definition::Command;
 use crate::dispatch::parser;
 use crate::dispatch::registry::{self, Target};
 

@@ -10,7 +10,7 @@ const LATER_NAMES: [&str; 2] = ["header", "key-field"];
 
 /// What an option takes from the words after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::dispatch) enum Takes {
+pub enum Takes {
     Nothing,
     /// The next word, whatever it looks like.
     Value,
@@ -31,7 +31,8 @@ impl From<Arity> for Takes {
     }
 }
 
-pub(in crate::dispatch) struct KnownOption {
+#[derive(Debug)]
+pub struct KnownOption {
     pub long: String,
     pub short: Option<char>,
     pub takes: Takes,
@@ -63,8 +64,8 @@ impl KnownOption {
     }
 }
 
-#[derive(Default)]
-pub(in crate::dispatch) struct Syntax {
+#[derive(Debug, Default)]
+pub struct Syntax {
     pub name: String,
     pub options: Vec<KnownOption>,
     /// Each with the options that only it has.
@@ -84,7 +85,7 @@ impl Syntax {
     }
 
     /// The frozen table of a command if it has one, and else its present options.
-    pub(super) fn of(name: &str) -> Self {
+    pub fn of(name: &str) -> Self {
         let mut syntax = released::syntax(name)
             .or_else(|| registry::command(name).map(|command| Self::of_clap(&parser::of(command))))
             .or_else(|| registry::script(name).map(Self::of_script))
@@ -128,12 +129,12 @@ impl Syntax {
         &mut self.verbs[index]
     }
 
-    pub(super) fn has(&self, long: &str) -> bool {
+    pub fn has(&self, long: &str) -> bool {
         self.options.iter().any(|option| option.long == long)
     }
 
     /// Whether the command or any of its verbs has the option.
-    pub(super) fn has_anywhere(&self, long: &str) -> bool {
+    pub fn has_anywhere(&self, long: &str) -> bool {
         self.has(long) || self.verbs.iter().any(|verb| verb.has(long))
     }
 
@@ -146,7 +147,7 @@ impl Syntax {
     }
 
     /// The options that a spelling such as `-t`, `--topic` or `--top` can mean.
-    pub(in crate::dispatch) fn meanings(&self, spelling: &str) -> Vec<&KnownOption> {
+    pub fn meanings(&self, spelling: &str) -> Vec<&KnownOption> {
         let name = spelling.trim_start_matches('-');
         if spelling.len() == 2 {
             return Vec::from_iter(name.chars().next().and_then(|letter| self.letter(letter)));

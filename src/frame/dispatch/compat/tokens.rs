@@ -5,16 +5,16 @@ use super::vocabulary;
 use crate::args::byte_size;
 use crate::args::time::parse_duration;
 
-#[derive(Clone)]
-pub(super) enum Token {
+#[derive(Clone, Debug)]
+pub enum Token {
     Option(GivenOption),
     Word(String),
     /// `--` and all after it.
     Rest(Vec<String>),
 }
 
-#[derive(Clone)]
-pub(super) struct GivenOption {
+#[derive(Clone, Debug)]
+pub struct GivenOption {
     /// With its dashes.
     pub spelling: String,
     pub value: Option<String>,

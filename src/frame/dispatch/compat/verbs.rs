@@ -8,6 +8,7 @@ use crate::dispatch::registry::{self, Target};
 /// Without a verb, these print their help and do not list.
 const WITHOUT_DEFAULT: [&str; 3] = ["backup", "dead-letters", "connect-plugin-path"];
 
+#[derive(Debug)]
 pub(super) struct Verb {
     pub name: String,
     /// Whether it was written as in Kafka: `--describe`.
@@ -74,7 +75,7 @@ impl Line {
     }
 
     /// The whole command line, if the verb was released as a command with options of its own.
-    pub(super) fn redirect(&self) -> Option<Vec<String>> {
+    pub fn redirect(&self) -> Option<Vec<String>> {
         let (index, word) = tokens::first_word(&self.tokens)?;
 
         match (self.name, word.as_str()) {

@@ -18,17 +18,18 @@ use quoting::Line;
 
 use super::compat::{self, released, vocabulary};
 use super::tree::{self, Deprecated};
+use crate::args::configs;
+use crate::args::configs::EntityType;
 use crate::args::tool::Purpose;
 use crate::args::tool::Tool;
 use crate::cluster::contexts_file::Contexts;
 use crate::cluster::{Access, Choice, ConnectionOptions, Target};
-use crate::commands::definition::{Command, Standalone};
+use crate::definition::{Command, Standalone};
 use crate::process::files::write_atomically;
 use crate::process::runtime;
-use crate::tools::configs::{self, EntityType};
 use crate::{CliError, CliResult, Dialect, Invocation, Opt, Ui};
 
-pub(crate) static COMMAND: Command = Command {
+pub static COMMAND: Command = Command {
     name: "completions",
     about: "Print the completion script of a shell",
     purpose: Purpose::Setup,

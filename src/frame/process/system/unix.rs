@@ -26,7 +26,7 @@ pub fn terminate() -> io::Result<Terminate> {
 
 /// SIGHUP, which comes when the terminal closes.
 #[derive(Debug)]
-pub(crate) struct Hangup(Option<Signal>);
+pub struct Hangup(Option<Signal>);
 
 impl Hangup {
     pub const NUMBER: i32 = libc::SIGHUP;

@@ -26,7 +26,7 @@ pub fn terminate() -> io::Result<Terminate> {
 }
 
 #[derive(Debug)]
-pub(crate) struct Hangup(CtrlClose);
+pub struct Hangup(CtrlClose);
 
 impl Hangup {
     /// Windows has no SIGHUP.

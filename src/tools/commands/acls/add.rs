@@ -2,13 +2,13 @@
 
 use clap::ArgGroup;
 use kt_client::admin::PatternType;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 
 use super::selection::{self, EntryArgs, PRINCIPALS, RARE, RESOURCE, ResourceArgs};
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
-use crate::tools::acls::rules::Rules;
-use crate::tools::acls::{self, render};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::acls::rules::Rules;
+use crate::requests::acls::{self, render};
 
 pub(super) static COMMAND: Command = Command {
     name: "acls add",

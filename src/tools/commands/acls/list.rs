@@ -2,12 +2,12 @@
 
 use clap::ArgGroup;
 use kt_client::admin::Principal;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 
 use super::selection::{RARE, RESOURCE, ResourceArgs, parse_principal};
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
-use crate::tools::acls::{self, ListAcls, render, rules};
-use crate::{CliResult, Ui};
+use crate::requests::acls::{self, ListAcls, render, rules};
 
 pub(super) static COMMAND: Command = Command {
     name: "acls list",
@@ -32,7 +32,7 @@ struct Args {
     #[arg(long, value_name = "PRINCIPAL", value_parser = parse_principal, num_args = 0..=1)]
     principal: Option<Vec<Principal>>,
     /// What `--user` stands for.
-    #[arg(long, value_name = "USER", value_parser = crate::args::names::parse_user, hide = true)]
+    #[arg(long, value_name = "USER", value_parser = kt_frame::args::names::parse_user, hide = true)]
     of_user: Vec<String>,
     #[command(flatten)]
     resources: ResourceArgs,

@@ -2,16 +2,16 @@
 
 use clap::ArgGroup;
 use kt_client::admin::{AclOperation, Principal};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 
 use super::selection::{self, EntryArgs, PRINCIPALS, RARE, RESOURCE, ResourceArgs, parse_principal};
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
+use crate::requests::acls::principals::{self, RemoveOfPrincipals};
+use crate::requests::acls::render::{self, entry_in_words, resource_in_words};
+use crate::requests::acls::rules::{Rules, Selection};
+use crate::requests::acls::{self, RemoveRules};
 use crate::shared::nouns;
-use crate::tools::acls::principals::{self, RemoveOfPrincipals};
-use crate::tools::acls::render::{self, entry_in_words, resource_in_words};
-use crate::tools::acls::rules::{Rules, Selection};
-use crate::tools::acls::{self, RemoveRules};
-use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "acls remove",

@@ -5,13 +5,13 @@
 
 use kt_client::admin::{AclOperation, AclResourceType, PatternType, Principal};
 use kt_client::topic_name;
+use kt_frame::args::names;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::trim;
 use kt_ops::plan::acls::supported_operations;
 
-use crate::args::names;
-use crate::tools::acls::render::{resource_in_words, type_in_words};
-use crate::tools::acls::rules::{self, Clients, InvalidSelection, Resources, Roles, Rules, Selection};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::acls::render::{resource_in_words, type_in_words};
+use crate::requests::acls::rules::{self, Clients, InvalidSelection, Resources, Roles, Rules, Selection};
 
 pub(super) const RARE: &str = "Less common options";
 

@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 
 use kt_client::admin::Admin;
+use kt_frame::args::names;
+use kt_frame::cluster::Choice;
+use kt_frame::cluster::workers::Connect;
+use kt_frame::cluster::workers::Running;
+use kt_frame::{CliResult, Ui};
 use kt_ops::apply::Fault;
 use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::connect::{Step, Target, drift};
 use kt_ops::plan::Edit;
-
-use crate::cluster::Choice;
-use crate::cluster::workers::Connect;
-use crate::commands::connect::Running;
-use crate::{CliResult, Ui};
 
 #[derive(Debug, clap::Args)]
 pub struct ConnectorArgs {
@@ -60,7 +60,7 @@ impl Connectors {
                 workers.urls()
             ))]);
         }
-        let prune = super::scope::names("connectors", args.connectors.as_deref())?;
+        let prune = names::matching("connectors", args.connectors.as_deref())?;
         let (steps, faults) = drift::find(workers, wanted, prune.as_ref())?;
         self.steps = steps;
         Ok(faults)

@@ -1,6 +1,9 @@
 //! Finds what it takes to make a cluster match the files.
 
 use kt_client::admin::Admin;
+use kt_frame::args::names;
+use kt_frame::cluster::{Access, Choice, Source, changes};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::desired_state::{DesiredState, Kind};
 use kt_ops::apply::drift::{self, Drift};
 use kt_ops::apply::guards::{self, Guards};
@@ -10,10 +13,8 @@ use kt_ops::reassign::mover;
 use super::connectors::Connectors;
 use super::proposal::Proposal;
 use super::registry::Schemas;
-use super::{Args, NOTHING_APPLIED, refuse, scope};
-use crate::cluster::{Access, Choice, Source, changes};
+use super::{Args, NOTHING_APPLIED, refuse};
 use crate::shared::moving;
-use crate::{CliError, CliResult, Ui};
 
 fn read(ui: &mut Ui, args: &Args) -> CliResult<DesiredState> {
     if args.prune != (args.scope.is_given() || args.connect.connectors.is_some()) {
@@ -40,7 +41,7 @@ fn guards(args: &Args, choice: &Choice) -> CliResult<Guards> {
         }
     }
     let kept = Vec::from_iter(args.keep_config.iter().map(|regex| format!("(?:{regex})"))).join("|");
-    guards.kept_configs = scope::names("keep-config", Some(kept.as_str()).filter(|kept| !kept.is_empty()))?;
+    guards.kept_configs = names::matching("keep-config", Some(kept.as_str()).filter(|kept| !kept.is_empty()))?;
     guards.login = guards::login_of(choice.props());
     Ok(guards)
 }

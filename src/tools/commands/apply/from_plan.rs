@@ -3,6 +3,9 @@
 use std::collections::HashMap;
 use std::path::Path;
 
+use kt_frame::cluster::Access;
+use kt_frame::ui::edits;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::apply::saved::{SavedPlan, Sources, needs_secret};
 use kt_ops::apply::work::Work;
@@ -13,9 +16,6 @@ use super::connectors::Connectors;
 use super::proposal::Proposal;
 use super::registry::Schemas;
 use super::{Args, NOTHING_APPLIED};
-use crate::cluster::Access;
-use crate::ui::edits;
-use crate::{CliError, CliResult, Ui};
 
 /// The files, if the plan needs a secret from them: those of the command line, or else those that it was made from.
 fn secrets(args: &Args, plan: &SavedPlan) -> CliResult<DesiredState> {

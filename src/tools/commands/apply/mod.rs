@@ -10,18 +10,18 @@ pub(super) mod scope;
 
 use std::path::PathBuf;
 
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::ServerArgs;
+use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::ui::{OutputArgs, count, edits};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::Fault;
 use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::apply::files::{self, Reading};
 use kt_ops::apply::saved::Sources;
 use kt_ops::reassign::mover::Pace;
 
-use crate::args::tool::Purpose;
-use crate::cluster::ServerArgs;
-use crate::commands::definition::{self, Command, Standalone};
 use crate::shared::moving;
-use crate::ui::{OutputArgs, count, edits};
-use crate::{CliError, CliResult, Ui};
 use connectors::ConnectorArgs;
 use proposal::Proposal;
 use scope::ScopeArgs;
@@ -41,7 +41,7 @@ pub(crate) static COMMAND: Command = Command {
             "Also delete the shop's topics that no file has",
         ),
     ],
-    shapes: &[&crate::ui::edits::EDITS],
+    shapes: &[&kt_frame::ui::edits::EDITS],
     exit_codes: [
         "The cluster matches the files, or would after a dry run.",
         "A file is bad, a change failed, or --check has found a difference.",

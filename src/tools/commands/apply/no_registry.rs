@@ -1,13 +1,12 @@
 //! Stands in for `registry` in a build without the feature `schemas`.
 
 use kt_client::props::Properties;
+use kt_frame::{CliError, CliResult};
 use kt_ops::Names;
 use kt_ops::apply::Fault;
 use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::plan::{Edit, Gate, Outcome};
 use serde_json::Value;
-
-use crate::{CliError, CliResult};
 
 #[derive(Debug)]
 pub enum Schemas {}

@@ -4,6 +4,11 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use kt_client::admin::Admin;
+use kt_frame::cluster::{Access, Choice};
+use kt_frame::process::files::write_atomically;
+use kt_frame::process::shutdown;
+use kt_frame::ui::{count, edits};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::apply::saved::{SavedPlan, Sources};
 use kt_ops::apply::work::Work;
@@ -17,12 +22,7 @@ use kt_ops::reassign::mover::Pace;
 use super::connectors::Connectors;
 use super::registry::Schemas;
 use super::{Args, NOTHING_APPLIED};
-use crate::cluster::{Access, Choice};
-use crate::process::files::write_atomically;
-use crate::process::shutdown;
 use crate::shared::moving;
-use crate::ui::{count, edits};
-use crate::{CliError, CliResult, Ui};
 
 #[derive(Debug, Default)]
 pub struct Proposal {

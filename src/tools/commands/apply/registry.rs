@@ -2,6 +2,8 @@
 
 use kt_client::ApiError;
 use kt_client::props::Properties;
+use kt_frame::records::registry::{self, URL};
+use kt_frame::{CliError, CliResult};
 use kt_ops::Names;
 use kt_ops::apply::Fault;
 use kt_ops::apply::desired_state::DesiredState;
@@ -9,9 +11,6 @@ use kt_ops::apply::schemas::{self, Step};
 use kt_ops::plan::{Edit, Gate, Outcome};
 use kt_schemas::client::{Client, ClientError};
 use serde_json::Value;
-
-use crate::commands::schema::registry::{self, URL};
-use crate::{CliError, CliResult};
 
 #[derive(Debug)]
 pub struct Schemas {

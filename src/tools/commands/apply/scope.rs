@@ -1,11 +1,9 @@
 //! The options that say which topics, users and subjects are meant.
 
-use kt_java::regex::JavaRegex;
-use kt_ops::Names;
+use kt_frame::CliResult;
+use kt_frame::args::names;
 use kt_ops::apply::Scope;
 use kt_ops::apply::desired_state::Kind;
-
-use crate::{CliError, CliResult};
 
 #[derive(Debug, clap::Args)]
 #[group(id = "scope", multiple = true)]
@@ -38,19 +36,9 @@ impl ScopeArgs {
     /// An expression is invalid.
     pub fn scope(&self) -> CliResult<Scope> {
         Ok(Scope {
-            topics: names("topics", self.topics.as_deref())?,
-            users: names("users", self.users.as_deref())?,
-            subjects: names("subjects", self.subjects.as_deref())?,
+            topics: names::matching("topics", self.topics.as_deref())?,
+            users: names::matching("users", self.users.as_deref())?,
+            subjects: names::matching("subjects", self.subjects.as_deref())?,
         })
     }
-}
-
-/// The names that the value of an option matches.
-pub(crate) fn names(option: &str, pattern: Option<&str>) -> CliResult<Option<Names>> {
-    let Some(pattern) = pattern else { return Ok(None) };
-    let regex = JavaRegex::new(pattern).map_err(|why| CliError::usage(format!("--{option}: {why}")))?;
-    let gave_up = |why| crate::ui::progress::tell(&format!("warning: a name is excluded from the scope: {why}"));
-    Ok(Some(Box::new(move |name| {
-        regex.try_matches(name).map_err(gave_up).unwrap_or(false)
-    })))
 }

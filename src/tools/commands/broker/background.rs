@@ -5,9 +5,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
-
-use crate::process::system;
-use crate::{CliError, CliResult, Ui};
+use kt_frame::process::system;
+use kt_frame::{CliError, CliResult, Ui};
 
 /// Returns the first line of the broker's output, which comes when it is ready. If it fails instead, prints its log.
 pub fn start(ui: &mut Ui, mut command: Command, log: &Path) -> CliResult<String> {

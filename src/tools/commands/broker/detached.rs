@@ -7,13 +7,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use kt_formats::files::ScratchDir;
+use kt_frame::process::system;
+use kt_frame::server::backup::Unpacked;
+use kt_frame::server::sandbox::Sandbox;
+use kt_frame::server::{Started, StopCondition};
+use kt_frame::{CliError, CliResult, Ui};
 
 use super::env_file::{self, DetachedBroker};
-use super::{Args, DEFAULT_PORT, RunArgs, Sandbox, Unpacked, background, metrics};
-use crate::commands::monitor::metrics_url;
-use crate::process::system;
-use crate::server::{Started, StopCondition};
-use crate::{CliError, CliResult, Ui};
+use super::{Args, DEFAULT_PORT, RunArgs, background};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -55,10 +56,9 @@ pub async fn serve(ui: &mut Ui, args: &Args, how: &RunArgs, unpacked: Option<&Un
     sandbox.log_advice(args);
 
     let monitor = match how.metrics {
-        Some(port) => Some(metrics::serve(&sandbox.client_config, (args.host(), port)).await?),
+        Some(port) => Some(sandbox.start_metrics((args.host(), port)).await?),
         None => None,
     };
-    sandbox.started.metrics = monitor.as_ref().map(metrics_url);
 
     // Another broker may have taken the file while this one started.
     check_unused(file)?;

@@ -8,10 +8,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use kt_formats::files::{ScratchDir, write_atomically};
-
-use super::environment::{self, Variable};
-use crate::cluster::CONFIG_VARIABLE;
-use crate::{CliError, CliResult};
+use kt_frame::cluster::CONFIG_VARIABLE;
+use kt_frame::server::environment::{self, Variable};
+use kt_frame::{CliError, CliResult};
 
 const PID_VARIABLE: &str = "KT_BROKER_PID";
 const FILE_VARIABLE: &str = "KT_ENV_FILE";

@@ -6,14 +6,13 @@ use std::hash::BuildHasher as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use kt_frame::process::files::write_atomically;
+use kt_frame::server::Started;
+use kt_frame::server::environment::Environment;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
-
-use super::environment::Environment;
-use crate::process::files::write_atomically;
-use crate::server::Started;
 
 /// How long the broker waits for the next user. Test runners may start one process after the other.
 const IDLE: Duration = Duration::from_secs(1);

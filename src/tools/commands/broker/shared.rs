@@ -11,11 +11,13 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::process::Command;
 
+use kt_frame::process::{runtime, system};
+use kt_frame::server::StopCondition;
+use kt_frame::server::environment;
+use kt_frame::{CliError, CliResult, Ui};
+
+use super::background;
 use super::leases::Session;
-use super::{background, environment};
-use crate::process::{runtime, system};
-use crate::server::StopCondition;
-use crate::{CliError, CliResult, Ui};
 
 /// Whoever starts, joins or ends a shared broker locks this file.
 pub const LOCK: &str = "lock";

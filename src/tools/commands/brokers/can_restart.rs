@@ -8,17 +8,17 @@ use kt_client::admin::Admin;
 use kt_client::wording::list;
 use kt_formats::check::Truth;
 use kt_formats::{Backoff, TopicPartition};
+use kt_frame::args::names::matching as names;
+use kt_frame::cluster::{Access, Session, connect_deadline};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::edits;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::restart::{self, Assessment, Obstacle, Outage};
 use serde_json::{Value, json};
 
 use super::ids::{BrokerArgs, IDS};
-use crate::cluster::{Access, Session, connect_deadline};
-use crate::commands::apply::scope::names;
-use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
-use crate::ui::edits;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "brokers can-restart",

@@ -4,16 +4,16 @@ use std::collections::{BTreeSet, HashMap};
 
 use clap::ArgGroup;
 use kt_client::admin::{Admin, ConfigResource, ConfigSource, DescribeConfigsOptions, ResourceType};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::edits;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 use serde_json::{Map, Value};
 
 use super::ids::{BrokerArgs, IDS};
 use super::rows::{self, HOST, ID, LEADERS, PORT, RACK, REPLICAS};
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
 use crate::shared::{load_columns, nouns};
-use crate::ui::edits;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "brokers describe",

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use clap::ArgGroup;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::table::{Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 
 use super::ids::{BrokerArgs, IDS};
 use super::rows::{self, HOST, ID, LEADERS, PORT, RACK, REPLICAS};
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
 use crate::shared::load_columns;
-use crate::ui::table::{Shape, Sheet};
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "brokers list",

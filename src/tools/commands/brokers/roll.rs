@@ -7,6 +7,13 @@ use clap::ArgGroup;
 use kt_client::admin::Admin;
 use kt_formats::Backoff;
 use kt_formats::check::Truth;
+use kt_frame::args::argv::quote_without_secrets;
+use kt_frame::args::time::short_duration;
+use kt_frame::cluster::{Access, Session, connect_deadline};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::process::{shutdown, system};
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::plan::Gate;
 use kt_ops::restart::roll::{self, Node, Return, Witness};
 use kt_ops::restart::{self, Assessment, Ignored};
@@ -15,14 +22,7 @@ use serde_json::{Value, json};
 
 use super::can_restart::{self, IgnoredArgs};
 use super::ids::{BrokerArgs, IDS};
-use crate::args::argv::quote_without_secrets;
-use crate::args::time::short_duration;
-use crate::cluster::{Access, Session, connect_deadline};
-use crate::commands::definition::{Command, Effect, Verb};
-use crate::process::{shutdown, system};
 use crate::shared::nouns;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "brokers roll",

@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use kt_client::admin::Admin;
+use kt_frame::ui::table::{self, Column};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::identity;
 use serde_json::{Value, json};
-
-use crate::ui::table::{self, Column};
-use crate::{CliError, CliResult, Ui};
 
 pub(super) const ID: Column = table::number("id", "id of the broker");
 pub(super) const HOST: Column = table::text("host", "its advertised host");

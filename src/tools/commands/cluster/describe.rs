@@ -2,14 +2,14 @@
 
 use kt_client::admin::{Admin, NodeInfo};
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 use kt_ops::lag;
 use serde_json::json;
 
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "cluster describe",

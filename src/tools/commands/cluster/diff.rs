@@ -5,17 +5,15 @@ use std::collections::BTreeMap;
 use clap::ArgGroup;
 use kt_client::wording::brief;
 use kt_formats::check::Truth;
+use kt_frame::args::{names, opts};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::edits;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Dialect, Opt, Ui};
 use kt_ops::diff::{self, Cluster, Comparison, Setting, Subject, Topics};
 use kt_ops::words::count;
 use serde_json::{Value, json};
-
-use crate::args::{names, opts};
-use crate::cluster::{Access, Choice, ConnectionOptions, Session};
-use crate::commands::apply::scope;
-use crate::commands::definition::{Command, Verb};
-use crate::ui::edits;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Dialect, Opt, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "cluster diff",
@@ -97,7 +95,7 @@ impl Verb for Args {
             ));
         };
 
-        let topics = match scope::names("topics", self.topics.as_deref())? {
+        let topics = match names::matching("topics", self.topics.as_deref())? {
             Some(pattern) => Topics::Matching(pattern),
             None if self.topic.is_empty() => Topics::All,
             None => Topics::Named(self.topic.into_iter().collect()),

@@ -3,8 +3,8 @@
 mod describe;
 mod diff;
 
-use super::definition::Noun;
-use crate::args::tool::Purpose;
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::Noun;
 
 pub(crate) static NOUN: Noun = Noun {
     name: "cluster",

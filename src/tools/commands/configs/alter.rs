@@ -2,15 +2,15 @@
 
 use kt_client::config_def;
 use kt_client::props::Properties;
+use kt_frame::args::{names, units};
+use kt_frame::cluster::{Session, properties_file};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Dialect, Ui};
 
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES, require_names};
-use crate::args::{names, units};
-use crate::cluster::{Session, properties_file};
-use crate::commands::definition::{Command, Verb};
-use crate::tools::configs::alter::{self, AlterEntities};
-use crate::tools::configs::altered;
-use crate::tools::configs::changes::{Changes, split_names, split_pairs};
-use crate::{CliError, CliResult, Dialect, Ui};
+use crate::requests::configs::alter::{self, AlterEntities};
+use crate::requests::configs::altered;
+use crate::requests::configs::changes::{Changes, split_names, split_pairs};
 
 pub(super) static COMMAND: Command = Command {
     name: "configs alter",

@@ -2,12 +2,11 @@
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, ArgGroup, ArgMatches, FromArgMatches};
+use kt_frame::args::configs::EntityType;
+use kt_frame::args::configs::entity::{Entity, is_host};
+use kt_frame::args::names;
+use kt_frame::{CliError, CliResult};
 use kt_java::lang::parse_int;
-
-use crate::args::names;
-use crate::tools::configs::EntityType;
-use crate::tools::configs::entity::{Entity, is_host};
-use crate::{CliError, CliResult};
 
 pub(super) const OTHER_ENTITIES: &str = "Other entities";
 

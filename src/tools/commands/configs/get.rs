@@ -1,12 +1,13 @@
 //! `kt configs get`
 
+use kt_frame::args::names;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES};
-use crate::args::names;
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
-use crate::tools::configs::describe::{self, DescribeEntities};
-use crate::tools::configs::get::{self, GetConfigs};
-use crate::{CliResult, Ui};
+use crate::requests::configs::describe::{self, DescribeEntities};
+use crate::requests::configs::get::{self, GetConfigs};
 
 pub(super) static COMMAND: Command = Command {
     name: "configs get",

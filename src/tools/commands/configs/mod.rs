@@ -6,8 +6,8 @@ mod entities;
 mod get;
 mod unset;
 
-use super::definition::Noun;
-use crate::args::tool::Purpose;
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::Noun;
 
 pub(crate) static NOUN: Noun = Noun {
     name: "configs",

@@ -1,15 +1,15 @@
 //! `kt configs unset`
 
 use kt_client::props::Properties;
+use kt_frame::args::names;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES};
-use crate::args::names;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
-use crate::tools::configs::alter::{self, AlterEntities};
-use crate::tools::configs::changes::{Changes, split_names};
-use crate::tools::configs::{altered, get};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::configs::alter::{self, AlterEntities};
+use crate::requests::configs::changes::{Changes, split_names};
+use crate::requests::configs::{altered, get};
 
 pub(super) static COMMAND: Command = Command {
     name: "configs unset",

@@ -1,10 +1,11 @@
 //! `kt consumer-groups delete-offsets`
 
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use crate::commands::group_args::{DeleteOffsetsArgs, Timeout};
-use crate::tools::groups::{DeleteOffsets, delete_offsets};
-use crate::{CliResult, Ui};
+use crate::requests::groups::{DeleteOffsets, delete_offsets};
 
 pub(super) static COMMAND: Command = Command {
     name: "consumer-groups delete-offsets",

@@ -1,11 +1,12 @@
 //! `kt consumer-groups describe`
 
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use crate::commands::group_args::{DescribeArgs, GroupNames, IGNORED_BY_LISTS, Timeout};
-use crate::tools::groups::DescribeGroups;
-use crate::tools::groups::consumer::describe::{MEMBERS, OFFSETS, STATES};
-use crate::{CliResult, Ui};
+use crate::requests::groups::DescribeGroups;
+use crate::requests::groups::consumer::describe::{MEMBERS, OFFSETS, STATES};
 
 pub(super) static COMMAND: Command = Command {
     name: "consumer-groups describe",

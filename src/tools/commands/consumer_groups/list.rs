@@ -1,12 +1,12 @@
 //! `kt consumer-groups list`
 
 use kt_client::admin::{GroupState, GroupType};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::{IGNORED_BY_LISTS, List, Timeout, parse_consumer_types, parse_states, parse_topic};
-use crate::tools::groups::{ListGroups, consumer};
-use crate::{CliResult, Ui};
+use crate::requests::groups::{ListGroups, consumer};
 
 pub(super) static COMMAND: Command = Command {
     name: "consumer-groups list",

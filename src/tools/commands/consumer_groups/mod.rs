@@ -7,12 +7,13 @@ mod list;
 mod reset_offsets;
 mod validate_regex;
 
-use super::definition::Noun;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::Noun;
+use kt_frame::{CliResult, Ui};
+
 use super::group_args::Timeout;
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, Session};
-use crate::tools::groups::{Kind, Service};
-use crate::{CliResult, Ui};
+use crate::requests::groups::{Kind, Service};
 
 pub(crate) static NOUN: Noun = Noun {
     name: "consumer-groups",

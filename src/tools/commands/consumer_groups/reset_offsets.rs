@@ -1,10 +1,11 @@
 //! `kt consumer-groups reset-offsets`
 
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use crate::commands::group_args::{NOT_COMMITTED, ResetArgs, ResetRequest};
-use crate::tools::groups::reset::RESET;
-use crate::{CliResult, Ui};
+use crate::requests::groups::reset::RESET;
 
 pub(super) static COMMAND: Command = Command {
     name: "consumer-groups reset-offsets",

@@ -1,9 +1,10 @@
 //! `kt consumer-groups validate-regex`
 
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
-use crate::tools::groups::consumer::regex;
-use crate::{CliResult, Ui};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
+use crate::requests::groups::consumer::regex;
 
 pub(super) static COMMAND: Command = Command {
     name: "consumer-groups validate-regex",

@@ -1,10 +1,11 @@
 //! `kt groups delete`
 
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use crate::commands::group_args::DeleteArgs;
-use crate::tools::groups::{DeleteGroups, any_kind, delete_groups};
-use crate::{CliResult, Ui};
+use crate::requests::groups::{DeleteGroups, any_kind, delete_groups};
 
 pub(super) static COMMAND: Command = Command {
     name: "groups delete",

@@ -1,10 +1,11 @@
 //! `kt groups delete-offsets`
 
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use crate::commands::group_args::DeleteOffsetsArgs;
-use crate::tools::groups::{DeleteOffsets, Groups, any_kind, delete_offsets};
-use crate::{CliResult, Ui};
+use crate::requests::groups::{DeleteOffsets, Groups, any_kind, delete_offsets};
 
 pub(super) static COMMAND: Command = Command {
     name: "groups delete-offsets",

@@ -1,11 +1,12 @@
 //! `kt groups describe`
 
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use crate::commands::group_args::DescribeArgs;
-use crate::tools::groups::consumer::describe::{MEMBERS, OFFSETS, STATES};
-use crate::tools::groups::{DescribeGroups, any_kind};
-use crate::{CliResult, Ui};
+use crate::requests::groups::consumer::describe::{MEMBERS, OFFSETS, STATES};
+use crate::requests::groups::{DescribeGroups, any_kind};
 
 pub(super) static COMMAND: Command = Command {
     name: "groups describe",

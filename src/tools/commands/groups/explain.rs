@@ -3,16 +3,15 @@
 use std::time::Duration;
 
 use clap::ArgGroup;
+use kt_frame::args::names;
+use kt_frame::args::values;
+use kt_frame::cluster::Session;
+use kt_frame::cluster::connect_deadline::MAX_LIMIT;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 use kt_ops::findings::{Id, Ignored};
 
-use crate::args::names;
-use crate::args::values;
-use crate::cluster::Session;
-use crate::cluster::connect_deadline::MAX_LIMIT;
-use crate::commands::apply::scope;
-use crate::commands::definition::{Command, Verb};
-use crate::tools::groups::explain::{self, CAUSES, ExplainGroup};
-use crate::{CliResult, Ui};
+use crate::requests::groups::explain::{self, CAUSES, ExplainGroup};
 
 pub(super) static COMMAND: Command = Command {
     name: "groups explain",
@@ -62,7 +61,7 @@ impl Verb for Args {
             observation: self.observation,
             ignored: Ignored {
                 ids: self.ignore,
-                topics: scope::names("ignore-topics", self.ignore_topics.as_deref())?,
+                topics: names::matching("ignore-topics", self.ignore_topics.as_deref())?,
                 groups: None,
             },
         })

@@ -1,15 +1,15 @@
 //! `kt groups list`
 
 use kt_client::admin::{GroupState, GroupType};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
 use crate::commands::group_args::{
     ADVANCED, IGNORED_BY_LISTS, List, Timeout, ValueError, parse_list, parse_states, parse_topic,
 };
-use crate::tools::groups::list_all::{self, ListAllGroups};
-use crate::tools::groups::{ListGroups, of_topics};
-use crate::{CliResult, Ui};
+use crate::requests::groups::list_all::{self, ListAllGroups};
+use crate::requests::groups::{ListGroups, of_topics};
 
 pub(super) static COMMAND: Command = Command {
     name: "groups list",

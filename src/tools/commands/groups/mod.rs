@@ -8,8 +8,8 @@ mod list;
 mod remove_members;
 mod reset;
 
-use super::definition::Noun;
-use crate::args::tool::Purpose;
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::Noun;
 
 pub(crate) static NOUN: Noun = Noun {
     name: "groups",

@@ -1,10 +1,11 @@
 //! `kt groups remove-members`
 
-use crate::args::names;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
-use crate::tools::groups::members::{self, RemoveMembers};
-use crate::{CliResult, Ui};
+use kt_frame::args::names;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
+use crate::requests::groups::members::{self, RemoveMembers};
 
 pub(super) static COMMAND: Command = Command {
     name: "groups remove-members",

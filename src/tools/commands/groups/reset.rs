@@ -1,11 +1,12 @@
 //! `kt groups reset`
 
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Ui};
+
 use crate::commands::group_args::{NOT_COMMITTED, ResetArgs, ResetRequest};
-use crate::tools::groups::reset::RESET;
-use crate::tools::groups::{Kind, ResetOffsets, Scenario, Service, any_kind};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::groups::reset::RESET;
+use crate::requests::groups::{Kind, ResetOffsets, Scenario, Service, any_kind};
 
 pub(super) static COMMAND: Command = Command {
     name: "groups reset",

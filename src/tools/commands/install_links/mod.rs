@@ -1,20 +1,21 @@
 //! `kt install-links DIR`: creates links to this binary, named like Kafka's scripts.
 
+mod kafka_home;
 mod link;
 
 use std::path::PathBuf;
 
+use anyhow::Context as _;
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::{Command, Standalone};
+use kt_frame::dispatch::registry;
+use kt_frame::ui::OutputArgs;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::output::Release;
 use serde_json::json;
 
 use self::link::Link;
-use crate::args::tool::Purpose;
-use crate::commands::definition::{Command, Standalone};
-use crate::dispatch::multicall::all_scripts;
-use crate::ui::OutputArgs;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
-use anyhow::Context as _;
 
 pub(crate) static COMMAND: Command = Command {
     name: "install-links",
@@ -80,7 +81,8 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     };
     std::fs::create_dir_all(&dir).with_context(|| dir.display().to_string())?;
 
-    let mut links: Vec<Link> = all_scripts()
+    let mut links: Vec<Link> = registry::all_scripts()
+        .filter(|tool| !tool.script.is_empty())
         .flat_map(|tool| Link::of_script(&dir, tool.script, &binary, args.as_version))
         .collect();
 
@@ -107,7 +109,7 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     let config_dir = args.dir.join("config");
     let config_files = args
         .kafka_home
-        .then(|| super::kafka_home::write_config(&config_dir, args.as_version))
+        .then(|| kafka_home::write_config(&config_dir, args.as_version))
         .transpose()?;
 
     if ui.wants_data() {

@@ -1,23 +1,21 @@
 //! `kt lag`: how far groups are behind, and whether that is a problem.
 
-pub(super) mod policy;
 mod screen;
 
 use std::time::Duration;
 
 use kt_client::wording::brief;
 use kt_formats::check::Truth;
+use kt_frame::args::lag::{PolicyArgs, parse_interval};
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, ServerArgs, connect_deadline};
+use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{Format, OutputArgs, live};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::findings::{Sampling, revise_verdicts};
 use kt_ops::lag::{self, Group, Report, Tracker};
 use kt_ops::rows;
-
-use super::monitor::parse_interval;
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, ServerArgs, connect_deadline};
-use crate::commands::definition::{self, Command, Standalone};
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{Format, OutputArgs, live};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static COMMAND: Command = Command {
     name: "lag",
@@ -49,7 +47,7 @@ impl Standalone for Args {
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// The groups. By default all.
-    #[arg(value_name = "GROUP", value_parser = crate::args::names::parse)]
+    #[arg(value_name = "GROUP", value_parser = kt_frame::args::names::parse)]
     groups: Vec<String>,
     /// A row for each partition.
     #[arg(long)]
@@ -61,7 +59,7 @@ pub struct Args {
     #[arg(long, value_name = "DURATION", value_parser = parse_interval)]
     interval: Option<Duration>,
     #[command(flatten)]
-    policy: policy::PolicyArgs,
+    policy: PolicyArgs,
     #[command(flatten)]
     server: ServerArgs,
     #[command(flatten)]

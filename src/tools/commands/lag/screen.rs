@@ -4,14 +4,13 @@ use std::collections::{HashMap, VecDeque};
 
 use kt_client::{ApiError, wording};
 use kt_formats::printable;
+use kt_frame::ui::live::Rounds;
 use kt_ops::lag::{Group, Report, Verdict};
 use kt_ops::time::rough_duration;
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::style::{Color, Style};
 use ratatui::symbols::bar;
 use ratatui::widgets::{Block, Row, Table, Widget};
-
-use crate::ui::live::Rounds;
 
 /// How many rounds a sparkline shows.
 const ROUNDS: usize = 16;

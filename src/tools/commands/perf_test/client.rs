@@ -2,7 +2,7 @@
 
 use kt_perf::library::Library;
 
-use crate::tools::perf_test::Tuning;
+use crate::requests::perf_test::Tuning;
 
 pub(super) const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 

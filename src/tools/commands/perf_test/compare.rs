@@ -2,18 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
+use kt_frame::args::names;
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::{Command, Standalone};
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{Format, OutputArgs};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::comparison::{self, Row, Verdict};
 use kt_perf::report;
 use kt_perf::result::TestResult;
 use serde_json::{Value, json};
 
-use crate::args::names;
-use crate::args::tool::Purpose;
-use crate::commands::definition::{Command, Standalone};
-use crate::tools::perf_test::verdict::{check_writable, write_report};
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{Format, OutputArgs};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::perf_test::verdict::{check_writable, write_report};
 
 pub(crate) static COMMAND: Command = Command {
     name: "perf-test compare",

@@ -3,19 +3,19 @@
 use std::time::Duration;
 
 use clap::ArgGroup;
+use kt_frame::args::names;
+use kt_frame::args::time::parse_duration;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::library::Library;
 
 use super::client::LibraryName;
 use super::reading::{ReadingArgs, Request};
 use super::{Defaults, values};
-use crate::args::names;
-use crate::args::time::parse_duration;
-use crate::args::tool::Purpose;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Effect, Verb};
-use crate::tools::perf_test::consumer::{self, ConsumerTest, Topics};
-use crate::tools::perf_test::{summary, warn_of_debug_build};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::perf_test::consumer::{self, ConsumerTest, Topics};
+use crate::requests::perf_test::{summary, warn_of_debug_build};
 
 pub(super) static COMMAND: Command = Command {
     name: "perf-test consumer",

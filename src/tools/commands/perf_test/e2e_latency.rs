@@ -1,20 +1,20 @@
 //! `kt perf-test e2e-latency`
 
 use clap::ArgGroup;
+use kt_frame::args::byte_size;
+use kt_frame::args::names;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{ConnectionOptions, Session};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::round_trip::Test;
 use kt_perf::threshold::Scope;
 
 use super::client::CODECS;
 use super::verdict::VerdictArgs;
 use super::{DEFAULT_RECORD_BYTES, Defaults, values, warn_of_no_effect};
-use crate::args::byte_size;
-use crate::args::names;
-use crate::args::tool::Purpose;
-use crate::cluster::{ConnectionOptions, Session};
-use crate::commands::definition::{Command, Effect, Verb};
-use crate::tools::perf_test::e2e_latency::{self, ACKS, LatencyTest};
-use crate::tools::perf_test::{summary, warn_of_debug_build};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::perf_test::e2e_latency::{self, ACKS, LatencyTest};
+use crate::requests::perf_test::{summary, warn_of_debug_build};
 
 pub(super) static COMMAND: Command = Command {
     name: "perf-test e2e-latency",

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_frame::args::time::parse_duration;
+use kt_frame::{CliError, CliResult};
 use kt_perf::keys::Keys;
 use kt_perf::library::Library;
 use kt_perf::producer::Options;
 use kt_perf::records::KeyChoice;
 
 use super::values;
-use crate::args::time::parse_duration;
-use crate::{CliError, CliResult};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct LoadArgs {

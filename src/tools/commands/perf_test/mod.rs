@@ -13,9 +13,9 @@ mod share_consumer;
 pub(crate) mod values;
 pub(crate) mod verdict;
 
-use super::definition::Noun;
-use crate::args::tool::Purpose;
-use crate::{CliResult, Ui};
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::Noun;
+use kt_frame::{CliResult, Ui};
 
 pub(crate) static NOUN: Noun = Noun {
     name: "perf-test",

@@ -4,6 +4,11 @@ use std::time::Duration;
 
 use clap::ArgGroup;
 use kt_client::props::Properties;
+use kt_frame::args::names;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{ConnectionOptions, Session};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::library::Library;
 use kt_perf::payloads::Payload;
 use kt_perf::producer::{Options, UNLIMITED};
@@ -15,13 +20,8 @@ use super::sending::SendingArgs;
 use super::values::{Speed, Warmup};
 use super::verdict::VerdictArgs;
 use super::{DEFAULT_RECORD_BYTES, DEFAULT_RECORDS, Defaults, values, warn_of_deprecated};
-use crate::args::names;
-use crate::args::tool::Purpose;
-use crate::cluster::{ConnectionOptions, Session};
-use crate::commands::definition::{Command, Effect, Verb};
-use crate::tools::perf_test::producer::{self, Conduct, DEFAULT_REPORTING_INTERVAL_MS, Workload};
-use crate::tools::perf_test::{OnSignal, Tuning, summary, warn_of_debug_build};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::perf_test::producer::{self, Conduct, DEFAULT_REPORTING_INTERVAL_MS, Workload};
+use crate::requests::perf_test::{OnSignal, Tuning, summary, warn_of_debug_build};
 
 pub(super) static COMMAND: Command = Command {
     name: "perf-test producer",

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use kt_frame::args::byte_size;
+use kt_frame::cluster::{Choice, ConnectionOptions, Session};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::date_format::JavaDateFormat;
 use kt_perf::reading::Test;
 use kt_perf::threshold::Scope;
 
 use super::verdict::VerdictArgs;
 use super::{values, warn_of_deprecated, warn_of_no_effect};
-use crate::args::byte_size;
-use crate::cluster::{Choice, ConnectionOptions, Session};
-use crate::tools::perf_test::kafka_text;
-use crate::tools::perf_test::reading::Reading;
-use crate::{CliError, CliResult, Ui};
+use crate::requests::perf_test::kafka_text;
+use crate::requests::perf_test::reading::Reading;
 
 const DEFAULT_INTERVAL_MS: i64 = 5000;
 const DEFAULT_TIMEOUT: &str = "10s";

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use clap::ArgGroup;
+use kt_frame::args::names;
+use kt_frame::{CliResult, Ui};
 use kt_perf::payloads::Payload;
 use kt_perf::rate::Rate;
 use kt_perf::schedule::Stage;
@@ -10,9 +12,7 @@ use kt_perf::schedule::Stage;
 use super::client::{LibraryName, TuningArgs};
 use super::values::{self, InvalidValue, Speed};
 use super::warn_of_no_effect;
-use crate::args::names;
-use crate::tools::perf_test::payload_file::{DEFAULT_DELIMITER, PayloadFile};
-use crate::{CliResult, Ui};
+use crate::requests::perf_test::payload_file::{DEFAULT_DELIMITER, PayloadFile};
 
 #[derive(Debug, clap::Args)]
 #[command(group(ArgGroup::new("payload")))]
@@ -71,7 +71,8 @@ impl SendingArgs {
         }
         #[cfg(feature = "schemas")]
         if let Some(sample) = &self.sample {
-            return generate(sample).map(Some);
+            let generate = kt_frame::parts::require("--sample", |part| part.generate_values)?;
+            return Ok(Some(Payload::Chosen(generate(sample)?)));
         }
         Ok(None)
     }
@@ -92,28 +93,6 @@ impl SendingArgs {
 
         stages.collect()
     }
-}
-
-/// Generates the values before the test, so that the generator's speed does not limit it.
-#[cfg(feature = "schemas")]
-fn generate(sample: &str) -> CliResult<Payload> {
-    use kt_datagen::{Generator, Model, Options};
-
-    /// Enough that a batch has few values twice, which would make it compress too well.
-    const VALUES: usize = 20_000;
-    const MAX_BYTES: usize = 16 << 20;
-
-    let sample = Model::Sample(crate::commands::datagen::read_sample(sample)?);
-    let mut generator = Generator::new(Model::Text, sample, Options::default())?;
-
-    let mut values = Vec::new();
-    let mut bytes = 0;
-    while values.len() < VALUES && bytes < MAX_BYTES {
-        let value = generator.make()?.value.unwrap_or_default();
-        bytes += value.len();
-        values.push(value.to_vec());
-    }
-    Ok(Payload::Chosen(values))
 }
 
 #[derive(Debug, thiserror::Error)]

@@ -1,16 +1,16 @@
 //! `kt perf-test share-consumer`
 
 use clap::ArgGroup;
+use kt_frame::args::names;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::{CliResult, Ui};
 
 use super::reading::{ReadingArgs, Request};
 use super::{DEFAULT_RECORDS, Defaults, values, warn_of_no_effect};
-use crate::args::names;
-use crate::args::tool::Purpose;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Effect, Verb};
-use crate::tools::perf_test::share_consumer::{self, DEFAULT_GROUP, ShareConsumerTest};
-use crate::tools::perf_test::{OnSignal, kafka_text, summary, warn_of_debug_build};
-use crate::{CliResult, Ui};
+use crate::requests::perf_test::share_consumer::{self, DEFAULT_GROUP, ShareConsumerTest};
+use crate::requests::perf_test::{OnSignal, kafka_text, summary, warn_of_debug_build};
 
 pub(super) static COMMAND: Command = Command {
     name: "perf-test share-consumer",

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
+use kt_frame::args::byte_size::{self, InvalidSize};
+use kt_frame::args::time::parse_duration;
 use kt_perf::rate::{InvalidRate, Rate};
 use kt_perf::workload::MAX_DURATION;
-
-use crate::args::byte_size::{self, InvalidSize};
-use crate::args::time::parse_duration;
 
 const MAX_CLIENTS: u16 = 1000;
 const MAX_RUNS: u16 = 100;

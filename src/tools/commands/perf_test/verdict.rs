@@ -1,10 +1,10 @@
 //! The options with which every test gets a verdict and saves its result.
 
+use kt_frame::args::names;
+use kt_frame::{CliError, CliResult};
 use kt_perf::threshold::{Scope, Threshold};
 
-use crate::args::names;
-use crate::tools::perf_test::verdict::Judging;
-use crate::{CliError, CliResult};
+use crate::requests::perf_test::verdict::Judging;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct VerdictArgs {

@@ -2,14 +2,14 @@
 
 use clap::ArgGroup;
 use kt_client::admin::QuotaAlteration;
+use kt_frame::args::units;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 use kt_ops::plan::Plans;
 
 use super::entity::{ENTITY, EntityArgs};
-use crate::args::units;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "quotas alter",

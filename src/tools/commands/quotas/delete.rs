@@ -2,15 +2,15 @@
 
 use clap::ArgGroup;
 use kt_client::admin::{QuotaAlteration, QuotaEntity};
+use kt_frame::args::names;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::plan::Plans;
 use kt_ops::plan::quotas::{all_quotas, sorted};
 
 use super::entity::{ENTITY, EntityArgs};
-use crate::args::names;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
 use crate::shared::nouns;
-use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "quotas delete",

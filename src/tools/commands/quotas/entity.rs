@@ -1,9 +1,8 @@
 //! The options that say whose quotas are meant.
 
 use kt_client::admin::QuotaEntity;
-
-use crate::args::names;
-use crate::{CliError, CliResult};
+use kt_frame::args::names;
+use kt_frame::{CliError, CliResult};
 
 /// The name for everybody who has no quota of their own.
 pub(super) const DEFAULT: &str = "<default>";

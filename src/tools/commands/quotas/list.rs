@@ -2,14 +2,14 @@
 
 use clap::ArgGroup;
 use kt_client::admin::QuotaEntity;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 use kt_ops::plan::quotas::all_quotas;
 use serde_json::{Value, json};
 
 use super::entity::{DEFAULT, ENTITY, EntityArgs};
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "quotas list",

@@ -5,10 +5,10 @@ mod delete;
 mod entity;
 mod list;
 
-pub(super) use list::{QUOTAS, row};
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::Noun;
 
-use super::definition::Noun;
-use crate::args::tool::Purpose;
+pub(super) use list::{QUOTAS, row};
 
 pub(crate) static NOUN: Noun = Noun {
     name: "quotas",

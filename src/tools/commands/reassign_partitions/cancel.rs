@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
+use kt_frame::args::names;
+use kt_frame::args::time::parse_duration;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Ui};
+
 use super::shared::{ADVANCED, Controllers, read_plan};
-use crate::args::names;
-use crate::args::time::parse_duration;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
-use crate::tools::reassign_partitions::cancel::{self, CancelPlan, Selection};
-use crate::tools::reassign_partitions::connect;
-use crate::{CliError, CliResult, Ui};
+use crate::requests::reassign_partitions::cancel::{self, CancelPlan, Selection};
+use crate::requests::reassign_partitions::connect;
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions cancel",

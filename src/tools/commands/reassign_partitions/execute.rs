@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use kt_frame::args::time::parse_duration;
+use kt_frame::cluster::{ServerArgs, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Ui};
+
 use super::shared::{ADVANCED, PlanFile, Waiting, connect};
-use crate::args::time::parse_duration;
-use crate::cluster::{ServerArgs, Session};
-use crate::commands::definition::{Command, Verb};
+use crate::requests::reassign_partitions::execute::{self, ExecutePlan};
 use crate::shared::moving::parse_rate;
-use crate::tools::reassign_partitions::execute::{self, ExecutePlan};
-use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions execute",

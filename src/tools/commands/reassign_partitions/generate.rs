@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use super::shared::{connect, parse_broker_ids, read_json};
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
+use crate::requests::reassign_partitions::generate::{self, GeneratePlan};
+use crate::requests::reassign_partitions::plan::parse_topics;
 use crate::shared::json_layouts::TopicsToMove;
-use crate::tools::reassign_partitions::generate::{self, GeneratePlan};
-use crate::tools::reassign_partitions::plan::parse_topics;
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions generate",

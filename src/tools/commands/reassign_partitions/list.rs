@@ -1,10 +1,11 @@
 //! `kt reassign-partitions list`
 
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use super::shared::Controllers;
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
-use crate::tools::reassign_partitions::{connect, list};
-use crate::{CliResult, Ui};
+use crate::requests::reassign_partitions::{connect, list};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions list",

@@ -10,8 +10,8 @@ mod shared;
 mod throttle;
 mod verify;
 
-use super::definition::Noun;
-use crate::args::tool::Purpose;
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::Noun;
 
 pub(crate) static NOUN: Noun = Noun {
     name: "reassign-partitions",

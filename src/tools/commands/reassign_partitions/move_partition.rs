@@ -1,16 +1,16 @@
 //! `kt reassign-partitions move`
 
 use kt_formats::TopicPartition;
+use kt_frame::args::names;
+use kt_frame::cluster::{ServerArgs, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 
 use super::execute::DEFAULT_TIMEOUT;
 use super::shared::{Waiting, connect};
-use crate::args::names;
-use crate::cluster::{ServerArgs, Session};
-use crate::commands::definition::{Command, Verb};
+use crate::requests::reassign_partitions::execute::{self, ExecutePlan};
+use crate::requests::reassign_partitions::plan::Plan;
 use crate::shared::moving::parse_rate;
-use crate::tools::reassign_partitions::execute::{self, ExecutePlan};
-use crate::tools::reassign_partitions::plan::Plan;
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions move",

@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 
 use clap::{ArgGroup, ValueEnum};
+use kt_frame::cluster::{Access, ServerArgs, Session};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::reassign::mover::Pace;
 use kt_ops::reassign::planner::Goal;
 use kt_ops::reassign::planner::direct::Replacement;
 
 use super::shared::{ADVANCED, Waiting, parse_broker_ids};
-use crate::cluster::{Access, ServerArgs, Session};
-use crate::commands::definition::{Command, Effect, Verb};
+use crate::requests::reassign_partitions::plan_moves::{self, Execution, Objective, PlanMoves};
 use crate::shared::moving::parse_rate;
 use crate::shared::topic_filter::TopicFilter;
-use crate::tools::reassign_partitions::plan_moves::{self, Execution, Objective, PlanMoves};
-use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions plan",

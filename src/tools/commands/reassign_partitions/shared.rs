@@ -5,14 +5,15 @@ use std::time::Duration;
 
 use kt_client::admin::Admin;
 use kt_formats::text::{self, json};
+use kt_frame::args::time::parse_duration;
+use kt_frame::cluster::{Access, ConnectionOptions, Session, Target};
+use kt_frame::{CliError, CliResult, Dialect, Ui};
 use serde::de::DeserializeOwned;
 
-use crate::args::time::parse_duration;
-use crate::cluster::{Access, ConnectionOptions, Session, Target};
+use crate::requests::reassign_partitions as tool;
+use crate::requests::reassign_partitions::plan::Plan;
 use crate::shared::json_layouts::{Partitions, Reassignment};
 use crate::shared::plan_file;
-use crate::tools::reassign_partitions::{self as tool, plan::Plan};
-use crate::{CliError, CliResult, Dialect, Ui};
 
 pub(super) const ADVANCED: &str = "Advanced";
 

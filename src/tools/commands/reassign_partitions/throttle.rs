@@ -1,11 +1,12 @@
 //! `kt reassign-partitions throttle`
 
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use super::shared::connect;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
+use crate::requests::reassign_partitions::throttle;
 use crate::shared::moving::parse_rate;
-use crate::tools::reassign_partitions::throttle;
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions throttle",

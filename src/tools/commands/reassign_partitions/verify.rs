@@ -1,10 +1,11 @@
 //! `kt reassign-partitions verify`
 
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use super::shared::{PlanFile, connect};
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
-use crate::tools::reassign_partitions::verify::{self, VerifyPlan};
-use crate::{CliResult, Ui};
+use crate::requests::reassign_partitions::verify::{self, VerifyPlan};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions verify",

@@ -5,18 +5,18 @@ use std::time::Duration;
 use clap::{ArgGroup, ValueEnum};
 use indexmap::IndexSet;
 use kt_client::props::Properties;
+use kt_frame::args::{escapes, key_values, names, values};
+use kt_frame::cluster::properties_file;
+use kt_frame::records::formats::FormatArgs;
+use kt_frame::records::reading::FilterArgs;
+use kt_frame::ui::Format;
+use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_lines::format;
 
-use super::formats::FormatArgs;
 use super::position::{Defaults, PositionArgs};
-use super::reading::FilterArgs;
-use crate::args::{escapes, key_values, names, values};
-use crate::cluster::properties_file;
-use crate::tools::console_consumer::client::ClientSettings;
-use crate::tools::console_consumer::printer::{Formatter, Printing};
-use crate::tools::console_consumer::{Behavior, Reading, Subscription};
-use crate::ui::Format;
-use crate::{CliError, CliResult, Dialect, Ui};
+use crate::requests::console_consumer::client::ClientSettings;
+use crate::requests::console_consumer::printer::{Formatter, Printing};
+use crate::requests::console_consumer::{Behavior, Reading, Subscription};
 
 pub(crate) const HEADING: &str = "Reading";
 const FORMATTER: &str = "Formatter";

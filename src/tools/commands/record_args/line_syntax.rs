@@ -4,15 +4,15 @@ use std::path::PathBuf;
 
 use clap::ValueEnum;
 use kt_client::props::Properties;
+use kt_frame::args::values::{self, InvalidValue};
+use kt_frame::args::{escapes, key_values};
+use kt_frame::cluster::properties_file;
+use kt_frame::records::formats::{FormatArgs, HEADING};
+use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_lines::format::Format;
 use kt_lines::producer::{Fixed, Splitting};
 
-use super::formats::{FormatArgs, HEADING};
-use crate::args::values::{self, InvalidValue};
-use crate::args::{escapes, key_values};
-use crate::cluster::properties_file;
-use crate::tools::console_producer::Syntax;
-use crate::{CliError, CliResult, Dialect, Ui};
+use crate::requests::console_producer::Syntax;
 
 const READER_PROPERTIES: &[&str] = &[
     "headers.delimiter",

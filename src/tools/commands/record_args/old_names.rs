@@ -1,8 +1,8 @@
 //! The deprecated names that Kafka's console tools have for their options.
 
-use crate::args::key_values;
-use crate::cluster::{Choice, ConnectionOptions, Session};
-use crate::{CliResult, Ui};
+use kt_frame::args::key_values;
+use kt_frame::cluster::{Choice, ConnectionOptions, Session};
+use kt_frame::{CliResult, Ui};
 
 /// The values of the deprecated options for the client's properties.
 #[derive(Debug)]

@@ -5,13 +5,13 @@
 use std::str::FromStr;
 
 use indexmap::IndexSet;
+use kt_frame::args::names;
+use kt_frame::args::values::{self, InvalidValue};
+use kt_frame::records::reading::times;
+use kt_frame::{CliError, CliResult};
 use kt_ops::records::{Range, Times};
 
-use super::reading::times;
-use crate::args::names;
-use crate::args::values::{self, InvalidValue};
-use crate::tools::console_consumer::{Extent, Start};
-use crate::{CliError, CliResult};
+use crate::requests::console_consumer::{Extent, Start};
 
 /// What a command reads if no option says otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

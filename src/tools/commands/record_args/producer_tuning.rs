@@ -2,9 +2,10 @@
 //!
 //! Both commands take the same options. Their defaults differ: see [`Profile`].
 
-use crate::args::byte_size;
-use crate::args::values::{self, InvalidValue};
-use crate::tools::console_producer::tuning::{Profile, Tuning};
+use kt_frame::args::byte_size;
+use kt_frame::args::values::{self, InvalidValue};
+
+use crate::requests::console_producer::tuning::{Profile, Tuning};
 
 const HEADING: &str = "Producer";
 

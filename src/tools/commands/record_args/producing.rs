@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use clap::ArgGroup;
 use kt_client::java_class;
+use kt_frame::args::names;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Format;
 use kt_lines::producer::Splitting;
 
 use super::line_syntax::SyntaxArgs;
 use super::producer_tuning::TuningArgs;
-use crate::args::names;
-use crate::tools::console_producer::tuning::Profile;
-use crate::tools::console_producer::{Behavior, Delivery, LINE_READER, Produce};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::console_producer::tuning::Profile;
+use crate::requests::console_producer::{Behavior, Delivery, LINE_READER, Produce};
 
 #[derive(Debug, clap::Args)]
 #[command(group(ArgGroup::new("topics").required(true).multiple(true).args(["names", "topic"])))]

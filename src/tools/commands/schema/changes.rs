@@ -1,11 +1,10 @@
 //! Changes of a schema registry, which pass the journal or a dry run like those of a cluster.
 
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::schemas::registration;
 use kt_ops::journal::Origin;
 use kt_ops::plan::{Edit, Resource, State};
 use kt_schemas::client::{Client, ClientError, SchemaText, Setting};
-
-use crate::{CliError, CliResult, Ui};
 
 /// In a dry run, the answer is the default.
 fn pass<T: Default>(

@@ -2,18 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
-use serde_json::json;
-
-use super::file::{SchemaArgs, kind_of, parse, read};
-use super::registry::RegistryArgs;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
+use kt_frame::records::registry::RegistryArgs;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::proto::{self, Imports};
 use kt_lines::format::{SchemaFile, schema_file};
 use kt_schemas::client::{Client, Setting};
 use kt_schemas::protobuf::{Sources, is_descriptor};
 use kt_schemas::registry::Level;
 use kt_schemas::{Dependency, Schema, SchemaType};
+use serde_json::json;
+
+use super::file::{SchemaArgs, kind_of, parse, read};
 
 #[derive(Debug, clap::Args)]
 pub struct Args {

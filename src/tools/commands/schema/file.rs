@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 pub use kt_lines::format::schema_file::kind_of;
 use kt_lines::format::{SchemaFile, proto, schema_file};
 
-use crate::{CliError, CliResult};
+use kt_frame::{CliError, CliResult};
 use kt_schemas::client::{Reference, SchemaText};
 use kt_schemas::{Dependency, Schema, SchemaType};
 

@@ -3,24 +3,28 @@
 mod changes;
 mod check;
 pub mod file;
-pub mod registry;
 
+/// Which registry a command talks to.
+pub mod registry {
+    pub use kt_frame::records::registry::*;
+}
+
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::{self, Standalone, Subcommand};
+use kt_frame::ui::OutputArgs;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
+use kt_lines::format::proto;
 use kt_ops::rows;
+use kt_schemas::SchemaType;
+use kt_schemas::client::{Client, SchemaText, Setting};
+use kt_schemas::framing::SchemaId;
+use kt_schemas::protobuf::is_descriptor;
 use serde_json::json;
 
 pub use self::check::FAULTS;
 use self::file::SchemaArgs;
 use self::registry::RegistryArgs;
-use crate::args::tool::Purpose;
-use crate::commands::definition::{self, Standalone, Subcommand};
-use crate::ui::OutputArgs;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
-use kt_lines::format::proto;
-use kt_schemas::SchemaType;
-use kt_schemas::client::{Client, SchemaText, Setting};
-use kt_schemas::framing::SchemaId;
-use kt_schemas::protobuf::is_descriptor;
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
     name: "schema",

@@ -6,18 +6,19 @@ mod screen;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::args::time::parse_duration;
-use crate::args::tool::Purpose;
-use crate::cluster::workers::{self, Connect};
-use crate::cluster::{Access, ServerArgs, connect_deadline};
-use crate::commands::apply::scope::names;
-use crate::commands::definition::{self, Command, Standalone};
-use crate::ui::{Format, OutputArgs, edits, live};
-use crate::{CliError, CliResult, Ui};
 use kt_formats::check::Truth;
+use kt_frame::args::names::matching as names;
+use kt_frame::args::time::parse_duration;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::workers::{self, Connect};
+use kt_frame::cluster::{Access, ServerArgs, connect_deadline};
+use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::ui::{Format, OutputArgs, edits, live};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::findings::{self, Id, Ignored, Snapshot};
 use kt_ops::health;
 use kt_ops::status::{self, Status};
+
 pub use report::STATUS;
 
 const SCREEN_TIMEOUT: Duration = Duration::from_secs(10);

@@ -2,12 +2,12 @@
 
 use std::io::{self, Write};
 
-use crate::ui::table::{self, Shape};
-use crate::ui::{Format, count};
-use crate::{CliError, CliResult, Ui};
 use kt_client::wording::{self, brief};
 use kt_formats::check::Truth;
 use kt_formats::printable;
+use kt_frame::ui::table::{self, Shape};
+use kt_frame::ui::{Format, count};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::findings::Finding;
 use kt_ops::status::Status;
 use kt_ops::status::report::{as_json_with, connectors, disk_text, is_healthy, problems_among, unchecked};

@@ -2,6 +2,7 @@
 
 use kt_client::{ApiError, wording};
 use kt_formats::printable;
+use kt_frame::ui::live::Rounds;
 use kt_ops::findings::Finding;
 use kt_ops::status::Status;
 use ratatui::style::{Color, Style};
@@ -9,7 +10,6 @@ use ratatui::text::Line;
 use ratatui::widgets::{Block, Paragraph, Widget, Wrap};
 
 use super::report;
-use crate::ui::live::Rounds;
 
 pub struct Screen {
     lines: Vec<String>,

@@ -1,19 +1,19 @@
 //! `kt topics alter`
 
+use kt_frame::args::names;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::reassign::mover::Pace;
 
 use super::configs;
 use super::names::TopicNames;
-use crate::args::names;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
+use crate::requests::topics::Request;
+use crate::requests::topics::alter::{AlterTopics, Change, ConfigChanges};
+use crate::requests::topics::assignment::{self, Assignment};
+use crate::requests::topics::growth::{ALTERED, Growth};
+use crate::requests::topics::selection::Selection;
 use crate::shared::moving::parse_rate;
-use crate::tools::topics::Request;
-use crate::tools::topics::alter::{AlterTopics, Change, ConfigChanges};
-use crate::tools::topics::assignment::{self, Assignment};
-use crate::tools::topics::growth::{ALTERED, Growth};
-use crate::tools::topics::selection::Selection;
-use crate::{CliError, CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "topics alter",

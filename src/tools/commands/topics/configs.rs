@@ -1,10 +1,9 @@
 //! The configs that `create` and `alter` set.
 
 use indexmap::IndexMap;
-
-use crate::args::units;
-use crate::tools::configs::names::hint_at_topic_configs;
-use crate::{CliError, CliResult, Ui};
+use kt_frame::args::configs::names::hint_at_topic_configs;
+use kt_frame::args::units;
+use kt_frame::{CliError, CliResult, Ui};
 
 /// Parses `KEY=VALUE` pairs, and expands the units of their values.
 pub(super) fn parse(ui: &Ui, pairs: &[String]) -> CliResult<Vec<(String, String)>> {

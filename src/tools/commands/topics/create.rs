@@ -1,15 +1,15 @@
 //! `kt topics create`
 
 use indexmap::IndexSet;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 
 use super::configs;
 use super::names::TopicNames;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
-use crate::tools::topics::Request;
-use crate::tools::topics::assignment::{self, Assignment};
-use crate::tools::topics::create::{CREATED, CreateTopics};
-use crate::{CliResult, Ui};
+use crate::requests::topics::Request;
+use crate::requests::topics::assignment::{self, Assignment};
+use crate::requests::topics::create::{CREATED, CreateTopics};
 
 pub(super) static COMMAND: Command = Command {
     name: "topics create",
@@ -42,7 +42,7 @@ struct Args {
     #[arg(short, long, value_name = "KEY=VALUE")]
     config: Vec<String>,
     /// Copy the partition count, replication factor and configs of this topic
-    #[arg(long, value_name = "TOPIC", value_parser = crate::args::names::parse)]
+    #[arg(long, value_name = "TOPIC", value_parser = kt_frame::args::names::parse)]
     like: Option<String>,
     /// Skip topics that exist, and report how they differ
     #[arg(long)]

@@ -1,12 +1,13 @@
 //! `kt topics delete`
 
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
+
 use super::names::TopicNames;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
-use crate::tools::topics::Request;
-use crate::tools::topics::delete::{DELETED, DeleteTopics};
-use crate::tools::topics::selection::Selection;
-use crate::{CliResult, Ui};
+use crate::requests::topics::Request;
+use crate::requests::topics::delete::{DELETED, DeleteTopics};
+use crate::requests::topics::selection::Selection;
 
 pub(super) static COMMAND: Command = Command {
     name: "topics delete",

@@ -1,14 +1,14 @@
 //! `kt topics describe`
 
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 use uuid::Uuid;
 
 use super::names::TopicNames;
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
-use crate::tools::topics::Request;
-use crate::tools::topics::describe::{DescribeTopics, OVERRIDES, PARTITIONS, PARTITIONS_PER_RESPONSE, View};
-use crate::tools::topics::selection::Selection;
-use crate::{CliResult, Ui};
+use crate::requests::topics::Request;
+use crate::requests::topics::describe::{DescribeTopics, OVERRIDES, PARTITIONS, PARTITIONS_PER_RESPONSE, View};
+use crate::requests::topics::selection::Selection;
 
 pub(super) static COMMAND: Command = Command {
     name: "topics describe",

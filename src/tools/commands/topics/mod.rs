@@ -9,11 +9,12 @@ mod list;
 mod names;
 mod purge;
 
-use super::definition::Noun;
-use crate::args::tool::Purpose;
-use crate::cluster::{Access, Session};
-use crate::tools::topics::{self, Request};
-use crate::{CliResult, Ui};
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::Noun;
+use kt_frame::{CliResult, Ui};
+
+use crate::requests::topics::{self, Request};
 
 pub(crate) static NOUN: Noun = Noun {
     name: "topics",

@@ -1,8 +1,9 @@
 //! The topics on a command line, as words or with `--topic`.
 
-use crate::args::names;
-use crate::tools::topics::selection::{Term, Topics};
-use crate::{CliError, CliResult};
+use kt_frame::args::names;
+use kt_frame::{CliError, CliResult};
+
+use crate::requests::topics::selection::{Term, Topics};
 
 #[derive(Debug, clap::Args)]
 #[group(id = "topics")]

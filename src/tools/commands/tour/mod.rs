@@ -6,21 +6,21 @@ mod tools;
 use std::path::Path;
 use std::process::Stdio;
 
+use kt_broker::Cluster;
+use kt_broker::control::{Answer, Command as Control, View};
+use kt_formats::files::ScratchDir;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
+use kt_frame::definition::{self, Effect, Standalone};
+use kt_frame::process::runtime;
+use kt_frame::process::shutdown::ShutdownSignal;
+use kt_frame::process::system;
+use kt_frame::{CliError, CliResult, Ui};
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 
 use super::broker::{ClusterArgs, start};
 use super::broker_ctl::CONTROL_VARIABLE;
-use crate::args::tool::Purpose;
-use crate::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
-use crate::commands::definition::{self, Effect, Standalone};
-use crate::process::runtime;
-use crate::process::shutdown::ShutdownSignal;
-use crate::process::system;
-use crate::{CliError, CliResult, Ui};
-use kt_broker::Cluster;
-use kt_broker::control::{Answer, Command as Control, View};
-use kt_formats::files::ScratchDir;
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
     name: "tour",
@@ -113,7 +113,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         ran = tour.run_steps(ui, steps, stops) => ran,
     };
     tour.cluster.stop().await;
-    let commands = crate::ui::count(ran?, "command");
+    let commands = kt_frame::ui::count(ran?, "command");
     writeln!(
         ui.out(),
         "\n# Ran {commands}. 'kt TOOL --help' lists all options of a tool."
@@ -183,7 +183,7 @@ impl Tour<'_> {
             .env_remove(CONFIG_VARIABLE)
             .env_remove(CONTROL_VARIABLE)
             .env("KT_PAGER", "")
-            .env(crate::cluster::changes::JOURNAL_VARIABLE, self.journal)
+            .env(kt_frame::cluster::changes::JOURNAL_VARIABLE, self.journal)
             .stdin(Stdio::piped())
             // Commands print tables if they write to a terminal themselves.
             .stdout(if ui.out_is_terminal() {

@@ -3,13 +3,13 @@
 use std::io::{self, IsTerminal};
 
 use kt_client::admin::{ScramAlteration, ScramMechanism};
+use kt_frame::cluster::Session;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::plan::Plans;
 use kt_ops::plan::scram::{AlterCredentials, all_credentials};
 use kt_ops::words::shell_word;
 
-use crate::cluster::Session;
 use crate::shared::nouns;
-use crate::{CliError, CliResult, Ui};
 
 /// Kafka's default.
 const ITERATIONS: i32 = 4096;

@@ -2,12 +2,12 @@
 
 use clap::ArgGroup;
 use kt_client::admin::ScramMechanism;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 
 use super::credentials::{self, Action, ChangeUsers, parse_mechanism};
 use super::names::{NAMES, UserArgs};
-use crate::cluster::Session;
-use crate::commands::definition::{Command, Verb};
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "users delete",

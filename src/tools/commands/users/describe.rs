@@ -1,12 +1,12 @@
 //! `kt users describe`
 
 use clap::ArgGroup;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Verb};
+use kt_frame::{CliResult, Ui};
 
 use super::directory::{self, ShowUsers};
 use super::names::{NAMES, UserArgs};
-use crate::cluster::{Access, Session};
-use crate::commands::definition::{Command, Verb};
-use crate::{CliResult, Ui};
 
 pub(super) static COMMAND: Command = Command {
     name: "users describe",

@@ -5,6 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use kt_client::ApiError;
 use kt_client::admin::{AclBinding, Admin, QuotaEntity, ScramMechanism};
 use kt_formats::wire::ErrorCode;
+use kt_frame::ui::table::{self, Column, Shape, Sheet};
+use kt_frame::ui::{Format, edits};
+use kt_frame::{CliResult, Ui};
 use kt_ops::plan::acls::all_acls;
 use kt_ops::plan::quotas::all_quotas;
 use kt_ops::plan::scram::all_credentials;
@@ -12,10 +15,7 @@ use kt_ops::rows;
 use serde_json::{Value, json};
 
 use crate::commands::quotas;
-use crate::tools::acls::render::ACLS;
-use crate::ui::table::{self, Column, Shape, Sheet};
-use crate::ui::{Format, edits};
-use crate::{CliResult, Ui};
+use crate::requests::acls::render::ACLS;
 
 const USER: Column = table::text("user", "name of the user");
 const CREDENTIALS: Column = table::list(

@@ -9,8 +9,8 @@ mod directory;
 mod list;
 mod names;
 
-use super::definition::Noun;
-use crate::args::tool::Purpose;
+use kt_frame::args::tool::Purpose;
+use kt_frame::definition::Noun;
 
 pub(crate) static NOUN: Noun = Noun {
     name: "users",

@@ -1,6 +1,6 @@
 //! The users that a command line names.
 
-use crate::args::names;
+use kt_frame::args::names;
 
 /// The group of the arguments that name a user. The verbs that change something require one.
 pub(super) const NAMES: &str = "names";

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
+use kt_frame::args::time::parse_duration;
+use kt_frame::{CliError, CliResult, Opt, Parsed};
+
 use super::recorder::REPORT_OPT;
-use crate::args::time::parse_duration;
 use crate::commands::perf_test::values;
-use crate::{CliError, CliResult, Opt, Parsed};
 
 pub const CLIENTS_OPT: Opt = Opt::value("clients", "Integer: count").extension();
 pub const DURATION_OPT: Opt = Opt::value("duration", "String: time").extension();
 
-crate::options! {
+kt_frame::options! {
     CLIENTS = CLIENTS_OPT,
     DURATION = DURATION_OPT,
     REPORT = REPORT_OPT,

@@ -1,24 +1,24 @@
 //! The options of `kt perf-test producer` that Kafka's script does not have.
 
 use clap::{Args, FromArgMatches};
+use kt_frame::args::extensions::take_value;
+use kt_frame::{CliError, CliResult, Opt, Ui};
 use kt_perf::library::Library;
 use kt_perf::producer::{Plan, UNLIMITED};
 use kt_perf::threshold::Scope;
 
 use super::recorder::REPORT_OPT;
-use crate::args::extensions::take_value;
 use crate::commands::perf_test::load::LoadArgs;
-use crate::tools::perf_test::producer::{self, Conduct};
-use crate::tools::perf_test::verdict::Judging;
-use crate::tools::perf_test::{OnSignal, kafka_text};
-use crate::{CliError, CliResult, Opt, Ui};
+use crate::requests::perf_test::producer::{self, Conduct};
+use crate::requests::perf_test::verdict::Judging;
+use crate::requests::perf_test::{OnSignal, kafka_text};
 
 pub const CLIENTS_OPT: Opt = Opt::value("clients", "COUNT").extension();
 pub const DURATION_OPT: Opt = Opt::value("duration", "TIME").extension();
 pub const KEYS_OPT: Opt = *crate::scripts::perf_test::producer_options::opt::KEYS;
 pub const LATENCY_OPT: Opt = Opt::value("latency-from", "send|intended").extension();
 
-crate::options! {
+kt_frame::options! {
     CLIENTS = CLIENTS_OPT,
     DURATION = DURATION_OPT,
     LATENCY = LATENCY_OPT,

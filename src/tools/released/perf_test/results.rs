@@ -1,11 +1,11 @@
 //! A result that prints itself, and what returns one. The engine's own result knows no terminal.
 
+use kt_frame::{CliResult, Ui};
 use kt_perf::result::TestResult;
 use kt_perf::summary::{Latency, Summary as Measured, Window};
 use serde::{Deserialize, Serialize};
 
-use crate::tools::perf_test::{summary, verdict};
-use crate::{CliResult, Ui};
+use crate::requests::perf_test::{summary, verdict};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Summary {
@@ -75,7 +75,7 @@ impl Summary {
     /// # Errors
     /// The page cannot be written.
     pub fn write_output(&self, ui: &mut Ui, page: Option<&str>) -> CliResult {
-        if !crate::tools::perf_test::kafka_text(ui) {
+        if !crate::requests::perf_test::kafka_text(ui) {
             summary::print(ui, &TestResult::new(self.clone().into()))?;
         }
 

@@ -12,15 +12,15 @@ use kt_client::admin::{
 };
 use kt_client::wording::brief;
 use kt_formats::boxed;
+use kt_frame::cluster::Session;
+use kt_frame::ui::Format;
+use kt_frame::{CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::Older;
 use kt_ops::plan;
 use kt_ops::plan::acls::{AddAcls, RemoveAcls};
 
-use crate::cluster::Session;
 use crate::shared::nouns::DETAILS_TIMEOUT;
-use crate::ui::Format;
-use crate::{CliResult, Ui};
 use render::{Changed, entry_in_words, entry_lines, resource_in_words};
 use rules::{Entries, Rules};
 

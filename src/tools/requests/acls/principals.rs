@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use kt_client::admin::{AclBinding, AclPermission, AclResourceType, Admin, ResourcePattern};
+use kt_frame::cluster::Session;
+use kt_frame::ui::{Format, count};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::plan::acls::RemoveAcls;
 use kt_ops::words::shell_word;
 
 use super::rules::Rules;
 use super::{apply_removal, describe, render};
-use crate::cluster::Session;
-use crate::ui::{Format, count};
-use crate::{CliError, CliResult, Ui};
 
 const EVERYONE: &str = "User:*";
 

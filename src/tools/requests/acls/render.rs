@@ -2,13 +2,13 @@
 
 use kt_client::ApiError;
 use kt_client::admin::{AccessControlEntry, AclBinding, AclResourceType, PatternType, ResourcePattern};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Column, Shape, Sheet, values};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::output::Older;
 use kt_ops::rows;
 
 use super::rules::Rules;
-use crate::ui::Format;
-use crate::ui::table::{self, Column, Shape, Sheet, values};
-use crate::{CliError, CliResult, Ui};
 
 const RESOURCE_TYPE: Column = table::text("resource_type", "TOPIC, GROUP, CLUSTER, TRANSACTIONAL_ID, ...");
 const RESOURCE_NAME: Column = table::text("resource_name", "name or prefix of the resource; '*' means all");

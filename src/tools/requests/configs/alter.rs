@@ -6,6 +6,14 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, AlterConfigOp, QuotaAlteration, ScramMechanism};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::configs::entity::{Entity, EntityType};
+use kt_frame::args::configs::names::{hint_at_topic_configs, names_for};
+use kt_frame::args::spelling::corrected;
+use kt_frame::cluster::Session;
+use kt_frame::cluster::nearest;
+use kt_frame::ui::edits;
+use kt_frame::ui::table::Receipt;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::lang::parse_double;
 use kt_ops::plan::configs::{AlterConfigs, Setting};
@@ -14,15 +22,7 @@ use kt_ops::plan::{self, Change, Plans};
 
 use super::altered::{self, Old};
 use super::changes::Changes;
-use super::entity::{Entity, EntityType};
-use super::names::{hint_at_topic_configs, names_for};
 use super::{describe, for_each, quotas, resource, scram, with_timeout};
-use crate::args::spelling::corrected;
-use crate::cluster::Session;
-use crate::shared::nearest;
-use crate::ui::edits;
-use crate::ui::table::Receipt;
-use crate::{CliError, CliResult, Ui};
 
 /// How long to wait for the old values. They are only reported, so the change is also made without them.
 const OLD_VALUES_LIMIT: Duration = Duration::from_secs(5);

@@ -2,18 +2,18 @@
 
 use std::collections::HashMap;
 
+use kt_client::config_def;
+use kt_frame::args::configs::entity::{Entity, EntityType};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Column, Receipt, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
+use kt_java::lang::parse_double;
+use kt_java::output::Older;
+use kt_ops::plan::configs::{Setting, mean_the_same};
 use serde_json::{Value, json};
 
 use super::changes::Changes;
 use super::describe::{CLIENT_ID, ENTITY, ENTITY_TYPE, IP, USER};
-use super::entity::{Entity, EntityType};
-use crate::ui::Format;
-use crate::ui::table::{self, Column, Receipt, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
-use kt_client::config_def;
-use kt_java::lang::parse_double;
-use kt_java::output::Older;
-use kt_ops::plan::configs::{Setting, mean_the_same};
 
 /// The values before the change by name, as far as they could be read.
 pub type Old = HashMap<String, Setting>;

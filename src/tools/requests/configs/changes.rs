@@ -1,9 +1,8 @@
 //! The configurations that a command sets and deletes, and Kafka's syntax for lists of them.
 
 use kt_client::props::Properties;
+use kt_frame::{CliError, CliResult};
 use kt_java::hash::hash_map_order;
-
-use crate::{CliError, CliResult};
 
 /// Configurations to set, in Kafka's order and with distinct names, and to delete.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

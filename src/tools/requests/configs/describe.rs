@@ -1,22 +1,22 @@
 //! Prints configurations with their sources, quotas, and SCRAM credentials without their secrets.
 
-use kt_formats::boxed;
-use serde_json::Value;
-
-use super::entity::{Entity, EntityType};
-use super::{for_each, older, quotas, resource, summary, validate_topic, with_timeout};
-use crate::shared::nearest;
-use crate::ui::Format;
-use crate::ui::table::{self, Column, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{
     Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, ListGroupsOptions, ResourceType,
 };
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::configs::entity::{Entity, EntityType};
+use kt_frame::cluster::nearest;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Column, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::{Older, Output};
 use kt_ops::plan::configs::own_source;
+use serde_json::Value;
+
+use super::{for_each, older, quotas, resource, summary, validate_topic, with_timeout};
 
 /// Their answer takes about 300 kB.
 const TOPICS_PER_REQUEST: usize = 100;

@@ -4,13 +4,13 @@ use kt_client::admin::{Admin, ConfigEntry};
 use kt_formats::boxed;
 use kt_formats::topic_name;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::configs::entity::{Entity, EntityType};
+use kt_frame::args::configs::names::nearest_config;
+use kt_frame::cluster::nearest;
+use kt_frame::ui::table::Sheet;
+use kt_frame::{CliError, CliResult, Ui};
 
 use super::describe::{self, CONFIGS, DescribeEntities, entry_row};
-use super::entity::{Entity, EntityType};
-use super::names::nearest_config;
-use crate::shared::nearest;
-use crate::ui::table::Sheet;
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) struct GetConfigs {
     pub describe: DescribeEntities,

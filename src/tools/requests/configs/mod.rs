@@ -5,9 +5,7 @@ pub(crate) mod alter;
 pub(crate) mod altered;
 pub(crate) mod changes;
 pub(crate) mod describe;
-pub(crate) mod entity;
 pub(crate) mod get;
-pub(crate) mod names;
 pub(crate) mod older;
 mod quotas;
 mod scram;
@@ -17,12 +15,11 @@ use std::time::Duration;
 
 use kt_client::ApiError;
 use kt_client::admin::{ConfigResource, ResourceType};
+pub use kt_frame::args::configs::{EntityType, names_for};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::parse_int;
 
 use crate::shared::nouns;
-use crate::{CliError, CliResult, Ui};
-pub use entity::EntityType;
-pub use names::names_for;
 
 /// Runs `each` for every item, and prints the rows of all as one document. A failure does not stop the others.
 async fn for_each<T>(ui: &mut Ui, items: Vec<T>, each: impl AsyncFn(&mut Ui, T) -> CliResult) -> CliResult {

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use kt_client::admin::{Admin, QuotaEntity};
 use kt_formats::boxed;
+use kt_frame::args::configs::entity::{Entity, EntityType};
+use kt_frame::{CliResult, Ui};
 use kt_java::output::Older;
 
-use super::entity::{Entity, EntityType};
 use super::{describe, quotas};
-use crate::{CliResult, Ui};
 
 pub(crate) fn warn_of_zookeeper(ui: &mut Ui) -> CliResult {
     if ui.prints_as_with_zookeeper() && Older::ConfigsWarnOfZooKeeper.applies() {

@@ -1,11 +1,12 @@
 //! Converts entity types and names to quota filters and entities in requests, and quotas to text.
 
-use super::entity::{Entity, EntityType};
-use super::with_timeout;
-use crate::{CliError, CliResult};
 use kt_client::admin::{Admin, QuotaEntity, QuotaFilter, QuotaMatch};
+use kt_frame::args::configs::entity::{Entity, EntityType};
+use kt_frame::{CliError, CliResult};
 use kt_java::hash::{JavaHash, hash_map_order_with_capacity};
 use kt_java::number::java_double;
+
+use super::with_timeout;
 
 /// The quotas of users and clients (Kafka: `QuotaConfig.isClientOrUserQuotaConfig`).
 pub const CLIENT_QUOTAS: [&str; 4] = [

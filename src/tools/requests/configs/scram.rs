@@ -1,11 +1,11 @@
 //! SCRAM credentials in the form of configurations: `SCRAM-SHA-256=[iterations=8192,password=secret]`.
 
 use kt_client::admin::{ScramAlteration, ScramMechanism};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::parse_int;
 use kt_ops::plan::scram::AlterCredentials;
 
 use super::changes::Changes;
-use crate::{CliError, CliResult, Ui};
 
 /// The default number of iterations of a SCRAM credential.
 const DEFAULT_ITERATIONS: i32 = 4096;

@@ -1,13 +1,14 @@
 //! What a terminal shows of one topic or broker: its overrides, and the main values that it inherits.
 
 use kt_client::admin::{Admin, ConfigEntry, ConfigSource};
+use kt_frame::args::configs::EntityType;
+use kt_frame::ui::count;
+use kt_frame::ui::table::{self, Sheet};
+use kt_frame::{CliResult, Ui};
 use kt_ops::plan::configs::own_source;
 
 use super::describe::{self, CONFIGS, entry_row};
-use super::{EntityType, resource};
-use crate::ui::count;
-use crate::ui::table::{self, Sheet};
-use crate::{CliResult, Ui};
+use super::resource;
 
 const MAIN_OF_TOPIC: &[&str] = &[
     "cleanup.policy",

@@ -9,9 +9,8 @@ use kt_client::consumer::{Assignment, Chunk, Start};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_frame::{CliError, CliResult};
 use kt_ops::records::Span;
-
-use crate::{CliError, CliResult};
 
 pub(super) struct Backlog {
     offsets: HashMap<TopicPartition, Range<i64>>,

@@ -1,10 +1,9 @@
 //! The properties of the consumer (Kafka: `ConsoleConsumerOptions.buildConsumerProps`).
 
 use kt_client::props::Properties;
+use kt_frame::cluster::{Access, Choice, Session, properties_file};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
-
-use crate::cluster::{Access, Choice, Session, properties_file};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) const DEFAULT_ISOLATION_LEVEL: &str = "read_uncommitted";
 

@@ -19,15 +19,15 @@ use std::io::ErrorKind;
 use std::time::Duration;
 
 use kt_client::consumer::Policy;
+use kt_frame::records::reading;
+use kt_frame::ui::count;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::records::Range;
 
 use self::client::Client;
 use self::printer::{Printer, Printing};
 use self::read::{End, Outcome, Session, unknown_error};
 use self::source::Source;
-use crate::records::reading;
-use crate::ui::count;
-use crate::{CliError, CliResult, Ui};
 
 /// A request to print records.
 #[derive(Debug)]

@@ -4,6 +4,10 @@ use std::io;
 
 use kt_client::java_class;
 use kt_client::props::Properties;
+use kt_frame::records::formats;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::csv_cell;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats, Setup, Unspecified};
 use kt_ops::records::decode::Deserializers;
 use kt_ops::records::{Decoder, Filter, Record, Selection, SelectionError};
@@ -14,11 +18,8 @@ use super::json_text::Json;
 use super::safe_text;
 use super::template::Template;
 use super::terminal::{Screen, TerminalFormatter};
+use crate::records::json_record;
 use crate::records::windowed::{Configured, Unusable};
-use crate::records::{formats, json_record};
-use crate::ui::Format;
-use crate::ui::table::csv_cell;
-use crate::{CliError, CliResult, Ui};
 
 /// How records are decoded, filtered and printed. `-o` is in the [`Ui`].
 #[derive(Debug, Default)]

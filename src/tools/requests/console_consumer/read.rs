@@ -6,6 +6,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::consumer::{Assignment, Chunk, Consumer, Event};
+use kt_client::{ApiError, librdkafka};
+use kt_formats::TopicPartition;
+use kt_frame::process::shutdown::{self, ShutdownSignal};
+use kt_frame::process::system;
+use kt_frame::ui::count;
+use kt_frame::ui::progress::Work;
+use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::records::{Delivery, Gap, Partitions, Range, Record, Sink, Span, Taken, Times, Topics, last};
 use tokio::time::Instant;
 
 use super::backlog::Backlog;
@@ -13,14 +21,6 @@ use super::printer::{PrintError, Printer};
 use super::source::{self, Source};
 use super::unread::{self, Reader, Unread};
 use super::{Extent, Start};
-use crate::process::shutdown::{self, ShutdownSignal};
-use crate::process::system;
-use crate::ui::count;
-use crate::ui::progress::Work;
-use crate::{CliError, CliResult, Ui};
-use kt_client::{ApiError, librdkafka};
-use kt_formats::TopicPartition;
-use kt_ops::records::{Delivery, Gap, Partitions, Range, Record, Sink, Span, Taken, Times, Topics, last};
 
 const CLASS: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
 

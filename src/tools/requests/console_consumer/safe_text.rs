@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-pub use crate::ui::terminal::{escape, escape_invalid};
+pub use kt_frame::ui::terminal::{escape, escape_invalid};
 
 /// Binary data is cut after this many bytes.
 const BINARY_LIMIT: usize = 64;

@@ -2,10 +2,10 @@
 
 use std::io::Write;
 
+use kt_frame::args::escapes::escaped;
 use kt_ops::records::{Received, Record};
 
 use super::safe_text;
-use crate::args::escapes::escaped;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {

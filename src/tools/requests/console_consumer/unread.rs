@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use kt_client::consumer::{Assignment, Consumer, Unprocessed};
 use kt_formats::TopicPartition;
+use kt_frame::Ui;
+use kt_frame::process::system;
+use kt_frame::ui::{count, stdout};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::{Instant, sleep};
-
-use crate::Ui;
-use crate::process::system;
-use crate::ui::{count, stdout};
 
 /// It is less than the time for which a command may be without progress after a signal.
 const STALL_LIMIT: Duration = Duration::from_millis(3500);

@@ -10,13 +10,12 @@ use kt_client::props::Properties;
 use kt_formats::boxed;
 use kt_formats::text::Block;
 use kt_formats::wire::ErrorCode;
+use kt_frame::CliResult;
+use kt_frame::process::ending;
 use kt_lines::producer::{Error, Input, Piece, Source};
 use rustyline::error::ReadlineError;
 use rustyline::history::MemHistory;
 use rustyline::{Cmd, Config, Editor, KeyEvent};
-
-use crate::CliResult;
-use crate::process::ending;
 
 /// The command's side of the editor.
 pub(super) struct Dialogue {

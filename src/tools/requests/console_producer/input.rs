@@ -6,11 +6,11 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use kt_client::props::Properties;
+use kt_frame::CliResult;
+use kt_frame::process::system;
 use kt_lines::producer::{Input, Origin, Splitting};
 
 use super::Behavior;
-use crate::CliResult;
-use crate::process::system;
 
 pub(super) struct Opened {
     pub input: Input,

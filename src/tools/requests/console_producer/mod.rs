@@ -16,6 +16,10 @@ use std::sync::Arc;
 
 use kt_client::producer::stream;
 use kt_client::props::Properties;
+use kt_frame::cluster::{self, Access, Choice, Target};
+use kt_frame::process::shutdown::ShutdownSignal;
+use kt_frame::records::formats;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{Format, Formats, Setup, Writer};
 use kt_lines::producer::{Engine, Fixed, Interrupt, LineReader, Parser, Sender, Settings, Splitting};
 use tokio::sync::Notify;
@@ -24,10 +28,6 @@ use self::receipts::Receipts;
 use self::report::Feedback;
 use self::session::Session;
 use self::tuning::{Profile, Tuning};
-use crate::cluster::{self, Access, Choice, Target};
-use crate::process::shutdown::ShutdownSignal;
-use crate::records::formats;
-use crate::{CliError, CliResult, Ui};
 
 /// The class of Kafka's line reader.
 pub const LINE_READER: &str = "org.apache.kafka.tools.LineMessageReader";

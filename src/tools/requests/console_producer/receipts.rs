@@ -1,11 +1,10 @@
 //! Prints where records were written.
 
 use kt_client::producer::record::Receipt;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, csv_cell};
+use kt_frame::{CliResult, Ui};
 use serde_json::json;
-
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, csv_cell};
-use crate::{CliResult, Ui};
 
 pub(crate) static WRITTEN: Shape = Shape {
     action: "",

@@ -5,11 +5,11 @@ use std::io;
 use kt_client::producer::record::{FailedRecord, Receipt};
 use kt_client::props::Properties;
 use kt_client::{ApiError, wording};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::producer::{Reporter, Sender};
 
 use super::Behavior;
 use super::receipts::Receipts;
-use crate::{CliError, CliResult, Ui};
 
 /// What is reported while the input is still being sent.
 pub(super) struct Feedback {

@@ -13,16 +13,16 @@ use kt_client::producer::arrivals::Arrivals;
 use kt_client::props::Properties;
 use kt_client::wording;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::log_producer_error;
+use kt_frame::process::shutdown::{self, ShutdownSignal};
+use kt_frame::ui::count;
+use kt_frame::ui::progress::{self, Progress, Work};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::producer::{Blocks, Error, FailedLines, Interrupt, Parser, Sender, Splitting};
 
 use super::editor::Dialogue;
 use super::report::{self, Feedback};
 use super::{Delivery, input, is_typed};
-use crate::cluster::log_producer_error;
-use crate::process::shutdown::{self, ShutdownSignal};
-use crate::ui::count;
-use crate::ui::progress::{self, Progress, Work};
-use crate::{CliError, CliResult, Ui};
 
 /// By then, a producer that makes no progress has given up.
 const SLOW_END: Duration = Duration::from_secs(3);

@@ -2,9 +2,9 @@
 
 use kt_client::producer::stream;
 use kt_client::props::Properties;
+use kt_frame::cluster::Target;
 
 use super::Delivery;
-use crate::cluster::Target;
 
 /// What Kafka's script uses if neither an option nor a property is given.
 pub(crate) mod defaults {

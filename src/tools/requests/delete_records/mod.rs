@@ -11,6 +11,9 @@ use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::nearest;
+use kt_frame::ui::{Format, count, edits};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_ops::identity::Identity;
 use kt_ops::plan::records::DeleteRecords;
@@ -18,9 +21,6 @@ use kt_ops::plan::{Plan, losses};
 
 pub(crate) use self::outcome::DELETED;
 use self::outcome::{Outcome, PartitionOutcome};
-use crate::shared::nearest;
-use crate::ui::{Format, count, edits};
-use crate::{CliError, CliResult, Ui};
 
 /// How long a deletion waits for the offsets that it needs only to count the records.
 const COUNT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,12 +3,11 @@
 use std::collections::HashMap;
 
 use kt_formats::TopicPartition;
+use kt_frame::CliError;
 use kt_java::hash::hash_map_order;
 use kt_java::jackson;
 use kt_ops::plan::records::DeleteRecords;
 use serde_json::Value;
-
-use crate::CliError;
 
 /// What is wrong with the file, in Kafka's words.
 #[derive(Debug, thiserror::Error)]

@@ -3,11 +3,10 @@
 use kt_client::ApiError;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{Format, count};
+use kt_frame::{CliError, CliResult, Ui};
 use serde_json::json;
-
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{Format, count};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static DELETED: Shape = Shape {
     action: "",

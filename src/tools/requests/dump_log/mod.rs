@@ -12,12 +12,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kt_dump_log::{Dump, Json, Options, OutFile, Terminal};
+use kt_frame::process::system;
+use kt_frame::ui::Format;
+use kt_frame::ui::progress::Work;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::words::{count, shell_word};
-
-use crate::process::system;
-use crate::ui::Format;
-use crate::ui::progress::Work;
-use crate::{CliError, CliResult, Ui};
 
 /// The default of `--key-decoder-class` and `--value-decoder-class`.
 pub(crate) const STRING_DECODER: &str = "org.apache.kafka.tools.api.StringDecoder";
@@ -167,7 +166,9 @@ fn print(ui: &mut Ui, options: Options, files: &[String]) -> CliResult<bool> {
     let json = json_of(ui.format())?;
     let selection = Arc::clone(&options.selection);
 
-    let is_damaged = Dump::new(ui, options, json).print(files)?;
+    let is_damaged = Dump::new(&mut DumpTerminal(ui), options, json)
+        .print(files)
+        .map_err(dump_failed)?;
 
     if selection.has_found_nothing() && ui.shows_tables() {
         ui.note("No record matches. These files may not cover the offsets or the time.")?;
@@ -186,13 +187,16 @@ fn json_of(format: Format) -> CliResult<Option<Json>> {
     }
 }
 
-impl Terminal for Ui {
+/// Where the engine prints.
+struct DumpTerminal<'a>(&'a mut Ui);
+
+impl Terminal for DumpTerminal<'_> {
     fn out(&mut self) -> &mut dyn Write {
-        Ui::out(self)
+        self.0.out()
     }
 
     fn out_file(&self) -> io::Result<Option<OutFile>> {
-        let Some(file) = Ui::out_file(self)? else {
+        let Some(file) = self.0.out_file()? else {
             return Ok(None);
         };
         let is_append_mode = system::is_append_mode(&file)?;
@@ -200,7 +204,7 @@ impl Terminal for Ui {
     }
 
     fn tell(&mut self, line: &str) -> io::Result<()> {
-        self.print_err(line).map_err(CliError::into_io)
+        self.0.print_err(line).map_err(CliError::into_io)
     }
 
     fn warn_of_damage(&mut self, file: &str, bad_checksums: u64) -> io::Result<()> {
@@ -214,21 +218,19 @@ impl Terminal for Ui {
         let salvage = format!("kt dump-log --salvage {}", shell_word(file));
 
         let warning = format!("warning: {file} {damage}. To get only its intact records: {salvage}");
-        self.note(&warning).map_err(CliError::into_io)
+        self.0.note(&warning).map_err(CliError::into_io)
     }
 
     fn progress(&self, total_bytes: u64, while_printing: bool) -> Box<dyn Fn(u64) + Sync> {
-        let is_shown = !(while_printing && self.out_is_terminal());
-        let bar = self.progress_if(is_shown, Work::Bytes(Some(total_bytes)));
+        let is_shown = !(while_printing && self.0.out_is_terminal());
+        let bar = self.0.progress_if(is_shown, Work::Bytes(Some(total_bytes)));
         Box::new(move |done| bar.set(done))
     }
 }
 
-impl From<kt_dump_log::Error> for CliError {
-    fn from(e: kt_dump_log::Error) -> Self {
-        match e {
-            kt_dump_log::Error::Output(e) => Self::Io(e),
-            other => Self::failed(other.to_string()),
-        }
+fn dump_failed(e: kt_dump_log::Error) -> CliError {
+    match e {
+        kt_dump_log::Error::Output(e) => CliError::Io(e),
+        other => CliError::failed(other.to_string()),
     }
 }

@@ -5,13 +5,14 @@ use std::path::{Path, PathBuf};
 use kt_dump_log::salvage::{Copy, CopyError, Loss, NewMarker, Salvage};
 use kt_dump_log::verify::{OtherReplicas, Surroundings};
 use kt_dump_log::{Dump, Options};
+use kt_frame::ui::table::Sheet;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::words::count;
 use serde_json::json;
 
 use super::verify::offsets_json;
+use super::{DumpTerminal, dump_failed};
 use super::{json_of, shapes};
-use crate::ui::table::Sheet;
-use crate::{CliError, CliResult, Ui};
 
 /// Returns whether anything is lost.
 pub(super) fn print(ui: &mut Ui, options: Options, paths: &[PathBuf], only_committed: bool) -> CliResult<bool> {
@@ -19,7 +20,9 @@ pub(super) fn print(ui: &mut Ui, options: Options, paths: &[PathBuf], only_commi
     let from_offset = options.selection.offsets.start;
     let salvages = read(ui, paths)?;
 
-    Dump::new(ui, options, json).print_salvaged(&salvages, only_committed)?;
+    Dump::new(&mut DumpTerminal(ui), options, json)
+        .print_salvaged(&salvages, only_committed)
+        .map_err(dump_failed)?;
 
     for (path, salvage) in paths.iter().zip(&salvages) {
         report_losses(ui, path, salvage)?;
@@ -41,12 +44,12 @@ pub(super) fn print(ui: &mut Ui, options: Options, paths: &[PathBuf], only_commi
 pub(super) fn copy(ui: &mut Ui, paths: &[PathBuf], parent: &Path) -> CliResult<bool> {
     let salvages = read(ui, paths)?;
     for salvage in &salvages {
-        salvage.destination(parent)?;
+        salvage.destination(parent).map_err(copy_failed)?;
     }
 
     let mut sheet = Sheet::new(&shapes::COPY);
     for (path, salvage) in paths.iter().zip(&salvages) {
-        let copy = salvage.copy_to(parent, ui)?;
+        let copy = salvage.copy_to(parent, &DumpTerminal(ui)).map_err(copy_failed)?;
         report_losses(ui, path, salvage)?;
         warn_of_surroundings(ui, path, salvage)?;
         report_copy(ui, path, &copy, salvage)?;
@@ -66,8 +69,11 @@ pub(super) fn copy(ui: &mut Ui, paths: &[PathBuf], parent: &Path) -> CliResult<b
     Ok(has_losses(&salvages))
 }
 
-fn read(ui: &Ui, paths: &[PathBuf]) -> CliResult<Vec<Salvage>> {
-    paths.iter().map(|path| Ok(Salvage::read(path, ui)?)).collect()
+fn read(ui: &mut Ui, paths: &[PathBuf]) -> CliResult<Vec<Salvage>> {
+    paths
+        .iter()
+        .map(|path| Salvage::read(path, &DumpTerminal(ui)).map_err(dump_failed))
+        .collect()
 }
 
 fn has_losses(salvages: &[Salvage]) -> bool {
@@ -217,8 +223,6 @@ fn describe_marker(marker: &NewMarker) -> String {
     }
 }
 
-impl From<CopyError> for CliError {
-    fn from(e: CopyError) -> Self {
-        Self::failed(e.to_string())
-    }
+fn copy_failed(e: CopyError) -> CliError {
+    CliError::failed(e.to_string())
 }

@@ -1,6 +1,6 @@
 //! What `-o json` prints for each kind of file.
 
-use crate::ui::table::{self, Column, Shape};
+use kt_frame::ui::table::{self, Column, Shape};
 
 pub(crate) const ALL: &[&Shape] = &[
     &RECORD,

@@ -6,15 +6,16 @@ use std::path::{Path, PathBuf};
 
 use kt_dump_log::verify::{self, File, Finding, NodeSummary, OffsetRange, Outcome, Report, Settings, Shutdown};
 use kt_formats::log::log_dir::META_PROPERTIES_FILE;
+use kt_frame::server::read_properties;
+use kt_frame::ui::Format;
+use kt_frame::ui::layout::wrap;
+use kt_frame::ui::table::Sheet;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::words::{count, size};
 use serde_json::{Value, json};
 
 use super::shapes;
-use crate::server::read_properties;
-use crate::ui::Format;
-use crate::ui::layout::wrap;
-use crate::ui::table::Sheet;
-use crate::{CliError, CliResult, Ui};
+use super::{DumpTerminal, dump_failed};
 
 /// A crash can leave the same finding in thousands of partitions.
 const MAX_SHOWN_PER_OUTCOME: usize = 10;
@@ -24,7 +25,7 @@ pub(super) fn run(ui: &mut Ui, paths: &[PathBuf]) -> CliResult<bool> {
     let (files, paths): (Vec<_>, Vec<_>) = paths.iter().cloned().partition(|path| is_server_properties(path));
     let settings = read_settings(&files)?;
 
-    let report = verify::verify(&paths, settings.as_ref(), ui)?;
+    let report = verify::verify(&paths, settings.as_ref(), &DumpTerminal(ui)).map_err(dump_failed)?;
     if report.has_checked_nothing() {
         return Err(CliError::failed(
             "found no file of Kafka's to verify. Give a log directory, a server.properties, a \
@@ -72,7 +73,7 @@ fn read_settings(files: &[PathBuf]) -> CliResult<Option<Settings>> {
 
 /// Like [`run`], with rows also on a terminal.
 pub(super) fn list(ui: &mut Ui, paths: &[PathBuf]) -> CliResult<bool> {
-    let report = verify::verify(paths, None, ui)?;
+    let report = verify::verify(paths, None, &DumpTerminal(ui)).map_err(dump_failed)?;
     let is_harmful = is_harmful(&report);
 
     print_rows(ui, &report)?;

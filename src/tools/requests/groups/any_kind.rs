@@ -5,12 +5,12 @@ use std::collections::HashMap;
 use kt_client::admin::{Admin, GroupListing, GroupState, GroupType, ListGroupsOptions};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::Session;
+use kt_frame::ui::Format;
+use kt_frame::{CliError, CliResult, Ui};
 
 use super::{DEFAULT_TIMEOUT, DescribeGroups, Groups, Kind, Service};
-use crate::cluster::Session;
 use crate::shared::nouns::report_failure;
-use crate::ui::Format;
-use crate::{CliError, CliResult, Ui};
 
 const KINDS: [Kind; 3] = [Kind::Consumer, Kind::Share, Kind::Streams];
 

@@ -6,12 +6,12 @@ use kt_client::wording::list;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::check::Truth;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::lag::Visibility;
 
 use super::partitions::partitions_to_reset;
 use super::reset::{NewOffsets, Resetter};
 use super::{Groups, Scenario, Topics};
-use crate::{CliError, CliResult, Ui};
 
 /// Fails if the reset had nothing to do, and ACLs may be the reason.
 #[boxed(?Send)]

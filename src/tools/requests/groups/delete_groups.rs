@@ -6,17 +6,17 @@ use kt_client::ApiError;
 use kt_client::admin::{GroupListing, GroupState, Items, ListGroupsOptions};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::Session;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
+use kt_java::output::{Older, Output};
 use kt_ops::plan::Plan;
 use kt_ops::plan::groups::DeleteGroup;
 use serde_json::json;
 
 use super::{DeleteGroups, Kind, Service, print_error};
-use crate::cluster::Session;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
-use kt_java::output::{Older, Output};
 
 pub static DELETED: Shape = Shape {
     action: "--delete",

@@ -3,20 +3,20 @@
 use std::collections::HashSet;
 use std::io::{self, Write};
 
-use kt_formats::boxed;
-use serde_json::json;
-
-use super::{DeleteOffsets, Kind, Service, Topics, future_failed, or_dash, partitions, print_error, streams, widest};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use kt_client::AdminError;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::Older;
 use kt_ops::plan;
+use serde_json::json;
+
+use super::{DeleteOffsets, Kind, Service, Topics, future_failed, or_dash, partitions, print_error, streams, widest};
 
 pub static DELETED_OFFSETS: Shape = Shape {
     action: "--delete-offsets",

@@ -7,18 +7,17 @@ use kt_formats::boxed;
 use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, printable};
+use kt_frame::args::argv::quote_without_secrets;
+use kt_frame::args::opts::PROPERTY;
+use kt_frame::cluster::{Access, Choice};
+use kt_frame::records::reading::{self, Clients};
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::explain::{self, Cause, Explanation};
 use kt_ops::findings::{Finding, Ignored};
 use kt_ops::records::{self, Event, LeaderTimeouts, Partitions, Reader, Selection, Span};
 use kt_ops::words::shell_word;
 use serde_json::{Value, json};
-
-use crate::args::argv::quote_without_secrets;
-use crate::args::opts::PROPERTY;
-use crate::cluster::{Access, Choice};
-use crate::records::reading::{self, Clients};
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 #[derive(Debug)]
 pub(crate) struct ExplainGroup {

@@ -1,12 +1,12 @@
 //! Prints a list of share groups or streams groups.
 
 use kt_client::admin::{GroupListing, GroupState};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 use serde_json::json;
 
 use super::{ListGroups, widest};
-use crate::ui::Format;
-use crate::ui::table::{Shape, Sheet};
-use crate::{CliResult, Ui};
 
 /// What a terminal shows for an empty list of groups.
 pub(super) const NO_GROUPS: &str =

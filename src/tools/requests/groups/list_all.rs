@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupListing, GroupState, GroupType, ListGroupsOptions};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use serde_json::json;
 
 use super::{DEFAULT_TIMEOUT, ListGroups, consumer};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
 
 pub(crate) static GROUPS: Shape = Shape {
     action: "",

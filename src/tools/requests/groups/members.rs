@@ -6,13 +6,13 @@
 use kt_client::admin::{Admin, GroupDescription, MemberDescription};
 use kt_client::wording::brief;
 use kt_formats::boxed;
+use kt_frame::cluster::Session;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::plan::Plans;
 use kt_ops::plan::actions::RemoveMember;
 use kt_ops::words::shell_word;
 
-use crate::cluster::Session;
 use crate::shared::nouns;
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) struct RemoveMembers {
     pub group: String,

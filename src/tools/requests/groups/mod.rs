@@ -30,6 +30,7 @@ use std::collections::HashMap;
 
 use kt_client::admin::{Admin, GroupOffsets};
 use kt_client::{AdminError, ApiError};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::output::Output;
 pub(crate) use kt_ops::groups::Kind;
 
@@ -38,7 +39,6 @@ pub(crate) use self::request::{
     View,
 };
 pub(crate) use self::service::{DEFAULT_TIMEOUT, Service};
-use crate::{CliError, CliResult, Ui};
 
 /// The `RuntimeException` that Kafka's tools throw for a failed request.
 pub fn future_failed(e: &ApiError) -> CliError {

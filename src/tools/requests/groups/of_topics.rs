@@ -6,12 +6,12 @@ use kt_client::admin::{Admin, GroupDescription, GroupListing, GroupState, Items,
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::ui::edits;
+use kt_frame::{CliResult, Ui};
 
 use super::Kind;
 use super::any_kind::kind_of;
 use super::partitions::partitions_to_reset;
-use crate::ui::edits;
-use crate::{CliResult, Ui};
 
 /// Prints the groups that have an offset or an assignment in one of the topics, or all groups if there are no topics.
 /// Fails afterwards if that is unknown for some groups.

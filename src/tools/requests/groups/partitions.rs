@@ -2,13 +2,14 @@
 
 use std::collections::HashMap;
 
-use super::{first_error, future_failed};
-use crate::{CliError, CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
+
+use super::{first_error, future_failed};
 
 /// Kafka's `parseTopicsWithPartitions`: `topic:0,1`.
 ///

@@ -9,6 +9,9 @@ use kt_client::ApiError;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, join_all};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::identity::Identity;
 use kt_ops::plan::Plan;
 use kt_ops::plan::groups::{SetOffsets, SetOffsetsKeepingMetadata};
@@ -16,9 +19,6 @@ use serde_json::json;
 
 use super::undo::UndoFile;
 use super::{ResetOffsets, Scenario, Service, Topics, csv, first_error, plan, print_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 pub static RESET: Shape = Shape {
     action: "--reset-offsets",

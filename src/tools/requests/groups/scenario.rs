@@ -6,6 +6,9 @@ use indexmap::IndexMap;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::time::{resolve_age, resolve_date_time};
+use kt_frame::ui::Format;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::Output;
 use kt_ops::groups::reset::{self, Missed, NewOffset, ResetError, To};
@@ -13,10 +16,7 @@ use kt_ops::groups::reset::{self, Missed, NewOffset, ResetError, To};
 use super::csv::{self, PlanLine};
 use super::reset::Resetter;
 use super::{Groups, Scenario, Service, Topics, future_failed, partitions, plan, runtime_exception};
-use crate::args::time::{resolve_age, resolve_date_time};
 use crate::shared::plan_file;
-use crate::ui::Format;
-use crate::{CliError, CliResult, Ui};
 
 type Offsets = Vec<(TopicPartition, i64)>;
 

@@ -6,15 +6,15 @@ use std::time::Duration;
 use kt_client::AdminError;
 use kt_client::admin::{Admin, GroupListing, GroupState, GroupType};
 use kt_formats::boxed;
+use kt_frame::cluster::Session;
+use kt_frame::cluster::nearest;
+use kt_frame::{CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_ops::groups;
 
 use super::reset::Resetter;
 use super::{DeleteGroups, DeleteOffsets, DescribeGroups, Groups, Kind, ListGroups, ResetOffsets, Topics};
 use super::{consumer, delete_groups, delete_offsets, list, listing_failed, of_topics, share, streams};
-use crate::cluster::Session;
-use crate::shared::nearest;
-use crate::{CliResult, Ui};
 
 /// The timeout of each request in Kafka's tools.
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);

@@ -4,10 +4,11 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use kt_formats::{TopicPartition, text};
+use kt_frame::{CliError, CliResult, Ui};
+
 use super::reset::NewOffsets;
 use super::{ResetOffsets, csv};
-use crate::{CliError, CliResult, Ui};
-use kt_formats::{TopicPartition, text};
 
 /// The undo file. It is written before each group's reset, so it is complete even if the command dies halfway.
 #[derive(Debug)]

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
+use kt_client::admin::{GroupDescription, GroupState};
+use kt_formats::boxed;
+use kt_frame::args::time::short_duration;
+use kt_frame::ui::progress::Work;
+use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::lag::standalone::{self, Evidence, Until};
+use kt_ops::plan::Gate;
 use tokio::time::{Instant, sleep};
 
 use super::Service;
-use crate::args::time::short_duration;
-use crate::ui::progress::Work;
-use crate::{CliError, CliResult, Ui};
-use kt_client::admin::{GroupDescription, GroupState};
-use kt_formats::boxed;
-use kt_ops::lag::standalone::{self, Evidence, Until};
-use kt_ops::plan::Gate;
 
 /// How often to poll the coordinator, which does not notify clients.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -9,6 +9,8 @@ use kt_client::props::Properties;
 use kt_client::{ConnectConfig, topic_name};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::{Access, Choice, Session, Target};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::regex::JavaRegex;
 use kt_ops::records::Pattern;
 use kt_perf::group_reader::{Closed, Group, Reader, columns};
@@ -22,9 +24,8 @@ use parking_lot::Mutex;
 
 use super::host::Live;
 use super::reading::Reading;
+use super::test_failed;
 use super::{OnSignal, extra_output, kafka_text, prints_kafkas_lines};
-use crate::cluster::{Access, Choice, Session, Target};
-use crate::{CliError, CliResult, Ui};
 
 /// The names of the columns after the first two.
 const COLUMNS: &str = "data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, \
@@ -107,7 +108,10 @@ async fn read(ui: &mut Ui, target: &Target, request: &ConsumerTest) -> CliResult
     };
 
     let stop = OnSignal::PrintResult.stop();
-    let mut outcome = job.run(ui.out(), stop, |props| join(props, group.clone())).await?;
+    let mut outcome = job
+        .run(ui.out(), stop, |props| join(props, group.clone()))
+        .await
+        .map_err(test_failed)?;
     drop(live);
 
     let join_times = outcome.clients.iter().map(|(_, closed)| closed.join);

@@ -13,6 +13,9 @@ use kt_client::produce::max_block;
 use kt_client::props::Properties;
 use kt_client::{Bootstrap, ConnectConfig, librdkafka};
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::{Access, Choice, Session, Target};
+use kt_frame::process::shutdown;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::number::java_double;
 use kt_perf::display;
 use kt_perf::library::Library;
@@ -23,11 +26,9 @@ use kt_perf::setup::Setup;
 use kt_perf::summary::Latency;
 
 use super::host::Live;
+use super::test_failed;
 use super::verdict::Judging;
 use super::{Tuning, client_properties, construction_error, prints_kafkas_lines};
-use crate::cluster::{Access, Choice, Session, Target};
-use crate::process::shutdown;
-use crate::{CliError, CliResult, Ui};
 
 /// The values of `acks` with which a producer gets a response.
 pub(crate) const ACKS: [&str; 2] = ["1", "all"];
@@ -72,7 +73,9 @@ async fn measure(ui: &mut Ui, target: &Target, props: &Properties, request: &Lat
     };
     let admin = Admin::connect(&connect.inside_client()).await?;
     create_topic_if_missing(ui, &admin, &test.topic).await?;
-    let starts = round_trip::starts(&admin, &test.topic, max_block(&producer_props)).await?;
+    let starts = round_trip::starts(&admin, &test.topic, max_block(&producer_props))
+        .await
+        .map_err(test_failed)?;
 
     let topics = std::slice::from_ref(&test.topic);
     let mut setup = Setup::find(request.judging.needs_setup(ui), Library::Librdkafka, props, topics).await;
@@ -80,13 +83,14 @@ async fn measure(ui: &mut Ui, target: &Target, props: &Properties, request: &Lat
 
     dependencies::add_writes(&producer_props, &test.topic);
     let live = Live::start(ui, prints_kafkas_lines(ui) && ui.out_is_terminal());
-    let mut clients = Clients::new((producer, reports), producer_props, &connect, starts, live.host.clone())?;
+    let mut clients =
+        Clients::new((producer, reports), producer_props, &connect, starts, live.host.clone()).map_err(test_failed)?;
 
     let mut recorder = Recorder::new("e2e-latency");
     let mut shown_at = Instant::now();
     for n in 0..test.records {
         shutdown::report_progress(move || format!("{n} records have made the round trip"));
-        let elapsed = clients.measure(test).await?;
+        let elapsed = clients.measure(test).await.map_err(test_failed)?;
         recorder.add_latency(elapsed.as_micros() as u64, (test.value + test.key) as u64);
 
         let elapsed_ms = elapsed.as_nanos() as f64 / 1000.0 / 1000.0;

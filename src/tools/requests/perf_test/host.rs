@@ -4,12 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::backlog::Backlog;
+use kt_frame::Ui;
+use kt_frame::process::{shutdown, system};
+use kt_frame::ui::error;
+use kt_frame::ui::progress::{self, Progress, Work};
 use kt_perf::Host;
-
-use crate::Ui;
-use crate::process::{shutdown, system};
-use crate::ui::error;
-use crate::ui::progress::{self, Progress, Work};
 
 #[derive(Debug)]
 struct Process {

@@ -15,12 +15,11 @@ use futures_util::FutureExt;
 use kt_client::ApiError;
 use kt_client::props::Properties;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::Target;
+use kt_frame::process::shutdown::ShutdownSignal;
+use kt_frame::ui::Format;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::Stop;
-
-use crate::cluster::Target;
-use crate::process::shutdown::ShutdownSignal;
-use crate::ui::Format;
-use crate::{CliError, CliResult, Ui};
 
 /// What a test says before it runs without optimization.
 pub const DEBUG_BUILD: &str =
@@ -74,17 +73,15 @@ pub fn construction_error(what: &str, e: ApiError) -> CliError {
     }
 }
 
-impl From<kt_perf::Error> for CliError {
-    fn from(e: kt_perf::Error) -> Self {
-        match e {
-            kt_perf::Error::Output(e) => Self::Io(e),
-            kt_perf::Error::Construction { client, cause } => construction_error(client, cause),
-            kt_perf::Error::Interrupted => Self::reported(),
-            kt_perf::Error::CreateTopics(ref cause) if cause.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
-                Self::failed(format!("{e}\nChoose another with --replication-factor."))
-            }
-            other => Self::failed(other.to_string()),
+pub(crate) fn test_failed(e: kt_perf::Error) -> CliError {
+    match e {
+        kt_perf::Error::Output(e) => CliError::Io(e),
+        kt_perf::Error::Construction { client, cause } => construction_error(client, cause),
+        kt_perf::Error::Interrupted => CliError::reported(),
+        kt_perf::Error::CreateTopics(ref cause) if cause.code == ErrorCode::INVALID_REPLICATION_FACTOR => {
+            CliError::failed(format!("{e}\nChoose another with --replication-factor."))
         }
+        other => CliError::failed(other.to_string()),
     }
 }
 

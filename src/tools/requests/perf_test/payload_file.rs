@@ -4,10 +4,9 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use kt_formats::text;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::regex::JavaSplit;
 use kt_perf::payloads::Payload;
-
-use crate::{CliError, CliResult, Ui};
 
 /// A backslash and an `n`, which stand for a line end.
 pub(crate) const DEFAULT_DELIMITER: &str = "\\n";

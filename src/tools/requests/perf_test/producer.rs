@@ -3,6 +3,8 @@
 use std::io::{self, Write};
 
 use kt_formats::boxed;
+use kt_frame::cluster::{Access, Choice, Session};
+use kt_frame::{CliResult, Ui};
 use kt_perf::payloads::Payload;
 use kt_perf::producer::{MAX_ERRORS_KEPT, Options, Outcome, Plan, ProducerTest, UNLIMITED};
 use kt_perf::records::KeyChoice;
@@ -11,10 +13,9 @@ use kt_perf::summary::Summary;
 use kt_perf::workload::describe_rates;
 
 use super::host::Live;
+use super::test_failed;
 use super::verdict::Judging;
 use super::{OnSignal, client_properties, extra_output, kafka_text, prints_kafkas_lines};
-use crate::cluster::{Access, Choice, Session};
-use crate::{CliResult, Ui};
 
 pub(crate) const DEFAULT_REPORTING_INTERVAL_MS: i64 = 5000;
 const DEFAULT_TRANSACTION_MS: i64 = 3000;
@@ -83,7 +84,7 @@ pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult 
     let settings = settings(&plan, &conduct.options);
     let props = plan.props.clone();
     let topics = [plan.topic.clone()];
-    let test = ProducerTest::new(plan, conduct.options.clone())?;
+    let test = ProducerTest::new(plan, conduct.options.clone()).map_err(test_failed)?;
     let stop = conduct.on_signal.stop();
 
     let run_once = async |ui: &mut Ui| {
@@ -92,7 +93,10 @@ pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult 
 
         let mut nowhere = io::sink();
         let progress: &mut dyn Write = if has_progress { extra_output(ui) } else { &mut nowhere };
-        let mut outcome = test.run(progress, stop.clone(), &live.host).await?;
+        let mut outcome = test
+            .run(progress, stop.clone(), &live.host)
+            .await
+            .map_err(test_failed)?;
         drop(live);
 
         // A cluster that has taken no record may not answer either.

@@ -1,14 +1,14 @@
 //! What the tests of consumers and of share consumers have in common.
 
 use kt_client::props::Properties;
+use kt_frame::cluster::Target;
+use kt_frame::{CliResult, Ui};
 use kt_perf::library::Library;
 use kt_perf::reading::{Outcome, Test};
 use kt_perf::result::EarlyEnd;
 
 use super::verdict::Judging;
 use super::{client_properties, prints_kafkas_lines};
-use crate::cluster::Target;
-use crate::{CliResult, Ui};
 
 /// The defaults of Kafka's tools.
 const SOCKET_BUFFER_BYTES: i32 = 2 << 20;

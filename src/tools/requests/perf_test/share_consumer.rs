@@ -6,6 +6,8 @@ use kt_client::props::Properties;
 use kt_client::share::ShareSettings;
 use kt_client::{ApiError, ConnectConfig, topic_name};
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::{Access, Choice, Session, log_invalid_topic};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::library::Library;
 use kt_perf::reading::{Job, Outcome, Read, client_id};
 use kt_perf::recorder::{float, megabytes};
@@ -16,9 +18,8 @@ use kt_perf::stats::java_fixed;
 
 use super::host::Live;
 use super::reading::Reading;
+use super::test_failed;
 use super::{OnSignal, extra_output, kafka_text, prints_kafkas_lines};
-use crate::cluster::{Access, Choice, Session, log_invalid_topic};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) const DEFAULT_GROUP: &str = "perf-share-consumer";
 
@@ -88,7 +89,10 @@ async fn read(ui: &mut Ui, props: &Properties, request: &ShareConsumerTest) -> C
         Reader::join(props, topics.clone(), is_wanted)
     };
 
-    let mut outcome = job.run(ui.out(), request.on_signal.stop(), join).await?;
+    let mut outcome = job
+        .run(ui.out(), request.on_signal.stop(), join)
+        .await
+        .map_err(test_failed)?;
     outcome.result.setup = setup;
     drop(live);
 

@@ -1,15 +1,15 @@
 //! Prints the result of a performance test. Field names are stable.
 
+use kt_frame::ui::Format;
+use kt_frame::ui::layout::{Field, Table};
+use kt_frame::ui::table::{self, Column, Place, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::display;
 use kt_perf::result::TestResult;
 use kt_perf::summary::FIGURES;
 use serde_json::{Value, json};
 
 use super::prints_kafkas_lines;
-use crate::ui::Format;
-use crate::ui::layout::{Field, Table};
-use crate::ui::table::{self, Column, Place, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 /// What the performance tests print.
 pub const SHAPES: &[&Shape] = &[&SUMMARY, &RESULT];

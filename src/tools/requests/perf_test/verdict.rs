@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use kt_formats::check::Truth;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::display::{self, Table};
 use kt_perf::limits::Limit;
 use kt_perf::report;
@@ -15,7 +16,6 @@ use kt_perf::threshold::{self, Scope, Threshold};
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 use super::{kafka_text, summary};
-use crate::{CliError, CliResult, Ui};
 
 /// A script says that it has missed its rate only after so long. Kafka's has nothing on stderr, and a short test on a
 /// busy machine misses its rate easily.

@@ -8,16 +8,17 @@ use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::{Access, Choice, Session};
+use kt_frame::process::system;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::display::{self, plural};
 use kt_perf::workload::files::Driver;
 use kt_perf::workload::{ClientProperties, MAX_DURATION, Pace, Values, Workload, WorkloadTest};
 
 use super::host::Live;
+use super::test_failed;
 use super::verdict::{self, Judging};
 use super::{OnSignal, Tuning, client_properties};
-use crate::cluster::{Access, Choice, Session};
-use crate::process::system;
-use crate::{CliError, CliResult, Ui};
 
 const SERVERS: &str = "bootstrap.servers";
 
@@ -54,7 +55,8 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
     }
 
     let description = describe(&request.workload, &request.values, target.bootstrap_servers());
-    let test = WorkloadTest::new(request.workload, request.values, props, &request.judging.thresholds)?;
+    let test =
+        WorkloadTest::new(request.workload, request.values, props, &request.judging.thresholds).map_err(test_failed)?;
     ui.print_err(&description)?;
 
     system::raise_open_files_limit();
@@ -109,7 +111,7 @@ async fn count_partitions(props: &Properties, topic: &str) -> CliResult<usize> {
 
 fn explain(e: kt_perf::Error) -> CliError {
     if !e.is_authorization() {
-        return e.into();
+        return test_failed(e);
     }
 
     CliError::failed(format!(

@@ -3,20 +3,20 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use kt_client::ApiError;
+use kt_client::admin::Admin;
+use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
+use kt_ops::plan::replicas::{self, Assignment};
+use kt_ops::reassign::{control, survey};
 use serde_json::{Value, json};
 
 use super::execute::{alter, current_replicas, lines, plural};
 use super::plan::{self, Plan, joined};
 use super::{log_dirs, terse, throttle, verify};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
-use kt_client::ApiError;
-use kt_client::admin::Admin;
-use kt_formats::TopicPartition;
-use kt_ops::plan::replicas::{self, Assignment};
-use kt_ops::reassign::{control, survey};
 
 pub(crate) static CANCELLED: Shape = Shape {
     action: "--cancel",

@@ -3,27 +3,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use kt_formats::boxed;
-use serde_json::json;
-
-use super::generate::assignment;
-use super::plan::{self, Plan, joined};
-use super::{command_failed, log_dirs, terse};
-use crate::cluster::Session;
-use crate::shared::moving;
-use crate::ui::edits;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions, PartitionReassignment};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::Session;
+use kt_frame::ui::edits;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::Older;
 use kt_ops::plan::replicas::{self, Assignment, Reassign};
 use kt_ops::plan::throttles;
 use kt_ops::reassign::mover::{Options, Pace};
 use kt_ops::reassign::{control, planner::Move, survey};
+use serde_json::json;
+
+use super::generate::assignment;
+use super::plan::{self, Plan, joined};
+use super::{command_failed, log_dirs, terse};
+use crate::shared::moving;
 
 pub(crate) static EXECUTED: Shape = Shape {
     action: "--execute",

@@ -2,19 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kt_client::admin::{Admin, DescribeClusterOptions};
+use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
+use kt_java::hash::hash_map_order;
+use kt_ops::plan::replicas;
+use kt_ops::reassign::survey;
 use serde_json::{Value, json};
 
 use super::operation_failed;
 use super::placement::{Broker, place_replicas};
 use super::plan::{self, ReplicaKey};
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
-use kt_client::admin::{Admin, DescribeClusterOptions};
-use kt_formats::TopicPartition;
-use kt_java::hash::hash_map_order;
-use kt_ops::plan::replicas;
-use kt_ops::reassign::survey;
 
 pub(crate) static GENERATED: Shape = Shape {
     action: "--generate",

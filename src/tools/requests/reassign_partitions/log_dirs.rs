@@ -6,6 +6,9 @@ use std::time::{Duration, Instant};
 use kt_client::admin::{Admin, TopicPartitionReplica};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::Session;
+use kt_frame::process::shutdown::ShutdownSignal;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::health::answer_limit;
 use kt_ops::plan::replicas::MoveToDir;
 
@@ -13,9 +16,6 @@ use super::execute::{live_brokers, plural};
 use super::plan::{self, Plan, ReplicaKey, joined};
 use super::verify::{DirState, dir_line, dir_states};
 use super::{command_failed, terse};
-use crate::cluster::Session;
-use crate::process::shutdown::ShutdownSignal;
-use crate::{CliError, CliResult, Ui};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 

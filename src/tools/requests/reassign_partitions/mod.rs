@@ -12,9 +12,8 @@ pub(crate) mod throttle;
 pub(crate) mod verify;
 
 use kt_client::admin::Admin;
-
-use crate::cluster::Target;
-use crate::{CliError, CliResult, Ui};
+use kt_frame::cluster::Target;
+use kt_frame::{CliError, CliResult, Ui};
 
 /// Creates the client, with the id that Kafka's tool has.
 pub(crate) async fn connect(ui: &mut Ui, target: &mut Target) -> CliResult<Admin> {

@@ -1,9 +1,8 @@
 //! Proposes an assignment that spreads replicas over brokers, alternating between racks. Makes no requests.
 
 use kt_broker::metadata::placement::{Placer, UsableBroker};
+use kt_frame::{CliError, CliResult};
 use rand::RngExt;
-
-use crate::{CliError, CliResult};
 
 /// A broker to place replicas on.
 #[derive(Clone, Debug)]

@@ -1,19 +1,19 @@
 //! Parses and formats the JSON of plans and topic lists. Makes no requests.
 
-use super::{command_failed, operation_failed};
-use crate::{CliError, CliResult};
-use kt_client::ApiError;
 use std::collections::BTreeMap;
 
 use indexmap::IndexSet;
-use serde_json::{Value, json};
-
-use crate::shared::json_value::{array, field, integer, list, missing, object, string};
+use kt_client::ApiError;
 use kt_client::admin::TopicPartitionReplica;
 use kt_formats::TopicPartition;
+use kt_frame::{CliError, CliResult};
 use kt_java::hash::{duplicates, hash_map_order};
 use kt_java::jackson;
 use kt_java::output::Older;
+use serde_json::{Value, json};
+
+use super::{command_failed, operation_failed};
+use crate::shared::json_value::{array, field, integer, list, missing, object, string};
 
 /// A plan: the new replicas of each partition, and their log directories if given.
 #[derive(Debug, Default)]

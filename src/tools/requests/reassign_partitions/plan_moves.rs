@@ -8,6 +8,12 @@ use anyhow::Context as _;
 use kt_client::admin::Admin;
 use kt_client::wording::list;
 use kt_formats::boxed;
+use kt_frame::cluster::Session;
+use kt_frame::process::files::write_atomically;
+use kt_frame::ui::layout::{Field, Table};
+use kt_frame::ui::table::{self, Place, Shape, Sheet};
+use kt_frame::ui::{Format, count};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::reassign::mover::{self, Options, Pace};
 use kt_ops::reassign::planner::direct::{self, Replacement};
 use kt_ops::reassign::planner::{self, Goal, Move, Refusal};
@@ -17,16 +23,10 @@ use kt_ops::reassign::survey;
 use serde_json::json;
 
 use super::plan::joined;
-use crate::cluster::Session;
-use crate::process::files::write_atomically;
 use crate::shared::moving::{self, size};
 use crate::shared::topic_filter::TopicFilter;
-use crate::ui::layout::{Field, Table};
-use crate::ui::table::{self, Place, Shape, Sheet};
-use crate::ui::{Format, count};
-use crate::{CliError, CliResult, Ui};
 
-pub(crate) static MOVES: Shape = Shape {
+pub static MOVES: Shape = Shape {
     action: "rows; JSON is Kafka's file instead",
     columns: &[
         table::text("topic", "name of the topic"),

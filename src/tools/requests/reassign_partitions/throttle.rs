@@ -1,19 +1,19 @@
 //! Changes the throttle of running moves, and removes those that no move needs any more.
 
 use indexmap::IndexSet;
-
-use super::execute::plural;
-use super::plan::{Plan, joined};
-use crate::cluster::Session;
-use crate::shared::moving::size;
-use crate::ui::count;
-use crate::{CliError, CliResult, Ui};
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_frame::cluster::Session;
+use kt_frame::ui::count;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_ops::plan::{Gate, throttles};
 use kt_ops::reassign::control;
+
+use super::execute::plural;
+use super::plan::{Plan, joined};
+use crate::shared::moving::size;
 
 pub(crate) async fn change(ui: &mut Ui, session: &Session, admin: &Admin, rate: i64) -> CliResult {
     // The throttle ends with its move. An undo from the journal would bring the previous one back for good.

@@ -2,22 +2,22 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use kt_client::ApiError;
+use kt_client::admin::{Admin, PartitionReassignment, TopicDescription};
+use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::Session;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
+use kt_java::output::Older;
+use kt_ops::reassign::survey::Copied;
 use serde_json::{Value, json};
 
 use super::plan::{Plan, ReplicaKey, joined};
 use super::throttle;
-use crate::cluster::Session;
 use crate::shared::moving;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
-use kt_client::ApiError;
-use kt_client::admin::{Admin, PartitionReassignment, TopicDescription};
-use kt_formats::TopicPartition;
-use kt_formats::wire::ErrorCode;
-use kt_java::output::Older;
-use kt_ops::reassign::survey::Copied;
 
 pub(crate) static VERIFIED: Shape = Shape {
     action: "--verify",

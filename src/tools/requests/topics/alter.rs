@@ -2,6 +2,9 @@
 
 use kt_client::admin::{Admin, ConfigResource, ResourceType};
 use kt_formats::boxed;
+use kt_frame::cluster::Session;
+use kt_frame::ui::edits;
+use kt_frame::{CliResult, Ui};
 use kt_ops::plan::configs::AlterConfigs;
 use kt_ops::plan::{Edit, Plan, Plans, Resource};
 use kt_ops::reassign::mover::{Options, Pace};
@@ -10,10 +13,7 @@ use kt_ops::reassign::planner::Move;
 use super::growth::{Growth, add_partitions, check_growth};
 use super::selection::Selection;
 use super::{all_ok, internal};
-use crate::cluster::Session;
 use crate::shared::{moving, nouns};
-use crate::ui::edits;
-use crate::{CliResult, Ui};
 
 // What Kafka's script has printed with `--zookeeper`.
 const USE_KAFKA_CONFIGS: &str = "\

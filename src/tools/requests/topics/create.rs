@@ -6,6 +6,10 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, CreatedTopic, Items, NewTopic, format_topic_id};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::Session;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::output::Older;
 use kt_ops::plan::topics::{definitions, is_being_deleted};
 use kt_ops::plan::{Change, Plan};
@@ -13,10 +17,6 @@ use serde_json::{Value, json};
 
 use super::assignment::Assignment;
 use super::{all_ok, error_cell};
-use crate::cluster::Session;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static CREATED: Shape = Shape {
     action: "--create",

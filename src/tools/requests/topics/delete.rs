@@ -5,6 +5,10 @@ use std::time::Duration;
 use kt_client::admin::Admin;
 use kt_client::wording::list;
 use kt_formats::boxed;
+use kt_frame::cluster::Session;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{Format, edits};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::identity::Identity;
 use kt_ops::plan::topics::DeleteTopic;
 use kt_ops::plan::{Plan, losses};
@@ -12,11 +16,7 @@ use serde_json::json;
 
 use super::selection::{Selection, Topics};
 use super::{all_ok, error_cell, internal, note_partial_failure};
-use crate::cluster::Session;
-use crate::tools::groups::of_topics;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{Format, edits};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::groups::of_topics;
 
 pub(crate) static DELETED: Shape = Shape {
     action: "--delete",

@@ -2,23 +2,23 @@
 
 use std::io::{self, Write};
 
-use kt_formats::boxed;
-use kt_ops::rows;
-use kt_ops::topics::{Topic, reassignments};
-
-use super::details;
-use super::selection::{Selection, missing};
-use crate::ui::Format;
-use crate::ui::table::{self, Column, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use kt_client::admin::{
     Admin, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NodeInfo, PartitionReassignment,
     ResourceType, TopicDescription, TopicPartitionInfo, format_topic_id,
 };
+use kt_formats::boxed;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Column, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 use kt_java::lang::parse_int;
 use kt_java::output::Older;
+use kt_ops::rows;
+use kt_ops::topics::{Topic, reassignments};
 use uuid::Uuid;
+
+use super::details;
+use super::selection::{Selection, missing};
 
 /// The default of `--partition-size-limit-per-response`.
 pub(crate) const PARTITIONS_PER_RESPONSE: i32 = 2000;

@@ -4,14 +4,14 @@ use std::collections::{BTreeSet, HashMap};
 
 use kt_client::admin::{Admin, ConfigEntry, ConfigResource, ResourceType};
 use kt_formats::TopicPartition;
+use kt_frame::args::time::short_duration;
+use kt_frame::ui::table::{self, Sheet};
 use kt_ops::lag::{self, Report};
 use kt_ops::topics::partition_sizes;
 use kt_ops::words::size;
 use serde_json::{Value, json};
 
-use crate::args::time::short_duration;
 use crate::shared::nouns::DETAILS_TIMEOUT;
-use crate::ui::table::{self, Sheet};
 
 /// The configs of a topic take about 3 kB.
 const TOPICS_PER_REQUEST: usize = 1000;

@@ -5,6 +5,10 @@ use std::collections::BTreeMap;
 use kt_client::admin::{Admin, Items, NewPartitions, TopicDescription};
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::Session;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::plan::topics::AddPartitions;
 use kt_ops::plan::{Change, Plan};
 use serde_json::json;
@@ -12,10 +16,6 @@ use serde_json::json;
 use super::assignment::Assignment;
 use super::selection::Selection;
 use super::{all_ok, error_cell, internal, note_partial_failure};
-use crate::cluster::Session;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 /// What Kafka's script has printed with `--zookeeper`.
 const KEYS_MOVE: &str = "WARNING: If partitions are increased for a topic that has a key, the partition logic or \
@@ -126,7 +126,7 @@ async fn accept_same_count(
         // If another job has just added the partitions, this broker may not show them yet.
         let is_behind = usize::try_from(growth.total_count).is_ok_and(|total| topic.partitions.len() < total);
         if growth.is_met_by(&topic) || (is_behind && change.made_already(admin, error).await.is_some()) {
-            let partitions = crate::ui::count(growth.total_count.unsigned_abs() as usize, "partition");
+            let partitions = kt_frame::ui::count(growth.total_count.unsigned_abs() as usize, "partition");
             ui.note(&format!("topic {name} already has {partitions}"))?;
             *result = Ok(());
         }

@@ -2,9 +2,9 @@
 //! state of transactions, or all schemas.
 
 use kt_formats::topic_name::{SCHEMAS, is_internal};
+use kt_frame::{CliError, CliResult, Ui};
 
 use super::selection::{Selection, Term, Topics};
-use crate::{CliError, CliResult, Ui};
 
 const REMOTE_LOG_METADATA: &str = "__remote_log_metadata";
 

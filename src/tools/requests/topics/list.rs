@@ -2,12 +2,12 @@
 
 use kt_client::admin::Admin;
 use kt_formats::boxed;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 
 use super::details;
 use super::selection::{Selection, Term, Topics};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
 
 pub(crate) static TOPICS: Shape = Shape {
     action: "--list",

@@ -16,6 +16,8 @@ use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::net::metadata::Prefetch;
 use kt_formats::boxed;
+use kt_frame::cluster::{Session, Target, log_client_error};
+use kt_frame::{CliError, CliResult, Ui};
 use serde_json::Value;
 
 use self::alter::AlterTopics;
@@ -24,8 +26,6 @@ use self::delete::DeleteTopics;
 use self::describe::DescribeTopics;
 use self::list::ListTopics;
 use self::purge::PurgeTopics;
-use crate::cluster::{Session, Target, log_client_error};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) enum Request {
     List(ListTopics),

@@ -4,15 +4,15 @@ use kt_client::admin::{Admin, ConfigResource, IsolationLevel, OffsetSpec, Resour
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::topic_name::is_internal;
+use kt_frame::cluster::Session;
+use kt_frame::ui::edits;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::plan::records::DeleteRecords;
 use kt_ops::plan::{Plans, losses};
 use kt_ops::storage;
 
 use super::selection::Selection;
-use crate::cluster::Session;
 use crate::shared::nouns;
-use crate::ui::edits;
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) struct PurgeTopics {
     pub selection: Selection,
@@ -26,7 +26,7 @@ pub(super) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: 
     let names = request.selection.existing(ui, admin).await?;
     if let Some(internal) = names
         .iter()
-        .find(|name| is_internal(name) || *name == kt_copy::SCHEMAS_TOPIC)
+        .find(|name| is_internal(name) || *name == kt_formats::topic_name::SCHEMAS)
     {
         return Err(CliError::failed(format!(
             "the internal topic {internal} cannot be purged; nothing was changed"

@@ -7,10 +7,10 @@ use kt_client::{ApiError, topic_name};
 use kt_formats::boxed;
 use kt_formats::topic_name::is_internal;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::nearest;
+use kt_frame::{CliError, CliResult, Ui};
 
-use crate::shared::nearest;
 use crate::shared::topic_filter::TopicFilter;
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) struct Selection {
     pub topics: Topics,

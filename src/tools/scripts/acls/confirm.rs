@@ -3,10 +3,10 @@
 use std::io::{IsTerminal, stdin};
 
 use kt_client::admin::ResourcePattern;
+use kt_frame::{CliError, CliResult, Ui};
 
-use crate::tools::acls::render::entry_lines;
-use crate::tools::acls::rules::Entries;
-use crate::{CliError, CliResult, Ui};
+use crate::requests::acls::render::entry_lines;
+use crate::requests::acls::rules::Entries;
 
 /// Returns whether the answer is yes.
 ///

@@ -1,16 +1,16 @@
-//! `kafka-acls.sh` (Kafka: `org.apache.kafka.tools.AclCommand`): Kafka's options, checks and errors for `tools::acls`.
+//! `kafka-acls.sh` (Kafka: `org.apache.kafka.tools.AclCommand`): Kafka's options, checks and errors for `requests::acls`.
 
 mod confirm;
 mod options;
 mod selection;
 
 use kt_client::admin::Admin;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::{CliError, CliResult, Parsed, Tool, Ui};
 use kt_java::output::Older;
 
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Access, Target, log_client_error};
-use crate::tools::acls::{self, ListAcls, Question, RemoveRules};
-use crate::{CliError, CliResult, Parsed, Tool, Ui};
+use crate::requests::acls::{self, ListAcls, Question, RemoveRules};
 use options::{Action, opt};
 
 pub static TOOL: Tool = Tool {
@@ -19,7 +19,7 @@ pub static TOOL: Tool = Tool {
     about: "This tool helps to manage acls on kafka.",
     opts: opt::TABLE,
     help_after_error: true,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "List, add and remove access control lists",
     purpose: Purpose::Security,
     verbs: &[opt::LIST, opt::ADD, opt::REMOVE],

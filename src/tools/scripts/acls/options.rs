@@ -1,8 +1,8 @@
 //! The options, and the checks that need no connection.
 
-use crate::{CliError, CliResult, Opt, Parsed};
+use kt_frame::{CliError, CliResult, Opt, Parsed};
 
-crate::options! {
+kt_frame::options! {
     ADD = Opt::flag("add").help("Add ACLs."),
     ALLOW_HOST = Opt::value("allow-host", "String: allow-host")
         .help("Host from which the --allow-principal may connect. The default is '*': any host."),

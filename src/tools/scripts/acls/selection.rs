@@ -1,13 +1,13 @@
 //! Reads the options that name ACLs. Each mistake is reported where Kafka's tool finds it, and in its words.
 
 use kt_client::admin::{AclResourceType, PatternType, Principal};
+use kt_frame::args::opts::OptError;
+use kt_frame::{CliError, CliResult, Opt, Parsed};
 use kt_java::lang::trim;
 use kt_ops::plan::acls::supported_operations;
 
 use super::options::opt;
-use crate::args::opts::OptError;
-use crate::tools::acls::rules::{self, Clients, InvalidSelection, Resources, Roles, Rules, Selection};
-use crate::{CliError, CliResult, Opt, Parsed};
+use crate::requests::acls::rules::{self, Clients, InvalidSelection, Resources, Roles, Rules, Selection};
 
 const RESOURCES: [(&Opt, AclResourceType); 5] = [
     (opt::TOPIC, AclResourceType::Topic),
@@ -115,8 +115,8 @@ mod tests {
     use kt_client::admin::{AccessControlEntry, ResourcePattern};
 
     use super::*;
-    use crate::Invocation;
-    use crate::args::opts::parse;
+    use kt_frame::Invocation;
+    use kt_frame::args::opts::parse;
 
     fn options(line: &str) -> Parsed {
         let words: Vec<String> = line.split(' ').map(str::to_string).collect();

@@ -1,16 +1,17 @@
-//! `kafka-configs.sh` (Kafka: `kafka.admin.ConfigCommand`): Kafka's options, checks and errors for `tools::configs`.
+//! `kafka-configs.sh` (Kafka: `kafka.admin.ConfigCommand`): Kafka's options, checks and errors for `requests::configs`.
 
 mod options;
 
 use kt_client::admin::Admin;
+pub use kt_frame::args::configs::EntityType;
+use kt_frame::args::configs::entity::Entity;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::{CliError, CliResult, Parsed, Tool, Ui, runs};
 
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Access, Target, log_client_error};
-use crate::tools::configs::alter::{self, AlterEntities};
-use crate::tools::configs::describe::{self, DescribeEntities};
-use crate::tools::configs::entity::Entity;
-pub use crate::tools::configs::{EntityType, names_for};
-use crate::{CliError, CliResult, Parsed, Tool, Ui, runs};
+use crate::requests::configs::alter::{self, AlterEntities};
+use crate::requests::configs::describe::{self, DescribeEntities};
+pub use crate::requests::configs::names_for;
 use options::opt;
 
 pub static TOOL: Tool = Tool {
@@ -42,7 +43,7 @@ async fn attempt(ui: &mut Ui, line: &Line) -> CliResult {
     let options = &line.options;
     let entity = options::check(options)?;
 
-    crate::tools::configs::older::warn_of_zookeeper(ui)?;
+    crate::requests::configs::older::warn_of_zookeeper(ui)?;
 
     let access = Access::change_if(options.has(opt::ALTER));
     let target = Target::open_over_controllers(ui, options, access)?;

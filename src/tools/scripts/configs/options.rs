@@ -1,18 +1,18 @@
 //! The options of `kafka-configs.sh`, and the entities they select (Kafka: `ConfigCommand.ConfigCommandOptions`).
 
 use kt_client::props::Properties;
-use kt_java::lang::parse_int;
-
-use crate::cluster::properties_file;
-use crate::tools::configs::EntityType::{
+use kt_frame::args::configs::EntityType::{
     self, BrokerLoggers, Brokers, ClientMetrics, Clients, Groups, Ips, Topics, Users,
 };
-use crate::tools::configs::changes::{Changes, split_names, split_pairs};
-use crate::tools::configs::entity::{Entity, is_host};
-use crate::tools::configs::names::ADD_CONFIG_HELP;
-use crate::{CliError, CliResult, Dialect, Opt, Parsed};
+use kt_frame::args::configs::entity::{Entity, is_host};
+use kt_frame::args::configs::names::ADD_CONFIG_HELP;
+use kt_frame::cluster::properties_file;
+use kt_frame::{CliError, CliResult, Dialect, Opt, Parsed};
+use kt_java::lang::parse_int;
 
-crate::options! {
+use crate::requests::configs::changes::{Changes, split_names, split_pairs};
+
+kt_frame::options! {
     ADD_CONFIG = Opt::value("add-config", "String").help(ADD_CONFIG_HELP),
     ADD_CONFIG_FILE = Opt::value("add-config-file", "String").help("A properties file with configurations to set, instead of --add-config."),
     ALL = Opt::flag("all").help("With --describe: also show static and default configurations."),
@@ -272,8 +272,8 @@ fn check_alter(p: &Parsed, entity: &Entity) -> CliResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Invocation;
-    use crate::args::opts::parse;
+    use kt_frame::Invocation;
+    use kt_frame::args::opts::parse;
 
     fn read(line: &str) -> Result<Entity, String> {
         let words: Vec<String> = line.split(' ').map(String::from).collect();

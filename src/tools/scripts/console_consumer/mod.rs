@@ -4,16 +4,16 @@ pub mod options;
 
 use std::time::Duration;
 
+use kt_frame::args::opts::OptError;
+use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::{CliResult, Parsed, Ui, runs};
 use kt_lines::format::Format;
 
 use self::options::opt;
-use crate::args::opts::OptError;
-use crate::args::tool::{Line, Purpose, Tool};
 pub use crate::released::console_consumer::filter;
-use crate::tools::console_consumer::printer::{Formatter, Printing};
-use crate::tools::console_consumer::{Behavior, Consume, Consumer, Extent, Reading, Subscription};
-pub use crate::tools::console_consumer::{coordinator, formatter};
-use crate::{CliResult, Parsed, Ui, runs};
+use crate::requests::console_consumer::printer::{Formatter, Printing};
+use crate::requests::console_consumer::{Behavior, Consume, Consumer, Extent, Reading, Subscription};
+pub use crate::requests::console_consumer::{coordinator, formatter};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-console-consumer",

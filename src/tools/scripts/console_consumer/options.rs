@@ -1,17 +1,17 @@
 //! The options of `kafka-console-consumer.sh`, and the consumer and formatter properties that result from them.
 
 use kt_client::props::Properties;
+use kt_frame::args::key_values;
+use kt_frame::cluster::{Access, Choice, ConnectionOptions, Target, properties_file};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_java::output::Older;
 
-use crate::args::key_values;
-use crate::cluster::{Access, Choice, ConnectionOptions, Target, properties_file};
-pub use crate::tools::console_consumer::Start;
-use crate::tools::console_consumer::client::{self, Client, ClientSettings, DEFAULT_ISOLATION_LEVEL};
-pub use crate::tools::console_consumer::formatter::DEFAULT_FORMATTER;
-use crate::tools::console_consumer::printer::Printing;
-use crate::{CliError, CliResult, Opt, Parsed, Ui};
+pub use crate::requests::console_consumer::Start;
+use crate::requests::console_consumer::client::{self, Client, ClientSettings, DEFAULT_ISOLATION_LEVEL};
+pub use crate::requests::console_consumer::formatter::DEFAULT_FORMATTER;
+use crate::requests::console_consumer::printer::Printing;
 
-crate::options! {
+kt_frame::options! {
     @released crate::released::console_consumer::extensions;
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("Brokers to connect to: HOST:PORT, separated by commas."),
     COMMAND_CONFIG = Opt::value("command-config", "String: config file").help("File with consumer properties. --command-property overrides it."),

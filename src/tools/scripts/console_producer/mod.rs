@@ -2,14 +2,14 @@
 
 pub mod options;
 
+use kt_frame::args::opts::OptError;
+use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::{CliError, CliResult, Parsed, Ui, runs};
 use kt_lines::format::Format;
 
 use self::options::{LINE_READER, opt};
-use crate::args::opts::OptError;
-use crate::args::tool::{Line, Purpose, Tool};
 pub use crate::released::console_producer::{lines, reader};
-use crate::tools::console_producer::{self, Behavior, Delivery, Produce, Syntax};
-use crate::{CliError, CliResult, Parsed, Ui, runs};
+use crate::requests::console_producer::{self, Behavior, Delivery, Produce, Syntax};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-console-producer",

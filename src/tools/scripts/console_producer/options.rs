@@ -1,15 +1,15 @@
 //! The options of `kafka-console-producer.sh`, and the producer and reader properties that result from them.
 
 use kt_client::props::Properties;
+use kt_frame::args::key_values::{self, given};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions, Target, properties_file};
+use kt_frame::{CliError, CliResult, Dialect, Opt, Parsed, Ui};
 
-use crate::args::key_values::{self, given};
-use crate::cluster::{Access, Choice, ConnectionOptions, Target, properties_file};
-pub use crate::tools::console_producer::LINE_READER;
-use crate::tools::console_producer::tuning::{Profile, Tuning, defaults};
-use crate::tools::console_producer::{Delivery, is_typed};
-use crate::{CliError, CliResult, Dialect, Opt, Parsed, Ui};
+pub use crate::requests::console_producer::LINE_READER;
+use crate::requests::console_producer::tuning::{Profile, Tuning, defaults};
+use crate::requests::console_producer::{Delivery, is_typed};
 
-crate::options! {
+kt_frame::options! {
     @released crate::released::console_producer::extensions;
     BATCH_SIZE = Opt::value("batch-size", "Integer: size").default(defaults::BATCH_SIZE).help("Maximum size of a partition's batch, in bytes (batch.size)."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("Brokers to connect to: HOST:PORT, separated by commas."),

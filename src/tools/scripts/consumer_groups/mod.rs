@@ -5,20 +5,21 @@
 
 mod options;
 
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::{CliError, CliResult, Tool, Ui};
+
 use self::options::opt;
 use super::group_tools;
-use crate::args::tool::{Line, Purpose};
 pub use crate::released::consumer_groups::print;
-use crate::tools::groups::Kind;
-use crate::tools::groups::consumer::regex;
-use crate::{CliError, CliResult, Tool, Ui};
+use crate::requests::groups::Kind;
+use crate::requests::groups::consumer::regex;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-consumer-groups",
     names: &["consumer-groups"],
     about: "This tool helps to list, describe, delete and manage the offsets of consumer groups.",
     opts: options::opt::TABLE,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "List and describe consumer groups, reset their offsets",
     purpose: Purpose::Groups,
     verbs: &[

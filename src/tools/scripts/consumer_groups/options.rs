@@ -1,11 +1,12 @@
 //! The options of `kafka-consumer-groups.sh` and their valid combinations (Kafka: `ConsumerGroupCommandOptions`).
 
+use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
+
 use crate::scripts::group_tools::options::{
     self as shared, AVAILABLE_IF, Action, check_available, check_describe, check_scenarios, opt as common,
 };
-use crate::{CliError, CliResult, Opt, Parsed, Ui};
 
-crate::options! {
+kt_frame::options! {
     ALL_GROUPS = Opt::flag("all-groups").help("Act on every consumer group."),
     ALL_TOPICS = Opt::flag("all-topics").help("Reset the offsets of every topic for which the group has committed offsets."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to")

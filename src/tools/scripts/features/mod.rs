@@ -3,16 +3,16 @@
 mod options;
 mod update;
 
-use serde_json::json;
-
-use crate::args::tool::{Grammar, Line, Purpose};
-use crate::cluster::{Access, Target, report_request};
-use crate::shared::feature_levels;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Tool, Ui};
 use kt_client::admin::{Admin, FeatureMetadata};
 use kt_formats::features::{METADATA_VERSION, MetadataVersion};
+use kt_frame::args::tool::{Grammar, Line, Purpose};
+use kt_frame::cluster::{Access, Target, report_request};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Tool, Ui};
+use serde_json::json;
+
+use crate::shared::feature_levels;
 use options::{PROGRAM, dependencies, describe, mapping, opt};
 
 pub static TOOL: Tool = Tool {
@@ -22,7 +22,7 @@ pub static TOOL: Tool = Tool {
     opts: opt::TABLE,
     commands: options::COMMANDS,
     grammar: Grammar::Own,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Show and change the features that a cluster uses",
     purpose: Purpose::Cluster,
     examples: &[

@@ -1,9 +1,9 @@
 //! The options and sub-commands.
 
-use crate::Opt;
-use crate::args::argparse::{Command, Number, Program, Spec};
+use kt_frame::Opt;
+use kt_frame::args::argparse::{Command, Number, Program, Spec};
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "BOOTSTRAP_SERVER")
         .help("Brokers to connect to: host:port, comma-separated."),
     BOOTSTRAP_CONTROLLER = Opt::value("bootstrap-controller", "BOOTSTRAP_CONTROLLER")
@@ -13,14 +13,14 @@ crate::options! {
 
 pub mod describe {
     use super::Opt;
-    crate::options! {
+    kt_frame::options! {
         NODE_ID = Opt::value("node-id", "NODE_ID").help("Id of the node to ask, instead of any."),
     }
 }
 
 pub mod update {
     use super::Opt;
-    crate::options! {
+    kt_frame::options! {
         METADATA = Opt::value("metadata", "METADATA").deprecated().help("Level of metadata.version, such as 3.9-IV0."),
         RELEASE_VERSION = Opt::value("release-version", "RELEASE_VERSION")
             .help("Set all features to the levels of this release, such as 4.1. version-mapping lists them."),
@@ -32,7 +32,7 @@ pub mod update {
 
 pub mod disable {
     use super::Opt;
-    crate::options! {
+    kt_frame::options! {
         FEATURE = Opt::value("feature", "FEATURE").help("A feature to turn off. May be repeated."),
         UNSAFE = Opt::flag("unsafe").help("Turn it off even if metadata is lost."),
         DRY_RUN = Opt::flag("dry-run").help("Only check whether the change is possible."),
@@ -41,7 +41,7 @@ pub mod disable {
 
 pub mod mapping {
     use super::Opt;
-    crate::options! {
+    kt_frame::options! {
         RELEASE_VERSION = Opt::value("release-version", "RELEASE_VERSION")
             .help("A release from 3.3-IV3 on, such as 4.1. By default the newest."),
     }
@@ -49,7 +49,7 @@ pub mod mapping {
 
 pub mod dependencies {
     use super::Opt;
-    crate::options! {
+    kt_frame::options! {
         FEATURE = Opt::value("feature", "FEATURE").help("A feature and a level: group.version=1. May be repeated."),
     }
 }

@@ -1,16 +1,16 @@
 //! `upgrade`, `downgrade` and `disable`.
 
+use kt_client::admin::{Admin, UpgradeType};
+use kt_formats::features::{FEATURES, METADATA_VERSION, MetadataVersion};
+use kt_frame::args::argparse::Namespace;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
+use kt_java::hash::hash_map_order;
+use kt_ops::plan::{Plan, features::SetFeature};
 use serde_json::json;
 
 use super::options::{disable, update};
-use crate::args::argparse::Namespace;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
-use kt_client::admin::{Admin, UpgradeType};
-use kt_formats::features::{FEATURES, METADATA_VERSION, MetadataVersion};
-use kt_java::hash::hash_map_order;
-use kt_ops::plan::{Plan, features::SetFeature};
 
 pub(super) static UPDATES: Shape = Shape {
     action: "upgrade, downgrade, disable",

@@ -4,21 +4,21 @@
 
 mod filter;
 
-use serde_json::json;
-
-use super::console_producer::options::validate_bootstrap;
-use crate::args::time::time_as_meant;
-use crate::args::tool::{Grammar, Line, Purpose};
-use crate::cluster::{Access, Target, log_client_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Dialect, Opt, Parsed, Tool, Ui};
-use filter::TopicPartitionFilter;
 use indexmap::IndexMap;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, OffsetInfo, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_frame::args::time::time_as_meant;
+use kt_frame::args::tool::{Grammar, Line, Purpose};
+use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Dialect, Opt, Parsed, Tool, Ui};
 use kt_java::output::Older;
+use serde_json::json;
+
+use super::console_producer::options::validate_bootstrap;
+use filter::TopicPartitionFilter;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-get-offsets",
@@ -26,7 +26,7 @@ pub static TOOL: Tool = Tool {
     about: "An interactive shell for getting topic-partition offsets.",
     opts: opt::TABLE,
     grammar: Grammar::JoptSimpleWithPrefix("Error occurred: "),
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Show the first and last offsets of partitions",
     purpose: Purpose::Topics,
     subject: Some(opt::TOPIC),
@@ -41,7 +41,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: HOST1:PORT1,...,HOST3:PORT3")
         .help("REQUIRED: Brokers to connect to: HOST1:PORT1,HOST2:PORT2."),
     COMMAND_CONFIG = Opt::value("command-config", "String: config file").help("Client properties file."),

@@ -7,13 +7,13 @@ pub(crate) mod requests;
 use std::time::Duration;
 
 use kt_client::{ApiError, ConnectConfig};
+use kt_frame::args::opts;
+use kt_frame::cluster::{Target, log_client_error};
+use kt_frame::ui::error::without_exceptions;
+use kt_frame::{CliError, CliResult, Parsed, Ui};
 
 use self::options::{Action, opt};
-use crate::args::opts;
-use crate::cluster::{Target, log_client_error};
-use crate::tools::groups::{DEFAULT_TIMEOUT, Kind, Service, print_error, streams};
-use crate::ui::error::without_exceptions;
-use crate::{CliError, CliResult, Parsed, Ui};
+use crate::requests::groups::{DEFAULT_TIMEOUT, Kind, Service, print_error, streams};
 
 /// Connects, and runs an action. Its exceptions are printed as Kafka's tool for this kind of groups does.
 pub(super) async fn run(ui: &mut Ui, options: &Parsed, kind: Kind, action: Action) -> CliResult {

@@ -1,11 +1,12 @@
 //! Options that the tools for groups share, and checks of their combinations.
 
-use crate::args::opts::OptError;
-use crate::tools::groups::scenario::{CHOOSE_A_SCENARIO, no_scenario};
-use crate::{CliError, CliResult, Opt, Parsed};
+use kt_frame::args::opts::OptError;
+use kt_frame::{CliError, CliResult, Opt, Parsed};
 use kt_java::hash::{JavaHash, hash_map_order};
 
-crate::options! {
+use crate::requests::groups::scenario::{CHOOSE_A_SCENARIO, no_scenario};
+
+kt_frame::options! {
     ALL_GROUPS = Opt::flag("all-groups"),
     BY_DURATION = Opt::value("by-duration", "String: duration")
         .help("Reset to the first record that is not older than this duration. Format: 'PnDTnHnMnS'"),

@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use kt_client::admin::{GroupState, GroupType};
+use kt_frame::args::opts::OptError;
+use kt_frame::args::time::{java_date_time, parse_duration, time_ago};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 
 use super::options::{self, opt, parse_names};
-use crate::args::opts::OptError;
-use crate::args::time::{java_date_time, parse_duration, time_ago};
-use crate::tools::groups::{
+use crate::requests::groups::{
     DeleteGroups, DeleteOffsets, DescribeGroups, Groups, InternalTopics, Kind, ListGroups, ResetOffsets, Scenario,
     Topics, View, runtime_exception,
 };
-use crate::{CliError, CliResult, Opt, Parsed, Ui};
 
 pub(super) fn list(options: &Parsed, kind: Kind) -> CliResult<ListGroups> {
     let mut request = ListGroups::default();

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use kt_client::admin::{Admin, NodeInfo};
 use kt_client::props::Properties;
+use kt_frame::args::opts;
+use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::{CliError, CliResult, Parsed, Ui};
 use kt_jmx::{BrokerPorts, Client, ServiceUrl, Settings, UrlError};
 use kt_ops::broker_load::{self, LoadError};
 use tokio::sync::watch;
 
 use super::{failed, is_enabled, opt};
-use crate::args::opts;
-use crate::cluster::{Access, Choice, ConnectionOptions};
-use crate::{CliError, CliResult, Parsed, Ui};
 
 /// How often a watch looks for new brokers.
 const DISCOVERY_INTERVAL: Duration = Duration::from_secs(2);

@@ -10,12 +10,12 @@ mod rows;
 mod screen;
 mod sessions;
 
-use crate::args::time::parse_duration;
-use crate::args::tool::{Line, Purpose};
-use crate::ui::Format;
-use crate::{CliError, CliResult, Opt, Tool, Ui, runs};
+use kt_frame::args::time::parse_duration;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::ui::Format;
+use kt_frame::{CliError, CliResult, Opt, Tool, Ui, runs};
 
-crate::options! {
+kt_frame::options! {
     ATTRIBUTES = Opt::value("attributes", "String: name").help("Attributes to read, comma-separated. The default is all."),
     DATE_FORMAT = Opt::value("date-format", "String: format").help("Format of the time in Kafka's reports (Java's SimpleDateFormat)."),
     HELP = Opt::flag("help").help("Show this help."),
@@ -89,7 +89,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
 }
 
-fn interpret_words(options: &mut crate::Parsed) -> CliResult {
+fn interpret_words(options: &mut kt_frame::Parsed) -> CliResult {
     // In `--watch NAME` and `--one-time NAME`, the parser takes the name for the option's value.
     for option in [opt::WATCH, opt::ONE_TIME] {
         let name = options.value(option)?.filter(|value| value.contains(':'));
@@ -118,7 +118,7 @@ fn failed(error: impl std::fmt::Display) -> CliError {
 }
 
 /// Kafka's tool looks only at whether a Boolean option is present, so `false` turns it on, too.
-fn is_enabled(ui: &Ui, options: &crate::Parsed, option: &Opt) -> bool {
+fn is_enabled(ui: &Ui, options: &kt_frame::Parsed, option: &Opt) -> bool {
     let is_false = options.values(option).any(|value| value.eq_ignore_ascii_case("false"));
     options.has(option) && (ui.dialect().keeps_quirks() || !options.has_value(option) || !is_false)
 }

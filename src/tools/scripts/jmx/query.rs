@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
 use futures_util::future::try_join_all;
+use kt_frame::{CliError, CliResult, Parsed};
 use kt_jmx::{Attribute, Client, DecodeError, Error, ObjectName};
 
 use super::opt;
-use crate::{CliError, CliResult, Parsed};
 
 /// Kafka adds attributes to existing MBeans, so [`Declared`] has to expire.
 const DECLARED_LIFETIME: Duration = Duration::from_secs(60);

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use kt_frame::{CliError, CliResult, Parsed, Ui};
 use kt_java::date_format::JavaDateFormat;
 use kt_jmx::{Client, Error, ObjectName, Value};
 
 use super::jvms::Jvm;
 use super::query::{Declared, Matches, Query, Reading, not_found, undecodable};
 use super::{is_enabled, opt, retry};
-use crate::{CliError, CliResult, Parsed, Ui};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Layout {

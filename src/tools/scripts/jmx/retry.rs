@@ -3,6 +3,7 @@
 use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_jmx::{Client, Error};
 use kt_ops::broker_load::LoadError;
@@ -10,7 +11,6 @@ use kt_ops::broker_load::LoadError;
 use super::failed;
 use super::jvms::Jvm;
 use super::query::Query;
-use crate::{CliError, CliResult, Ui};
 
 pub const LIMIT: Duration = Duration::from_secs(10);
 pub const PAUSE: Duration = Duration::from_millis(100);

@@ -4,6 +4,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use kt_formats::printable;
+use kt_frame::args::time::parse_duration;
+use kt_frame::ui::table::{self, Column, Shape, Sheet};
+use kt_frame::ui::{Format, live};
+use kt_frame::{CliError, CliResult, Parsed, Ui};
 use serde_json::{Value, json};
 
 use super::jvms::Jvms;
@@ -11,10 +15,6 @@ use super::query::{Query, Reading, not_found, undecodable};
 use super::screen::Screen;
 use super::sessions::{Response, Sessions, Snapshot};
 use super::{opt, report, retry};
-use crate::args::time::parse_duration;
-use crate::ui::table::{self, Column, Shape, Sheet};
-use crate::ui::{Format, live};
-use crate::{CliError, CliResult, Parsed, Ui};
 
 const BROKER: Column = table::number("broker", "id of the broker, null with --jmx-url");
 const MBEAN: Column = table::text("mbean", "name of the MBean");

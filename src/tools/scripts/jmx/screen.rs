@@ -1,10 +1,10 @@
 //! `kt jmx --watch` on a terminal.
 
+use kt_frame::ui::live::Rounds;
 use ratatui::text::Text;
 use ratatui::widgets::{Block, Paragraph, Widget, Wrap};
 
 use super::rows::Round;
-use crate::ui::live::Rounds;
 
 pub struct Screen {
     lines: Vec<String>,

@@ -2,24 +2,24 @@
 
 use std::path::Path;
 
-use serde_json::json;
-use uuid::Uuid;
-
-use super::describe::endpoint_text;
-use super::options::{DRY_RUN, remove};
-use crate::args::argparse::Namespace;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape};
-use crate::{CliError, CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, RaftVoterEndpoint};
 use kt_client::props::Properties;
 use kt_formats::internal_topic::uuid_text;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::argparse::Namespace;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::{parse_int, parse_uuid, split};
 use kt_java::output::Output;
 use kt_ops::plan::actions::UnregisterController;
 use kt_ops::plan::{self, actions::Intervention};
+use serde_json::json;
+use uuid::Uuid;
+
+use super::describe::endpoint_text;
+use super::options::{DRY_RUN, remove};
 
 pub(super) static ADDED: Shape = Shape {
     action: "add-controller",

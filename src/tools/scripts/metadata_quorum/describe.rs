@@ -1,15 +1,15 @@
 //! `describe --status` and `describe --replication`.
 
+use kt_client::admin::{Admin, DescribeClusterOptions, QuorumInfo, RaftVoterEndpoint, ReplicaState};
+use kt_formats::internal_topic::uuid_text;
+use kt_frame::args::argparse::Namespace;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{Format, tabbed};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::now_ms;
 use serde_json::{Value, json};
 
 use super::options::describe::opt;
-use crate::args::argparse::Namespace;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{Format, tabbed};
-use crate::{CliError, CliResult, Ui};
-use kt_client::admin::{Admin, DescribeClusterOptions, QuorumInfo, RaftVoterEndpoint, ReplicaState};
-use kt_formats::internal_topic::uuid_text;
 
 pub(super) static STATUS: Shape = Shape {
     action: "describe --status",

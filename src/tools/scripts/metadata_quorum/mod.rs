@@ -7,9 +7,10 @@ mod options;
 
 use std::path::Path;
 
-use crate::args::tool::{Grammar, Line, Purpose};
-use crate::cluster::{Access, Target, report_request};
-use crate::{CliError, CliResult, Tool, Ui};
+use kt_frame::args::tool::{Grammar, Line, Purpose};
+use kt_frame::cluster::{Access, Target, report_request};
+use kt_frame::{CliError, CliResult, Tool, Ui};
+
 use options::{COMMANDS, PROGRAM, opt};
 
 pub static TOOL: Tool = Tool {
@@ -19,7 +20,7 @@ pub static TOOL: Tool = Tool {
     opts: opt::TABLE,
     commands: COMMANDS,
     grammar: Grammar::Own,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Show the controllers and how far they are behind, and add and remove them",
     purpose: Purpose::Cluster,
     examples: &[

@@ -1,9 +1,9 @@
 //! The options and sub-commands.
 
-use crate::Opt;
-use crate::args::argparse::{Command, Number, Program, Spec};
+use kt_frame::Opt;
+use kt_frame::args::argparse::{Command, Number, Program, Spec};
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "BOOTSTRAP_SERVER")
         .help("Brokers to connect to: host:port, comma-separated."),
     BOOTSTRAP_CONTROLLER = Opt::value("bootstrap-controller", "BOOTSTRAP_CONTROLLER")
@@ -14,7 +14,7 @@ crate::options! {
 
 pub mod describe {
     use super::Opt;
-    crate::options! {
+    kt_frame::options! {
         STATUS = Opt::flag("status").help("Show the leader, the voters and the observers."),
         REPLICATION = Opt::flag("replication").help("Show how far each node is behind the leader."),
         HUMAN_READABLE = Opt::flag("human-readable").help("With --replication: show times as milliseconds ago."),
@@ -23,7 +23,7 @@ pub mod describe {
 
 pub mod remove {
     use super::Opt;
-    crate::options! {
+    kt_frame::options! {
         CONTROLLER_ID = Opt::value("controller-id", "CONTROLLER_ID").short('i').help("Id of the controller."),
         CONTROLLER_DIRECTORY_ID = Opt::value("controller-directory-id", "CONTROLLER_DIRECTORY_ID")
             .short('d')

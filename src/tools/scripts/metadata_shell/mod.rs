@@ -11,17 +11,16 @@ use std::path::Path;
 
 use kt_formats::log::inspect::{InspectError, LogFile};
 use kt_formats::log::log_dir::{DirLock, LOCK_FILE};
+use kt_frame::args::argparse::Spec;
+use kt_frame::args::extensions::take_value;
+use kt_frame::args::help;
+use kt_frame::args::tool::{Grammar, Line, Purpose};
+use kt_frame::ui::progress::Work;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Opt, Tool, Ui};
 use kt_metadata_shell::command::{self, Request};
 use kt_metadata_shell::{Finding, Node, Session, load};
 use serde_json::json;
-
-use crate::args::argparse::Spec;
-use crate::args::extensions::take_value;
-use crate::args::help;
-use crate::args::tool::{Grammar, Line, Purpose};
-use crate::ui::progress::Work;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Opt, Tool, Ui};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-metadata-shell",
@@ -29,7 +28,7 @@ pub static TOOL: Tool = Tool {
     about: "The Apache Kafka metadata shell",
     opts: opt::TABLE,
     grammar: Grammar::Own,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Browse the metadata in a snapshot or log segment",
     purpose: Purpose::Files,
     shapes: &[&NODES],
@@ -46,7 +45,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     SNAPSHOT = Opt::value("snapshot", "SNAPSHOT")
         .short('s')
         .help("Snapshot (.checkpoint) or log segment (.log) of __cluster_metadata."),
@@ -95,7 +94,8 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let image = load(&log, !dialect.keeps_quirks(), &mut |finding| {
         rejected += u64::from(matches!(finding, Finding::Rejected { .. }));
         Ok(report(ui, finding).map_err(CliError::into_io)?)
-    })?;
+    })
+    .map_err(shell_failed)?;
     drop(spinner);
     if rejected > 0 {
         ui.note(&format!(
@@ -113,10 +113,12 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let all_found = match (command::parse(&options.words, false), format) {
         (Ok(Request::Run(command, arguments)), Some(format)) => {
             ui.set_format(&format)?;
-            sheet(session.rows(command, &arguments)?).print(ui)?;
+            sheet(session.rows(command, &arguments).map_err(shell_failed)?).print(ui)?;
             true
         }
-        (Ok(Request::Run(command, arguments)), None) => session.run(ui.out(), command, &arguments, None)?,
+        (Ok(Request::Run(command, arguments)), None) => {
+            session.run(ui.out(), command, &arguments, None).map_err(shell_failed)?
+        }
         (Ok(Request::Help(command)), _) => {
             command.print_help(ui.out())?;
             true
@@ -142,12 +144,10 @@ fn sheet(nodes: Vec<Node>) -> Sheet {
     sheet
 }
 
-impl From<kt_metadata_shell::Error> for CliError {
-    fn from(e: kt_metadata_shell::Error) -> Self {
-        match e {
-            kt_metadata_shell::Error::Output(e) => Self::Io(e),
-            other => Self::failed(other.to_string()),
-        }
+fn shell_failed(e: kt_metadata_shell::Error) -> CliError {
+    match e {
+        kt_metadata_shell::Error::Output(e) => CliError::Io(e),
+        other => CliError::failed(other.to_string()),
     }
 }
 

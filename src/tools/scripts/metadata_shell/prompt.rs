@@ -3,6 +3,10 @@
 use std::io::{self, BufRead, IsTerminal, Read};
 
 use kt_formats::text::MAX_LINE_BYTES;
+use kt_frame::{CliError, CliResult, Ui};
+use kt_metadata_shell::command::{self, Action, COMMANDS, Request};
+use kt_metadata_shell::lines::{self, History};
+use kt_metadata_shell::{Found, Session};
 use rustyline::completion::{Completer, Pair};
 use rustyline::error::ReadlineError;
 use rustyline::highlight::Highlighter;
@@ -11,10 +15,7 @@ use rustyline::history::MemHistory;
 use rustyline::validate::Validator;
 use rustyline::{CompletionType, Config, Context, Editor, Helper};
 
-use crate::{CliError, CliResult, Ui};
-use kt_metadata_shell::command::{self, Action, COMMANDS, Request};
-use kt_metadata_shell::lines::{self, History};
-use kt_metadata_shell::{Found, Session};
+use super::shell_failed;
 
 const PROMPT: &str = ">> ";
 
@@ -50,7 +51,9 @@ pub fn run(ui: &mut Ui, session: &Session<'_>) -> CliResult {
                     }
                 }
                 _ => {
-                    session.run(ui.out(), command, &arguments, input.width())?;
+                    session
+                        .run(ui.out(), command, &arguments, input.width())
+                        .map_err(shell_failed)?;
                 }
             },
             Err(message) => writeln!(ui.out(), "{message}")?,

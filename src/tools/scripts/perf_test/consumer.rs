@@ -1,14 +1,14 @@
 //! `kafka-consumer-perf-test.sh` (Kafka: `ConsumerPerformance`).
 
+use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::{CliError, CliResult, Opt, Ui, runs};
 use kt_java::output::Older;
 use kt_perf::library::Library;
 use kt_perf::reading::INVALID_INTERVAL;
 
 use super::consumer_options::{self, opt as common, require_one};
-use crate::args::tool::{Line, Purpose, Tool};
-use crate::tools::perf_test::consumer::{self, ConsumerTest, Topics};
-use crate::tools::perf_test::warn_of_debug_build;
-use crate::{CliError, CliResult, Opt, Ui, runs};
+use crate::requests::perf_test::consumer::{self, ConsumerTest, Topics};
+use crate::requests::perf_test::warn_of_debug_build;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-consumer-perf-test",
@@ -22,7 +22,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     @released crate::released::perf_test::consumer_extensions::opt;
     BOOTSTRAP_SERVER = *common::BOOTSTRAP_SERVER,
     COMMAND_CONFIG = *common::COMMAND_CONFIG,

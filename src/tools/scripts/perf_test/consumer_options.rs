@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use kt_frame::args::key_values;
+use kt_frame::cluster::{Choice, ConnectionOptions};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_java::date_format::JavaDateFormat;
 use kt_perf::reading::Test;
 use kt_perf::threshold::Scope;
 
-use crate::args::key_values;
-use crate::cluster::{Choice, ConnectionOptions};
-use crate::tools::perf_test::reading::Reading;
-use crate::tools::perf_test::verdict::Judging;
-use crate::{CliError, CliResult, Opt, Parsed, Ui};
+use crate::requests::perf_test::reading::Reading;
+use crate::requests::perf_test::verdict::Judging;
 
-crate::options! {
+kt_frame::options! {
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to")
         .help("Brokers to connect to: HOST:PORT, separated by commas."),
     COMMAND_CONFIG = Opt::value("command-config", "String: config file")

@@ -1,14 +1,14 @@
 //! `kafka-e2e-latency.sh` (Kafka: `EndToEndLatency`).
 
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::{Choice, ConnectionOptions};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Ui, runs};
 use kt_perf::round_trip::Test;
 use kt_perf::threshold::Scope;
 
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::cluster::{Choice, ConnectionOptions};
-use crate::tools::perf_test::e2e_latency::{self, ACKS, LatencyTest};
-use crate::tools::perf_test::verdict::Judging;
-use crate::tools::perf_test::warn_of_debug_build;
-use crate::{CliError, CliResult, Opt, Parsed, Ui, runs};
+use crate::requests::perf_test::e2e_latency::{self, ACKS, LatencyTest};
+use crate::requests::perf_test::verdict::Judging;
+use crate::requests::perf_test::warn_of_debug_build;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-e2e-latency",
@@ -23,7 +23,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     @released crate::released::perf_test::opt;
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: bootstrap-server")
         .help("Brokers to connect to: HOST:PORT, separated by commas."),

@@ -1,14 +1,14 @@
 //! `kafka-producer-perf-test.sh` (Kafka: `ProducerPerformance`).
 
+use kt_frame::args::help;
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::{CliResult, Ui, runs};
 use kt_perf::threshold::Scope;
 
 use super::producer_options::{SPEC, options, plan};
-use crate::args::help;
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::tools::perf_test::producer::{self, Conduct};
-use crate::tools::perf_test::verdict::Judging;
-use crate::tools::perf_test::{OnSignal, warn_of_debug_build};
-use crate::{CliResult, Ui, runs};
+use crate::requests::perf_test::producer::{self, Conduct};
+use crate::requests::perf_test::verdict::Judging;
+use crate::requests::perf_test::{OnSignal, warn_of_debug_build};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-producer-perf-test",

@@ -1,19 +1,19 @@
 //! The options of `kafka-producer-perf-test.sh` (argparse4j), checked like Kafka's `ConfigPostProcessor`.
 
 use kt_client::props::Properties;
+use kt_frame::args::argparse::{Namespace, Number, Spec};
+use kt_frame::cluster::{Choice, ConnectionOptions};
+use kt_frame::{CliError, CliResult, Opt, Ui};
 use kt_perf::library::Library;
 pub use kt_perf::payloads::Payload;
 use kt_perf::producer::Options;
 pub use kt_perf::producer::Plan;
 use kt_perf::records::KeyChoice;
 
-use crate::args::argparse::{Namespace, Number, Spec};
-use crate::cluster::{Choice, ConnectionOptions};
-use crate::tools::perf_test::payload_file::{DEFAULT_DELIMITER, PayloadFile};
-use crate::tools::perf_test::producer::{DEFAULT_REPORTING_INTERVAL_MS, Workload};
-use crate::{CliError, CliResult, Opt, Ui};
+use crate::requests::perf_test::payload_file::{DEFAULT_DELIMITER, PayloadFile};
+use crate::requests::perf_test::producer::{DEFAULT_REPORTING_INTERVAL_MS, Workload};
 
-crate::options! {
+kt_frame::options! {
     @released crate::released::perf_test::producer_extensions::opt;
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "BOOTSTRAP-SERVER").help("Brokers to connect to. Overrides bootstrap.servers."),
     TOPIC = Opt::value("topic", "TOPIC").help("Topic to write to."),

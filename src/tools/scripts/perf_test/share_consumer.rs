@@ -1,11 +1,12 @@
 //! `kafka-share-consumer-perf-test.sh` (Kafka: `ShareConsumerPerformance`).
 
+use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::{CliError, CliResult, Opt, Ui, runs};
+
 use super::consumer_options::{self, opt as common};
-use crate::args::tool::{Line, Purpose, Tool};
-use crate::tools::perf_test::reading::Reading;
-use crate::tools::perf_test::share_consumer::{self, ShareConsumerTest};
-use crate::tools::perf_test::{OnSignal, warn_of_debug_build};
-use crate::{CliError, CliResult, Opt, Ui, runs};
+use crate::requests::perf_test::reading::Reading;
+use crate::requests::perf_test::share_consumer::{self, ShareConsumerTest};
+use crate::requests::perf_test::{OnSignal, warn_of_debug_build};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-share-consumer-perf-test",
@@ -19,7 +20,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     @released crate::released::perf_test::opt;
     BOOTSTRAP_SERVER = *common::BOOTSTRAP_SERVER,
     COMMAND_CONFIG = common::COMMAND_CONFIG.help("File with share consumer properties. --command-property overrides it."),

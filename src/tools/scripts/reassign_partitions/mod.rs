@@ -4,14 +4,15 @@ pub mod options;
 pub(crate) mod requests;
 
 use kt_client::admin::Admin;
+use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::{CliError, CliResult, Parsed, Ui, runs};
 use kt_java::output::Older;
 
 use self::options::{Action, opt};
-use crate::args::tool::{Line, Purpose, Tool};
-use crate::cluster::{Access, Target, log_client_error};
 pub use crate::released::reassign_partitions::{generate, plan};
-use crate::tools::reassign_partitions::{self as tool, TERSE_EXCEPTION};
-use crate::{CliError, CliResult, Parsed, Ui, runs};
+use crate::requests::reassign_partitions as tool;
+use crate::requests::reassign_partitions::TERSE_EXCEPTION;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-reassign-partitions",

@@ -1,8 +1,8 @@
 //! The options of `kafka-reassign-partitions.sh`, and the actions they can be used with.
 
-use crate::{CliError, CliResult, Opt, Parsed, Ui};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 
-crate::options! {
+kt_frame::options! {
     @released crate::released::reassign_partitions::opt;
     ADDITIONAL = Opt::flag("additional").help("With --execute: allow this while other reassignments are in progress. Can also change their throttle."),
     BOOTSTRAP_CONTROLLER = Opt::optional("bootstrap-controller", "String: bootstrap controller to connect to").help("Controllers to connect to, for --list and --cancel."),

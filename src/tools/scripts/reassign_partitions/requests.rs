@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use kt_frame::{CliError, CliResult, Opt, Parsed};
 use kt_java::hash::duplicates;
 
 use super::options::opt;
+use crate::requests::reassign_partitions::cancel::{CancelPlan, Selection};
+use crate::requests::reassign_partitions::command_failed;
+use crate::requests::reassign_partitions::execute::ExecutePlan;
+use crate::requests::reassign_partitions::generate::GeneratePlan;
+use crate::requests::reassign_partitions::plan::{Plan, joined, parse_topics};
+use crate::requests::reassign_partitions::verify::VerifyPlan;
 use crate::shared::plan_file;
-use crate::tools::reassign_partitions::cancel::{CancelPlan, Selection};
-use crate::tools::reassign_partitions::command_failed;
-use crate::tools::reassign_partitions::execute::ExecutePlan;
-use crate::tools::reassign_partitions::generate::GeneratePlan;
-use crate::tools::reassign_partitions::plan::{Plan, joined, parse_topics};
-use crate::tools::reassign_partitions::verify::VerifyPlan;
-use crate::{CliError, CliResult, Opt, Parsed};
 
 pub(super) fn generate(options: &Parsed) -> CliResult<GeneratePlan> {
     let text = read_file(options, opt::TOPICS_TO_MOVE_JSON_FILE)?;

@@ -2,8 +2,7 @@
 
 use kt_formats::wire::jaas;
 use kt_formats::wire::system_properties::SystemProperties;
-
-use crate::{CliError, CliResult};
+use kt_frame::{CliError, CliResult};
 
 /// The login modules of Kafka, and the SASL mechanisms that they are for.
 const MODULES: &[(&str, &[&str])] = &[

@@ -4,12 +4,12 @@
 
 mod jaas_file;
 
-use crate::args::help;
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::server;
-pub use crate::server::log_start;
-use crate::{CliError, CliResult, Ui};
 use kt_broker::Cluster;
+use kt_frame::args::help;
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::server;
+pub use kt_frame::server::log_start;
+use kt_frame::{CliError, CliResult, Ui};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-server-start",
@@ -17,7 +17,7 @@ pub static TOOL: Tool = Tool {
     about: "Starts the embedded broker with a server.properties.",
     opts: &[],
     grammar: Grammar::Own,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Start a broker with a server.properties",
     purpose: Purpose::Broker,
     ..Tool::DEFAULT
@@ -57,7 +57,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
     if in_background {
         // The script's name is how `kafka-server-stop.sh` finds the broker.
-        return crate::process::daemon::start(ui, &TOOL, "kafkaServer.out", words);
+        return kt_frame::process::daemon::start(ui, &TOOL, "kafkaServer.out", words);
     }
 
     let mut props = server::read_properties(std::path::Path::new(file))?;

@@ -5,20 +5,21 @@
 
 mod options;
 
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::{CliResult, Tool, Ui};
+
 use self::options::opt;
 use super::group_tools;
-use crate::args::tool::{Line, Purpose};
-use crate::tools::groups::reset::RESET;
-use crate::tools::groups::share::{GROUPS, changes, describe};
-use crate::tools::groups::{Kind, delete_groups};
-use crate::{CliResult, Tool, Ui};
+use crate::requests::groups::reset::RESET;
+use crate::requests::groups::share::{GROUPS, changes, describe};
+use crate::requests::groups::{Kind, delete_groups};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-share-groups",
     names: &["share-groups"],
     about: "This tool helps to list, describe, delete and manage the offsets of share groups.",
     opts: opt::TABLE,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "List and describe share groups, reset their offsets",
     purpose: Purpose::Groups,
     verbs: &[

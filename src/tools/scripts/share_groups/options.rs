@@ -1,12 +1,13 @@
 //! The options of `kafka-share-groups.sh` and their valid combinations (Kafka: `ShareGroupCommandOptions`).
 
+use kt_frame::{CliError, CliResult, Opt, Parsed};
+use kt_java::output::Output;
+
 use crate::scripts::group_tools::options::{
     self as shared, AVAILABLE_IF, Action, check_available, check_describe, opt as common,
 };
-use crate::{CliError, CliResult, Opt, Parsed};
-use kt_java::output::Output;
 
-crate::options! {
+kt_frame::options! {
     ALL_GROUPS = Opt::flag("all-groups").help("Act on every share group."),
     ALL_TOPICS = Opt::flag("all-topics").help("Reset the offsets of every topic that the group reads."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("REQUIRED: Brokers to connect to."),

@@ -2,14 +2,14 @@
 
 use kt_formats::features::METADATA_VERSION;
 use kt_formats::internal_topic::uuid_text;
+use kt_frame::args::argparse::Namespace;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{Shape, Sheet, text};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_node_setup::storage::{Event, FormatOptions, Formatter, InitialControllers};
 use serde_json::json;
 
 use super::{cli_error, opt};
-use crate::args::argparse::Namespace;
-use crate::ui::Format;
-use crate::ui::table::{Shape, Sheet, text};
-use crate::{CliError, CliResult, Ui};
 
 pub static FORMATTED: Shape = Shape {
     action: super::FORMAT,

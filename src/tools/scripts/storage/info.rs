@@ -1,13 +1,12 @@
 //! `info`: which cluster and node the log directories belong to, and what is wrong with them.
 
 use kt_formats::internal_topic::uuid_text;
+use kt_frame::args::argparse::Namespace;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{Shape, Sheet, number, text};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_node_setup::storage::{Info, Problem};
 use serde_json::json;
-
-use crate::args::argparse::Namespace;
-use crate::ui::Format;
-use crate::ui::table::{Shape, Sheet, number, text};
-use crate::{CliError, CliResult, Ui};
 
 pub static DIRECTORIES: Shape = Shape {
     action: super::INFO,

@@ -5,19 +5,19 @@
 mod format;
 mod info;
 
-use serde_json::json;
-
-use crate::args::argparse::{Command, Invoked, Namespace, Program, Spec};
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::shared::feature_levels;
-use crate::ui::Format;
-use crate::ui::table::{Shape, Sheet, text};
-use crate::{CliError, CliResult, Opt, Ui};
 use kt_broker::metadata::topics::new_topic_id;
 use kt_formats::internal_topic::uuid_text;
+use kt_frame::args::argparse::{Command, Invoked, Namespace, Program, Spec};
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{Shape, Sheet, text};
+use kt_frame::{CliError, CliResult, Opt, Ui};
 use kt_node_setup::storage::{Error, ServerConfig};
+use serde_json::json;
 
-crate::options! {
+use crate::shared::feature_levels;
+
+kt_frame::options! {
     CONFIG = Opt::value("config", "CONFIG").short('c').help("The node's server.properties."),
     CLUSTER_ID = Opt::value("cluster-id", "CLUSTER_ID").short('t').help("The cluster's ID. random-uuid prints a new one."),
     ADD_SCRAM = Opt::value("add-scram", "ADD_SCRAM").short('S').help(
@@ -144,7 +144,7 @@ pub static TOOL: Tool = Tool {
     about: "The Kafka storage tool.",
     commands: COMMANDS,
     grammar: Grammar::Own,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Format the directories of a node",
     purpose: Purpose::Files,
     examples: &[

@@ -10,23 +10,23 @@ mod positions;
 use std::collections::HashSet;
 use std::time::Duration;
 
-use serde_json::json;
-
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Access, Choice, ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER};
-use crate::tools::groups::streams::internal_topics::is_inferred;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Parsed, Tool, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupState, MemberDescription};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Parsed, Tool, Ui};
 use kt_java::hash::hash_map_order;
 use kt_ops::groups::Kind;
 use kt_ops::plan::actions::Intervention;
 use kt_ops::plan::{self, Plan, groups::SetOffsets, topics::DeleteTopic};
+use serde_json::json;
+
+use crate::requests::groups::streams::internal_topics::is_inferred;
 use options::{list, opt};
 use positions::{Given, Seeker, latest};
 
@@ -36,7 +36,7 @@ pub static TOOL: Tool = Tool {
     about: "This tool helps to quickly reset an application in order to reprocess its data from scratch.",
     opts: opt::TABLE,
     help_after_error: true,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Make a Kafka Streams application start from scratch",
     purpose: Purpose::Groups,
     examples: &[

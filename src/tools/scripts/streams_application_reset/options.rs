@@ -1,9 +1,10 @@
 //! The options of `kafka-streams-application-reset.sh` (Kafka: `StreamsResetterOptions`).
 
-use crate::scripts::group_tools::options::opt as common;
-use crate::{CliResult, Opt, Parsed};
+use kt_frame::{CliResult, Opt, Parsed};
 
-crate::options! {
+use crate::scripts::group_tools::options::opt as common;
+
+kt_frame::options! {
     APPLICATION_ID = Opt::value("application-id", "String: id").required().help("REQUIRED: The application's id (application.id)."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to")
         .help("Brokers to connect to. (default: localhost:9092)"),
@@ -67,8 +68,8 @@ pub(super) fn list<'a>(p: &'a Parsed, option: &Opt) -> Vec<&'a str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Invocation;
-    use crate::args::opts::parse;
+    use kt_frame::Invocation;
+    use kt_frame::args::opts::parse;
 
     fn read(line: &str) -> Parsed {
         let words: Vec<String> = line.split(' ').map(String::from).collect();

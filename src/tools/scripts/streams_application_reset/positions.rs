@@ -2,17 +2,18 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::options::opt;
-use super::warn;
-use crate::args::time::{java_date_time, time_ago, time_of_reset};
-use crate::shared::plan_file;
-use crate::tools::groups::plan;
-use crate::{CliError, CliResult, Parsed, Ui};
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_frame::args::time::{java_date_time, time_ago, time_of_reset};
+use kt_frame::{CliError, CliResult, Parsed, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::lang;
 use kt_java::lang::parse_int;
+
+use super::options::opt;
+use super::warn;
+use crate::requests::groups::plan;
+use crate::shared::plan_file;
 
 type Positions = Vec<(TopicPartition, i64)>;
 

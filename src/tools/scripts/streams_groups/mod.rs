@@ -5,21 +5,22 @@
 
 mod options;
 
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::{CliResult, Tool, Ui};
+
 use self::options::opt;
 use super::group_tools;
-use crate::args::tool::{Line, Purpose};
 pub use crate::released::streams_groups::internal_topics;
-use crate::tools::groups::reset::RESET;
-use crate::tools::groups::streams::{GROUPS, delete, describe, topology};
-use crate::tools::groups::{Kind, delete_offsets};
-use crate::{CliResult, Tool, Ui};
+use crate::requests::groups::reset::RESET;
+use crate::requests::groups::streams::{GROUPS, delete, describe, topology};
+use crate::requests::groups::{Kind, delete_offsets};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-streams-groups",
     names: &["streams-groups"],
     about: "This tool helps to list, describe, delete and manage the offsets of streams groups.",
     opts: opt::TABLE,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "List and describe Kafka Streams applications, reset their offsets",
     purpose: Purpose::Groups,
     verbs: &[

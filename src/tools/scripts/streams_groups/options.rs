@@ -1,11 +1,12 @@
 //! The options of `kafka-streams-groups.sh` and their valid combinations (Kafka: `StreamsGroupCommandOptions`).
 
+use kt_frame::{CliError, CliResult, Opt, Parsed};
+
 use crate::scripts::group_tools::options::{
     self as shared, AVAILABLE_IF, Action, check_available, check_scenarios, check_views, opt as common,
 };
-use crate::{CliError, CliResult, Opt, Parsed};
 
-crate::options! {
+kt_frame::options! {
     ALL_GROUPS = Opt::flag("all-groups").help("Act on every streams group."),
     ALL_INPUT_TOPICS = Opt::flag("all-input-topics").help("Delete or reset the offsets of all input topics."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("REQUIRED: Brokers to connect to."),
@@ -129,8 +130,8 @@ fn check_internal_topics(p: &Parsed) -> CliResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Invocation;
-    use crate::args::opts::parse;
+    use kt_frame::Invocation;
+    use kt_frame::args::opts::parse;
 
     fn checked(line: &str) -> Result<Action, String> {
         let words: Vec<String> = line.split(' ').map(String::from).collect();

@@ -4,11 +4,12 @@ mod log_config;
 mod options;
 mod request;
 
+use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::{Access, Target};
+use kt_frame::{CliResult, Tool, Ui, runs};
+
 use self::options::opt;
-use crate::args::tool::{Line, Purpose};
-use crate::cluster::{Access, Target};
-use crate::tools::topics;
-use crate::{CliResult, Tool, Ui, runs};
+use crate::requests::topics;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-topics",

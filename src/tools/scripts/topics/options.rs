@@ -1,8 +1,8 @@
 //! The options of `kafka-topics.sh`, and their valid combinations (Kafka: `TopicCommandOptions`).
 
-use crate::{CliError, CliResult, Opt, Parsed, Ui};
+use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 
-crate::options! {
+kt_frame::options! {
     ALTER = Opt::flag("alter").help("Add partitions to a topic, or change its configs."),
     AT_MIN_ISR_PARTITIONS = Opt::flag("at-min-isr-partitions").help("With --describe: only partitions whose number of in-sync replicas equals min.insync.replicas."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("REQUIRED: the Kafka servers to connect to, host:port, comma-separated."),

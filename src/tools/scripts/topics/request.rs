@@ -1,20 +1,20 @@
 //! Builds the request from the values of the options, in Kafka's order and with Kafka's errors.
 
 use kt_client::ApiError;
+use kt_frame::{CliError, CliResult, Parsed, Ui};
 use kt_java::lang;
 use kt_java::output::Older;
 
 use super::options::{Action, alters_configs, opt};
-use crate::tools::topics::Request;
-use crate::tools::topics::alter::{AlterTopics, Change, ConfigChanges};
-use crate::tools::topics::assignment::{self, Assignment, AssignmentError};
-use crate::tools::topics::create::CreateTopics;
-use crate::tools::topics::delete::DeleteTopics;
-use crate::tools::topics::describe::{DescribeTopics, PARTITIONS_PER_RESPONSE, View};
-use crate::tools::topics::growth::Growth;
-use crate::tools::topics::list::ListTopics;
-use crate::tools::topics::selection::{Selection, Topics};
-use crate::{CliError, CliResult, Parsed, Ui};
+use crate::requests::topics::Request;
+use crate::requests::topics::alter::{AlterTopics, Change, ConfigChanges};
+use crate::requests::topics::assignment::{self, Assignment, AssignmentError};
+use crate::requests::topics::create::CreateTopics;
+use crate::requests::topics::delete::DeleteTopics;
+use crate::requests::topics::describe::{DescribeTopics, PARTITIONS_PER_RESPONSE, View};
+use crate::requests::topics::growth::Growth;
+use crate::requests::topics::list::ListTopics;
+use crate::requests::topics::selection::{Selection, Topics};
 
 pub fn read(ui: &Ui, action: Action, options: &Parsed) -> CliResult<Request> {
     Ok(match action {

@@ -1,16 +1,16 @@
 //! `abort` and `forceTerminateTransaction`.
 
+use kt_client::admin::{AbortTransactionSpec, Admin};
+use kt_formats::TopicPartition;
+use kt_frame::args::argparse::Namespace;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape};
+use kt_frame::{CliError, CliResult, Opt, Ui};
+use kt_ops::plan::{self, actions::Intervention};
 use serde_json::json;
 
 use super::options::command::opt;
 use super::{because, partition_of};
-use crate::args::argparse::Namespace;
-use crate::ui::Format;
-use crate::ui::table::{self, Shape};
-use crate::{CliError, CliResult, Opt, Ui};
-use kt_client::admin::{AbortTransactionSpec, Admin};
-use kt_formats::TopicPartition;
-use kt_ops::plan::{self, actions::Intervention};
 
 pub(super) static ABORTED: Shape = Shape {
     action: "abort",

@@ -2,20 +2,20 @@
 
 use std::collections::HashMap;
 
+use kt_client::admin::{Admin, ListTransactionsOptions, ProducerState, TransactionDescription};
+use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
+use kt_frame::args::argparse::Namespace;
+use kt_frame::ui::progress::Work;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{Format, tabbed};
+use kt_frame::{CliError, CliResult, Ui};
+use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 use kt_java::lang::now_ms;
 use serde_json::json;
 
 use super::because;
 use super::options::command::opt;
-use crate::args::argparse::Namespace;
-use crate::ui::progress::Work;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{Format, tabbed};
-use crate::{CliError, CliResult, Ui};
-use kt_client::admin::{Admin, ListTransactionsOptions, ProducerState, TransactionDescription};
-use kt_formats::TopicPartition;
-use kt_formats::wire::ErrorCode;
-use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 
 pub(super) static HANGING: Shape = Shape {
     action: "find-hanging",

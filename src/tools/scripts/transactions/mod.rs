@@ -5,12 +5,13 @@ mod hanging;
 mod options;
 mod show;
 
-use crate::args::argparse::Namespace;
-use crate::args::tool::{Grammar, Line, Purpose};
-use crate::cluster::{Target, log_client_error};
-use crate::{CliError, CliResult, Tool, Ui};
 use kt_client::ApiError;
 use kt_formats::TopicPartition;
+use kt_frame::args::argparse::Namespace;
+use kt_frame::args::tool::{Grammar, Line, Purpose};
+use kt_frame::cluster::{Target, log_client_error};
+use kt_frame::{CliError, CliResult, Tool, Ui};
+
 use options::{COMMANDS, PROGRAM, command, opt};
 
 pub static TOOL: Tool = Tool {
@@ -20,7 +21,7 @@ pub static TOOL: Tool = Tool {
     opts: opt::TABLE,
     commands: COMMANDS,
     grammar: Grammar::Own,
-    run: crate::runs!(run),
+    run: kt_frame::runs!(run),
     summary: "Show transactions, and end those that hang",
     purpose: Purpose::Records,
     examples: &[
@@ -50,7 +51,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     let access = ui.session().begin_action(
         ui,
         matches!(invoked.command, "abort" | "forceTerminateTransaction"),
-        invoked.options.has(crate::args::opts::DRY_RUN),
+        invoked.options.has(kt_frame::args::opts::DRY_RUN),
     );
     let target = Target::open(ui, &invoked.connection, access).map_err(|e| match e {
         CliError::Request(e) => report(ui, &because("Failed to load admin client properties")(e)),

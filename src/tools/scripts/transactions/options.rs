@@ -1,9 +1,9 @@
 //! The options and sub-commands.
 
-use crate::Opt;
-use crate::args::argparse::{Command, Number, Program, Spec};
+use kt_frame::Opt;
+use kt_frame::args::argparse::{Command, Number, Program, Spec};
 
-crate::options! {
+kt_frame::options! {
     VERSION = Opt::flag("version").short('v').help("Print Kafka's version."),
     COMMAND_CONFIG = Opt::value("command-config", "FILE").help("Client properties file."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "host:port").help("Brokers to connect to, comma-separated."),
@@ -12,7 +12,7 @@ crate::options! {
 /// The options of all sub-commands.
 pub mod command {
     use super::Opt;
-    crate::options! {
+    kt_frame::options! {
         DURATION_FILTER = Opt::value("duration-filter", "DURATION_FILTER")
             .help("Only transactions that have been running for longer, in ms. Negative: all."),
         TRANSACTIONAL_ID_PATTERN = Opt::value("transactional-id-pattern", "TRANSACTIONAL_ID_PATTERN")
@@ -121,7 +121,7 @@ pub const COMMANDS: &[Command] = &[
                 *of::PRODUCER_ID,
                 *of::PRODUCER_EPOCH,
                 *of::COORDINATOR_EPOCH,
-                *crate::args::opts::DRY_RUN,
+                *kt_frame::args::opts::DRY_RUN,
             ],
             numbers: &[
                 (of::PARTITION, Number::Integer),
@@ -169,7 +169,7 @@ pub const COMMANDS: &[Command] = &[
                 "                      forceTerminateTransaction [-h]",
                 "                      --transactionalId TRANSACTIONALID",
             ],
-            opts: &[*of::TERMINATED_ID, *crate::args::opts::DRY_RUN],
+            opts: &[*of::TERMINATED_ID, *kt_frame::args::opts::DRY_RUN],
             required: &[of::TERMINATED_ID],
             ..Spec::DEFAULT
         },

@@ -1,17 +1,17 @@
 //! `list`, `describe` and `describe-producers`.
 
+use kt_client::ApiError;
+use kt_client::admin::{Admin, ListTransactionsOptions, ProducerState};
+use kt_frame::args::argparse::Namespace;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::{Format, tabbed};
+use kt_frame::{CliResult, Ui};
+use kt_java::hash::hash_map_order;
 use kt_java::lang::now_ms;
 use serde_json::json;
 
 use super::options::command::opt;
 use super::{because, partition_of};
-use crate::args::argparse::Namespace;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::ui::{Format, tabbed};
-use crate::{CliResult, Ui};
-use kt_client::ApiError;
-use kt_client::admin::{Admin, ListTransactionsOptions, ProducerState};
-use kt_java::hash::hash_map_order;
 
 pub(super) static TRANSACTIONS: Shape = Shape {
     action: "list",

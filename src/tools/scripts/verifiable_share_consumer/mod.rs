@@ -7,22 +7,22 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use serde_json::json;
-use tokio::sync::mpsc;
-
-use crate::args::argparse::{Namespace, Number, Spec};
-use crate::args::time::java_duration_ms;
-use crate::args::tool::{Grammar, Line, Purpose, Tool};
-use crate::cluster::{Access, Choice, ConnectionOptions, log_invalid_topic};
-use crate::process::shutdown::ShutdownSignal;
-use crate::shared::verifiable_events as events;
-use crate::{CliError, CliResult, Opt, Ui, runs};
 use kt_client::admin::{Admin, AlterConfigOp, ConfigResource, ResourceType};
 use kt_client::props::Properties;
 use kt_client::share::{AcknowledgeType, Acknowledged, ShareBatch, ShareConsumer, ShareSettings};
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
+use kt_frame::args::argparse::{Namespace, Number, Spec};
+use kt_frame::args::time::java_duration_ms;
+use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions, log_invalid_topic};
+use kt_frame::process::shutdown::ShutdownSignal;
+use kt_frame::{CliError, CliResult, Opt, Ui, runs};
 use kt_java::output::Output;
+use serde_json::json;
+use tokio::sync::mpsc;
+
+use crate::shared::verifiable_events as events;
 use pattern::{Answer, Pattern};
 
 pub static TOOL: Tool = Tool {
@@ -41,7 +41,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-crate::options! {
+kt_frame::options! {
     TOPIC = Opt::value("topic", "TOPIC").help("Topic to consume."),
     GROUP_ID = Opt::value("group-id", "GROUP-ID").help("Share group to join."),
     MAX_MESSAGES = Opt::value("max-messages", "MAX-MESSAGES")
@@ -173,7 +173,7 @@ fn read_pattern(ns: &Namespace, mode: Mode) -> CliResult<Pattern> {
 
 fn connect_config(ui: &Ui, ns: &Namespace) -> CliResult<ConnectConfig> {
     let config = match ns.value(opt::COMMAND_CONFIG) {
-        Some(file) => crate::cluster::properties_file::read(ui.dialect(), file).map_err(|e| SPEC.error(e.text()))?,
+        Some(file) => kt_frame::cluster::properties_file::read(ui.dialect(), file).map_err(|e| SPEC.error(e.text()))?,
         None => Properties::new(),
     };
     let given = ConnectionOptions {

@@ -3,10 +3,9 @@
 use std::ops::RangeInclusive;
 
 use kt_client::share::{AcknowledgeType, ShareBatch, ShareConsumer};
+use kt_frame::{CliError, CliResult};
 use kt_java::hash::hash_map_order;
 use serde_json::{Map, Value};
-
-use crate::{CliError, CliResult};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Answer {

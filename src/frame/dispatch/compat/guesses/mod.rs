@@ -31,7 +31,7 @@ const NOUNS_WITH_NAMES: [&str; 11] = [
 ];
 
 /// A command line that is ready to paste, unless it has passwords: those are hidden.
-pub(in crate::dispatch) fn suggest(words: &[String], is_usage_error: bool) -> Option<String> {
+pub fn suggest(words: &[String], is_usage_error: bool) -> Option<String> {
     if is_usage_error && let Some(pipeline) = pipe_value(words) {
         return Some(pipeline);
     }

@@ -3,10 +3,10 @@
 mod view;
 
 use kt_broker::Cluster;
+use kt_frame::server::log;
+use kt_frame::ui::live::{Key, Live};
+use kt_frame::{CliResult, Ui};
 
-use crate::server::log;
-use crate::ui::live::{Key, Live};
-use crate::{CliResult, Ui};
 use view::View;
 
 /// Shows the cluster until the user presses q or Ctrl-C, or `stop` resolves.

@@ -4,9 +4,8 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
+use kt_frame::CliResult;
 use kt_java::output::Release;
-
-use crate::CliResult;
 
 const WITHOUT_ZOOKEEPER: (u8, u8) = (4, 0);
 

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use crate::args::{byte_size, names};
+use kt_frame::args::{byte_size, names};
+
 use crate::commands::perf_test::load::KeyArgs;
 use crate::commands::perf_test::sending::{SendingArgs, pair};
 use crate::commands::perf_test::values;

@@ -3,17 +3,17 @@
 mod args;
 mod workload;
 
+use kt_frame::args::opts;
+use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::{Choice, Session, Source};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::threshold::Scope;
 use kt_perf::workload::files::{Driver, Parsed, WorkloadFile};
 
 use self::args::Args;
-use crate::args::opts;
-use crate::args::tool::Purpose;
-use crate::cluster::{Choice, Session, Source};
-use crate::commands::definition::{Command, Effect, Verb};
-use crate::tools::perf_test::workload::WorkloadRequest;
-use crate::tools::perf_test::{self, summary, verdict, warn_of_debug_build};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::perf_test::workload::WorkloadRequest;
+use crate::requests::perf_test::{self, summary, verdict, warn_of_debug_build};
 
 pub(super) static COMMAND: Command = Command {
     name: "perf-test run",

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use kt_client::props::Properties;
+use kt_frame::args::units;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::library::Library;
 use kt_perf::payloads::Payload;
 use kt_perf::records::KeyChoice;
@@ -11,10 +13,8 @@ use kt_perf::workload::files::{Driver, WorkloadFile};
 use kt_perf::workload::{Backlog, Layout, MAX_CLIENTS, MAX_DURATION, Pace, Values, Workload};
 
 use super::args::Args;
-use crate::args::units;
 use crate::commands::perf_test::DEFAULT_RECORD_BYTES;
 use crate::commands::perf_test::values::Speed;
-use crate::{CliError, CliResult, Ui};
 
 const DEFAULT_PARTITIONS: usize = 6;
 const DEFAULT_RATE: f64 = 10_000.0;

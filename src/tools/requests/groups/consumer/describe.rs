@@ -2,22 +2,24 @@
 
 use std::collections::HashMap;
 
-use kt_formats::boxed;
-use serde_json::json;
-
-use super::{older, print};
-use crate::shared::nearest;
-use crate::tools::groups::lag::{Position, time_lags};
-use crate::tools::groups::{DescribeGroups, Service, View, committed_offsets, first_error, future_failed, print_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupDescription, GroupState, IsolationLevel, MemberDescription, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::nearest;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::Older;
+use serde_json::json;
+
+use super::{older, print};
+use crate::requests::groups::lag::{Position, time_lags};
+use crate::requests::groups::{
+    DescribeGroups, Service, View, committed_offsets, first_error, future_failed, print_error,
+};
 
 /// One partition of a group (Kafka: `PartitionAssignmentState`).
 #[derive(Clone, Debug)]

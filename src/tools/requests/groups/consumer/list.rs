@@ -1,12 +1,12 @@
 //! Prints a list of consumer groups: their ids, or a table with types and states.
 
 use kt_client::admin::{GroupListing, GroupState, GroupType};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
 use serde_json::json;
 
-use crate::tools::groups::{ListGroups, list};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
+use crate::requests::groups::{ListGroups, list};
 
 pub(crate) static GROUPS: Shape = Shape {
     action: "--list",

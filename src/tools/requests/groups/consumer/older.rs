@@ -6,8 +6,8 @@ use kt_client::admin::{GroupDescription, GroupListing};
 use kt_formats::TopicPartition;
 use kt_java::output::Older;
 
-use crate::tools::groups::reset::NewOffsets;
-use crate::tools::groups::widest;
+use crate::requests::groups::reset::NewOffsets;
+use crate::requests::groups::widest;
 
 /// `--list --state`, for [`Older::ScalaGroupTables`].
 pub(super) fn states(out: &mut dyn Write, groups: &[GroupListing]) -> io::Result<()> {
@@ -88,7 +88,7 @@ pub(super) fn new_offsets(out: &mut dyn Write, resets: &[NewOffsets]) -> io::Res
 }
 
 /// `--delete-offsets`, for [`Older::WideDeletedOffsets`]. A row has the topic, the partition and the status.
-pub(in crate::tools::groups) fn deleted_offsets(out: &mut dyn Write, rows: &[[String; 3]]) -> io::Result<()> {
+pub(in crate::requests::groups) fn deleted_offsets(out: &mut dyn Write, rows: &[[String; 3]]) -> io::Result<()> {
     let end = line_end();
 
     write!(out, "\n{:30} {:15} {:15}{end}", "TOPIC", "PARTITION", "STATUS")?;

@@ -6,8 +6,8 @@ use kt_java::output::Older;
 
 use super::describe::{Member, Row};
 use super::older;
-use crate::tools::groups::reset::NewOffsets;
-use crate::tools::groups::{or_dash, widest};
+use crate::requests::groups::reset::NewOffsets;
+use crate::requests::groups::{or_dash, widest};
 use kt_client::admin::{GroupDescription, GroupListing, GroupState};
 
 /// `--list` with `--type` or `--state`.

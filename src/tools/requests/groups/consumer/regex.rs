@@ -1,10 +1,9 @@
 //! Checks a regular expression as brokers do for a subscription, with the syntax of RE2.
 
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::re2;
-
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 
 pub(crate) static VALIDATED: Shape = Shape {
     action: "--validate-regex",

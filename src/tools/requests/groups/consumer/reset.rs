@@ -6,20 +6,20 @@ use kt_client::admin::GroupState;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, join_all};
+use kt_frame::cluster::nearest;
+use kt_frame::ui::Format;
+use kt_frame::ui::progress::{Progress, Work};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_ops::groups::reset::NewOffset;
 use tokio::time::Instant;
 
 use super::print;
-use crate::shared::nearest;
-use crate::tools::groups::partitions::{check_partitions, partitions_to_reset};
-use crate::tools::groups::reset::{NewOffsets, Resetter};
-use crate::tools::groups::scenario::{self, Scope};
-use crate::tools::groups::undo::UndoFile;
-use crate::tools::groups::{Topics, coverage, future_failed, members};
-use crate::ui::Format;
-use crate::ui::progress::{Progress, Work};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::groups::partitions::{check_partitions, partitions_to_reset};
+use crate::requests::groups::reset::{NewOffsets, Resetter};
+use crate::requests::groups::scenario::{self, Scope};
+use crate::requests::groups::undo::UndoFile;
+use crate::requests::groups::{Topics, coverage, future_failed, members};
 
 /// How many groups have their requests in flight together.
 const GROUPS_AT_ONCE: usize = 200;

@@ -6,12 +6,12 @@ mod rows;
 use std::collections::{BTreeSet, HashMap};
 
 use indexmap::IndexMap;
-
-use crate::{CliError, CliResult, Ui};
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 use kt_formats::text::{self, MAX_FILE_BYTES, Problem};
 use kt_formats::wire::ErrorCode;
+use kt_frame::{CliError, CliResult, Ui};
+
 use layout::{FORMS, Layout, is_number, is_title};
 use rows::{Row, Rows};
 

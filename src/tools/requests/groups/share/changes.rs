@@ -1,28 +1,28 @@
 //! `--delete`, `--reset-offsets` and `--delete-offsets`.
 
-use kt_formats::boxed;
-use serde_json::json;
-
-use super::print;
-use crate::tools::groups::consumer::print::new_offsets;
-use crate::tools::groups::delete_groups::{self, Deleted};
-use crate::tools::groups::delete_offsets::{has_no_offsets, note_no_offsets};
-use crate::tools::groups::partitions::{check_partitions, partitions_to_reset};
-use crate::tools::groups::reset::{NewOffsets, Resetter};
-use crate::tools::groups::scenario::{self, Scope};
-use crate::tools::groups::{
-    DeleteGroups, DeleteOffsets, Groups, Kind, Service, Topics, coverage, first_error, print_error,
-};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
 use kt_client::admin::GroupState;
 use kt_client::{AdminError, ApiError};
 use kt_formats::TopicPartition;
+use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::Output;
 use kt_ops::plan::{self, groups::DeleteShareOffsets};
+use serde_json::json;
+
+use super::print;
+use crate::requests::groups::consumer::print::new_offsets;
+use crate::requests::groups::delete_groups::{self, Deleted};
+use crate::requests::groups::delete_offsets::{has_no_offsets, note_no_offsets};
+use crate::requests::groups::partitions::{check_partitions, partitions_to_reset};
+use crate::requests::groups::reset::{NewOffsets, Resetter};
+use crate::requests::groups::scenario::{self, Scope};
+use crate::requests::groups::{
+    DeleteGroups, DeleteOffsets, Groups, Kind, Service, Topics, coverage, first_error, print_error,
+};
 
 pub(crate) static DELETED_OFFSETS: Shape = Shape {
     action: "--delete-offsets",

@@ -1,14 +1,14 @@
 //! `--describe`: offsets, members or states of groups.
 
+use kt_client::admin::{Admin, GroupDescription, GroupState, ShareOffsets};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliResult, Ui};
+use kt_java::hash::hash_map_order;
 use serde_json::json;
 
 use super::print;
-use crate::tools::groups::{DescribeGroups, Kind, Service, View, listing_failed, print_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliResult, Ui};
-use kt_client::admin::{Admin, GroupDescription, GroupState, ShareOffsets};
-use kt_java::hash::hash_map_order;
+use crate::requests::groups::{DescribeGroups, Kind, Service, View, listing_failed, print_error};
 
 pub(crate) static OFFSETS: Shape = Shape {
     action: "--describe",

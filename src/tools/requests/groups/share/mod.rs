@@ -4,7 +4,7 @@ pub(crate) mod changes;
 pub(crate) mod describe;
 mod print;
 
-use crate::ui::table::{self, Shape};
+use kt_frame::ui::table::{self, Shape};
 
 pub(crate) static GROUPS: Shape = Shape {
     action: "--list",

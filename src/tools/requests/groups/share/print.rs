@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::tools::groups::{or_dash, widest};
+use crate::requests::groups::{or_dash, widest};
 use kt_client::admin::{GroupDescription, MemberDescription, ShareOffsets};
 use kt_formats::TopicPartition;
 

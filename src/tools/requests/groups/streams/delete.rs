@@ -2,16 +2,16 @@
 
 use std::collections::HashMap;
 
+use kt_client::ApiError;
 use kt_formats::boxed;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
+use kt_java::hash::hash_map_order;
 use serde_json::json;
 
 use super::internal_topics;
-use crate::tools::groups::{DeleteGroups, Kind, Service, delete_groups, first_error, print_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
-use kt_client::ApiError;
-use kt_java::hash::hash_map_order;
+use crate::requests::groups::{DeleteGroups, Kind, Service, delete_groups, first_error, print_error};
 
 pub(crate) static DELETED: Shape = Shape {
     action: "--delete",

@@ -2,18 +2,20 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use kt_client::admin::{GroupState, IsolationLevel, OffsetSpec, StreamsGroupDescription, StreamsGroupDetails, TaskIds};
+use kt_formats::TopicPartition;
 use kt_formats::boxed;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
+use kt_java::hash::hash_map_order;
 use serde_json::{Value, json};
 
 use super::{consumed_topics, print};
-use crate::tools::groups::lag::{Position, time_lags};
-use crate::tools::groups::{DescribeGroups, Service, View, committed_offsets, first_error, future_failed, print_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
-use kt_client::admin::{GroupState, IsolationLevel, OffsetSpec, StreamsGroupDescription, StreamsGroupDetails, TaskIds};
-use kt_formats::TopicPartition;
-use kt_java::hash::hash_map_order;
+use crate::requests::groups::lag::{Position, time_lags};
+use crate::requests::groups::{
+    DescribeGroups, Service, View, committed_offsets, first_error, future_failed, print_error,
+};
 
 pub(crate) static OFFSETS: Shape = Shape {
     action: "--describe",

@@ -1,12 +1,12 @@
 //! The topics that Kafka Streams creates for an application: changelogs, and topics to repartition and join records.
 
-use crate::tools::groups::print_error;
-use crate::{CliResult, Ui};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, StreamsGroupDescription};
+use kt_frame::{CliResult, Ui};
+use kt_ops::plan::{Plan, topics::DeleteTopic};
 
 use super::source_topics;
-use kt_ops::plan::{Plan, topics::DeleteTopic};
+use crate::requests::groups::print_error;
 
 /// Whether Kafka Streams may have created the topic for this application (Kafka: `isInferredInternalTopic`).
 pub fn is_inferred(topic: &str, application_id: &str) -> bool {

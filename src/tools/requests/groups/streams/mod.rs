@@ -8,8 +8,7 @@ pub(super) mod reset;
 pub(crate) mod topology;
 
 use kt_client::admin::StreamsGroupDescription;
-
-use crate::ui::table::{self, Shape};
+use kt_frame::ui::table::{self, Shape};
 
 pub(crate) static GROUPS: Shape = Shape {
     action: "--list",

@@ -3,8 +3,8 @@
 use std::io::{self, Write};
 
 use super::describe::Row;
-use crate::tools::groups::reset::NewOffsets;
-use crate::tools::groups::{or_dash, widest};
+use crate::requests::groups::reset::NewOffsets;
+use crate::requests::groups::{or_dash, widest};
 use kt_client::admin::{StreamsGroupDescription, StreamsMember, StreamsTasks, TaskIds};
 use kt_java::output::Output;
 

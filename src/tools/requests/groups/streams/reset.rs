@@ -1,18 +1,19 @@
 //! Resets the offsets of streams groups, and deletes their internal topics.
 
-use super::{consumed_topics, internal_topics, print, source_topics};
-use crate::tools::groups::partitions::{check_partitions, partitions_to_reset};
-use crate::tools::groups::reset::{NewOffsets, Resetter};
-use crate::tools::groups::scenario::{self, Scope};
-use crate::tools::groups::undo::UndoFile;
-use crate::tools::groups::{InternalTopics, Scenario, Service, Topics, coverage, future_failed, print_error};
-use crate::{CliError, CliResult, Ui};
 use kt_client::AdminError;
 use kt_client::admin::{GroupState, StreamsGroupDescription};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
+use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
+
+use super::{consumed_topics, internal_topics, print, source_topics};
+use crate::requests::groups::partitions::{check_partitions, partitions_to_reset};
+use crate::requests::groups::reset::{NewOffsets, Resetter};
+use crate::requests::groups::scenario::{self, Scope};
+use crate::requests::groups::undo::UndoFile;
+use crate::requests::groups::{InternalTopics, Scenario, Service, Topics, coverage, future_failed, print_error};
 
 /// A group's description, or `GROUP_ID_NOT_FOUND`.
 type Described = Result<StreamsGroupDescription, AdminError>;

@@ -6,12 +6,12 @@ use std::io::{self, Write};
 use kt_client::admin::DescribedTopology;
 use kt_formats::boxed;
 use kt_formats::wire::messages::streams_group_describe_response::{TopologyDescription, TopologyDescriptionNode};
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::{CliError, CliResult, Ui};
 use serde_json::json;
 
-use crate::tools::groups::{Groups, Service, print_error};
-use crate::ui::Format;
-use crate::ui::table::{self, Shape, Sheet};
-use crate::{CliError, CliResult, Ui};
+use crate::requests::groups::{Groups, Service, print_error};
 
 pub(crate) static NODES: Shape = Shape {
     action: "--describe --topology",

@@ -33,7 +33,8 @@ pub struct RegistryArgs {
     yes: bool,
     /// Show what would change, and change nothing.
     #[arg(long, global = true)]
-    pub(super) dry_run: bool,
+    #[doc(hidden)]
+    pub dry_run: bool,
 }
 
 impl RegistryArgs {
@@ -95,7 +96,8 @@ pub fn connect(props: &Properties) -> CliResult<Client> {
 ///
 /// # Errors
 /// The registry is protected.
-pub(crate) fn check_protection(props: &Properties) -> CliResult {
+#[doc(hidden)]
+pub fn check_protection(props: &Properties) -> CliResult {
     let Some(urls) = props.get(URL) else { return Ok(()) };
     let contexts = Contexts::load()?.contexts;
 

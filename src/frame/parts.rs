@@ -1,0 +1,117 @@
+//! What a binary is composed of: the tools, and in most builds the extras.
+//!
+//! Each is a [`Part`] that lists its commands, scripts and services. Neither imports the other, so they compile side by
+//! side, and a build can omit the extras.
+
+use std::sync::OnceLock;
+
+use itertools::Itertools as _;
+
+use crate::definition::{Command, Noun};
+use crate::server::backup::UnpackBackup;
+use crate::server::services::Service;
+use crate::{CliError, CliResult, Tool};
+
+/// What one package adds to the binary.
+#[derive(Debug)]
+pub struct Part {
+    pub nouns: &'static [&'static Noun],
+    /// The commands that have no verbs.
+    pub commands: &'static [&'static Command],
+    /// Kafka's scripts.
+    pub scripts: &'static [&'static Tool],
+    /// Scripts that run by their names, but have no help, completions or man pages.
+    pub unlisted_scripts: &'static [&'static [&'static Tool]],
+    /// What `kt broker` can start beside its cluster.
+    pub services: &'static [Service],
+    /// For `kt broker --from-backup`.
+    pub unpack_backup: Option<UnpackBackup>,
+    /// For `kt perf-test --sample`.
+    pub generate_values: Option<GenerateValues>,
+    /// The stack of each thread, if the usual one is too small.
+    pub stack_bytes: Option<usize>,
+}
+
+/// Generates values that resemble a sample, which is JSON or the name of a file.
+pub type GenerateValues = fn(sample: &str) -> CliResult<Vec<Vec<u8>>>;
+
+impl Part {
+    /// Defaults for the fields that a part does not need.
+    pub const EMPTY: Self = Self {
+        nouns: &[],
+        commands: &[],
+        scripts: &[],
+        unlisted_scripts: &[],
+        services: &[],
+        unpack_backup: None,
+        generate_values: None,
+        stack_bytes: None,
+    };
+}
+
+/// The parts of this binary, with their lists merged.
+pub(crate) struct Composition {
+    pub parts: &'static [&'static Part],
+    pub nouns: Vec<&'static Noun>,
+    pub commands: Vec<&'static Command>,
+    pub scripts: Vec<&'static Tool>,
+}
+
+/// It is a constant of the binary. It is not passed along, because released signatures have no place for it.
+static COMPOSITION: OnceLock<Composition> = OnceLock::new();
+
+/// Says what the binary consists of. Only the first call has an effect.
+pub fn install(parts: &'static [&'static Part]) {
+    COMPOSITION.get_or_init(|| Composition {
+        parts,
+        nouns: merge(parts, |part| part.nouns, |noun| noun.name),
+        commands: merge(parts, |part| part.commands, |command| command.name),
+        scripts: merge(parts, |part| part.scripts, |tool| tool.script),
+    });
+}
+
+/// Interleaves the parts' lists by name, and keeps the order within each. `kt help --json` has this order.
+fn merge<T>(parts: &[&Part], list: fn(&Part) -> &'static [&'static T], name: fn(&T) -> &str) -> Vec<&'static T> {
+    let lists = parts.iter().map(|part| list(part).iter().copied());
+
+    lists.kmerge_by(|a: &&T, b: &&T| name(a) < name(b)).collect()
+}
+
+pub(crate) fn composition() -> &'static Composition {
+    COMPOSITION.get().expect("the binary has installed its parts")
+}
+
+/// What the first part that has it offers.
+///
+/// # Errors
+/// No part has it. The message names `option` as what is missing.
+pub fn require<T>(option: &str, offer: impl Fn(&'static Part) -> Option<T>) -> CliResult<T> {
+    let found = composition().parts.iter().find_map(|part| offer(part));
+
+    found.ok_or_else(|| without_extras(option))
+}
+
+/// `None` if the usual stack is enough.
+pub(crate) fn stack_bytes() -> Option<usize> {
+    let parts = COMPOSITION.get()?.parts;
+
+    parts.iter().filter_map(|part| part.stack_bytes).max()
+}
+
+/// The error of a command or option that only the extras have.
+pub fn without_extras(missing: &str) -> CliError {
+    CliError::failed(format!(
+        "{missing} is one of the extras, and this kt was built without them. Replace it with kt-kafka (pip, apt, npm), \
+         or kt (Homebrew, Scoop, archives). In kt's source directory:\n  \
+         cargo install --locked --path ."
+    ))
+}
+
+/// The error of `kt sql` in a build without the feature `sql`.
+pub fn without_sql() -> CliError {
+    CliError::failed(
+        "this kt was built without SQL, which is large. Replace it with kt-kafka-sql (pip, apt, npm), kt-kafka-sql-OS-CPU (npm), or \
+         kt-sql (Homebrew, Scoop, archives). In kt's source directory, with Rust 1.95:\n  \
+         cargo install --locked --path . --features sql",
+    )
+}

@@ -1,0 +1,54 @@
+//! Stands in for the extras in a build without them. Each of their commands and scripts says how to get it.
+//!
+//! Their names stay taken, so an abbreviation means the same in every build.
+
+use kt_frame::args::tool::{Grammar, Line};
+use kt_frame::parts::{self, Part};
+use kt_frame::{CliResult, Tool, Ui, runs};
+
+/// A test compares these names with those of the extras.
+#[rustfmt::skip] // one per line
+pub static MISSING_EXTRAS: Part = Part {
+    unlisted_scripts: &[&[
+        &command(&["analyze", "analyse"]),
+        &command(&["backup"]),
+        &command(&["chaos"]),
+        &command(&["connect"]),
+        &command(&["copy"]),
+        &command(&["datagen"]),
+        &command(&["dead-letters", "dlq"]),
+        &command(&["expect"]),
+        &command(&["monitor"]),
+        &command(&["proxy"]),
+        &command(&["rest-proxy"]),
+        &command(&["sql"]),
+        &command(&["ui"]),
+        &script("connect-distributed", &["connect-distributed"]),
+        &script("connect-internal-topics", &["connect-internal-topics"]),
+        &script("connect-mirror-maker", &["mirror", "connect-mirror-maker"]),
+        &script("connect-plugin-path", &["connect-plugin-path"]),
+        &script("connect-standalone", &["connect-standalone"]),
+    ]],
+    ..Part::EMPTY
+};
+
+const fn command(names: &'static [&'static str]) -> Tool {
+    script("", names)
+}
+
+const fn script(script: &'static str, names: &'static [&'static str]) -> Tool {
+    Tool {
+        script,
+        names,
+        grammar: Grammar::Own,
+        run: runs!(explain),
+        ..Tool::DEFAULT
+    }
+}
+
+async fn explain(_: &mut Ui, line: Line) -> CliResult {
+    Err(match line.tool.names[0] {
+        "sql" => parts::without_sql(),
+        name => parts::without_extras(&format!("'kt {name}'")),
+    })
+}

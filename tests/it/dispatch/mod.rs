@@ -1,0 +1,15 @@
+//! The rules of the frame, tried on all commands of the tools and the extras.
+
+mod dialect;
+mod examples;
+mod names;
+mod overview;
+mod parts;
+mod removed_options;
+mod rules;
+mod run_class;
+mod script_words;
+mod shapes;
+mod spellings;
+
+use kt_cli::install_parts;

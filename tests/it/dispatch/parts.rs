@@ -1,0 +1,45 @@
+//! The composition of the tools and the extras.
+
+use std::collections::BTreeSet;
+
+use kt_cli::dispatch::multicall::TOOLS;
+use kt_frame::dispatch::registry;
+
+use super::install_parts;
+
+#[test]
+fn a_build_without_the_extras_knows_all_of_their_names() {
+    let extras = &kt_extra_commands::PART;
+    let of_nouns = extras
+        .nouns
+        .iter()
+        .map(|noun| ("", [&[noun.name], noun.aliases].concat()));
+    let of_commands = extras
+        .commands
+        .iter()
+        .map(|command| ("", [&[command.name], command.aliases].concat()));
+    let of_scripts = extras.scripts.iter().map(|tool| (tool.script, tool.names.to_vec()));
+    let mut expected: BTreeSet<_> = of_nouns.chain(of_commands).chain(of_scripts).collect();
+
+    // The feature `core` has schemas.
+    if cfg!(not(feature = "schemas")) {
+        expected.insert(("", vec!["datagen"]));
+    }
+
+    let stand_ins = kt_tools::MISSING_EXTRAS.unlisted_scripts.concat();
+    let known: BTreeSet<_> = stand_ins
+        .iter()
+        .map(|tool| (tool.script, tool.names.to_vec()))
+        .collect();
+    assert_eq!(known, expected);
+}
+
+#[test]
+fn the_released_table_has_the_scripts_of_both_parts_in_order() {
+    install_parts();
+
+    let released: Vec<_> = TOOLS.iter().map(|tool| tool.script).collect();
+    let composed: Vec<_> = registry::listed_scripts().map(|tool| tool.script).collect();
+
+    assert_eq!(released, composed);
+}

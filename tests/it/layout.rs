@@ -1,0 +1,66 @@
+//! The product does not depend on the extras, so that the feature `core` can do without them.
+
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::support::process::Process;
+use crate::support::root;
+use crate::support::user::LIMIT;
+
+/// These two compose the binary of the product and the extras.
+const COMPOSERS: [&str; 2] = ["kt", "kt-cli"];
+
+fn cargo(arguments: &str) -> String {
+    let mut command = Command::new(env!("CARGO"));
+    command.args(arguments.split(' ')).arg("--offline").current_dir(root());
+
+    let outcome = Process::start(&mut command, b"").wait(LIMIT);
+    assert_eq!(outcome.exit, 0, "{}", outcome.err());
+    outcome.out()
+}
+
+fn is_in_extras(path: &Value) -> bool {
+    path.as_str()
+        .is_some_and(|path| Path::new(path).starts_with(root().join("src/extras")))
+}
+
+/// The packages outside of `src/extras` that depend on an extra or on a composer, each with that dependency.
+fn dependencies_on_extras() -> Vec<(String, String)> {
+    let metadata: Value = serde_json::from_str(&cargo("metadata --no-deps --format-version 1")).expect("JSON");
+    let name = |item: &Value| item["name"].as_str().expect("a name").to_owned();
+
+    let mut found = Vec::new();
+    for package in metadata["packages"].as_array().expect("packages") {
+        if is_in_extras(&package["manifest_path"]) {
+            continue;
+        }
+
+        for dependency in package["dependencies"].as_array().expect("dependencies") {
+            if is_in_extras(&dependency["path"]) || COMPOSERS.contains(&name(dependency).as_str()) {
+                found.push((name(package), name(dependency)));
+            }
+        }
+    }
+    found
+}
+
+#[test]
+fn no_package_of_the_product_depends_on_an_extra() {
+    let (of_composers, of_product): (Vec<_>, Vec<_>) = dependencies_on_extras()
+        .into_iter()
+        .partition(|(package, _)| COMPOSERS.contains(&package.as_str()));
+
+    assert_eq!(of_product, []);
+    assert!(of_composers.contains(&("kt-cli".to_owned(), "kt-extra-commands".to_owned())));
+}
+
+#[test]
+fn the_feature_core_builds_no_extra() {
+    let tree = cargo("tree -p kt --no-default-features --features core --edges normal,build --prefix none");
+
+    let extras: Vec<_> = tree.lines().filter(|line| line.contains("/src/extras/")).collect();
+    assert_eq!(extras, [""; 0]);
+    assert!(tree.contains("kt-tools ") && tree.contains("kt-schemas "), "{tree}");
+}
