@@ -22,7 +22,7 @@ docs:
 test *ARGS:
     cargo test {{ARGS}}
 
-# Run the tests of SQL, and those against Apache Kafka and other programs. Needs Java and Maven.
+# Run the tests against Apache Kafka and other programs, those of SQL, and the long ones. Needs Java and Maven.
 test-extended *NAMES:
     tests/extended {{NAMES}}
 

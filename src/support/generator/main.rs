@@ -49,9 +49,6 @@ fn main() {
 
 #[test]
 fn the_source_matches_kafkas_definitions() {
-    if run_kafka_script("available").is_none() {
-        return;
-    }
     let generated = generated();
     for (path, text) in &generated {
         let committed = fs::read_to_string(package().join(path)).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Attributes for tests that need more than the Rust toolchain. They go above `#[test]`.
+//! Attributes for tests that need more than the Rust toolchain, or much time. They go above `#[test]`.
 //!
 //! `cargo test` ignores these tests on every machine, so its result does not depend on what is installed. Each attribute
 //! also appends a suffix such as `__needs_java` to the test's name, by which `tests/extended` selects it.
@@ -57,6 +57,13 @@ pub fn browser(_: TokenStream, test: TokenStream) -> TokenStream {
 #[proc_macro_attribute]
 pub fn containers(_: TokenStream, test: TokenStream) -> TokenStream {
     extended_test("containers", test)
+}
+
+/// The test needs no other program, but is too long for `cargo test`: a soak test, a sweep over old releases, or a test of
+/// an extra beyond its main journeys. The tests of the tools and the broker do not get this attribute otherwise.
+#[proc_macro_attribute]
+pub fn time(_: TokenStream, test: TokenStream) -> TokenStream {
+    extended_test("time", test)
 }
 
 /// Makes two tests of a function `fn name(with_java: bool)`, and takes the place of `#[test]`. `cargo test` runs the one

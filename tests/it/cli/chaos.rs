@@ -238,6 +238,7 @@ fn a_correct_application_passes_every_scenario() {
     assert_eq!(rows[0]["warnings"], serde_json::json!([]));
 }
 
+#[kt_needs::time]
 #[test]
 fn uncommitted_input_is_no_plain_pass() {
     let options = "--observe invoices --scenario tombstone --timeout 8s";
@@ -269,6 +270,7 @@ fn uncommitted_input_is_no_plain_pass() {
     }
 }
 
+#[kt_needs::time]
 #[test]
 fn a_scenario_is_repeated_until_a_seed_fails() {
     // The bug appears in the fourth run, which is the second after those without faults.
@@ -285,6 +287,7 @@ fn a_scenario_is_repeated_until_a_seed_fails() {
     assert!(rows[1]["replay"].to_string().contains("kill-after-commit --seed 2 --"));
 }
 
+#[kt_needs::time]
 #[test]
 fn transactions_give_exactly_once() {
     let scenarios = "kill-before-transaction-end,kill-after-transaction-end";
@@ -299,6 +302,7 @@ fn transactions_give_exactly_once() {
     );
 }
 
+#[kt_needs::time]
 #[test]
 fn each_classic_bug_has_its_finding() {
     let user = user();
@@ -319,6 +323,7 @@ fn each_classic_bug_has_its_finding() {
     }
 }
 
+#[kt_needs::time]
 #[test]
 fn a_send_that_fails_for_good_needs_a_crash_or_a_dead_letter() {
     let user = user();
@@ -334,6 +339,7 @@ fn a_send_that_fails_for_good_needs_a_crash_or_a_dead_letter() {
     assert!(exit == 1 && rows[1]["summary"] == "lost: 1 record", "{rows:#?}");
 }
 
+#[kt_needs::time]
 #[test]
 fn each_output_topic_rejects_a_record() {
     let options = "--topic copies --observe invoices --observe copies --scenario rejected-record";
@@ -342,6 +348,7 @@ fn each_output_topic_rejects_a_record() {
     assert_eq!(rows[1]["summary"], "lost: 1 record", "{rows:#?}");
 }
 
+#[kt_needs::time]
 #[test]
 fn a_record_that_circulates_ends_the_run() {
     let options = "--topic retry --observe invoices --scenario empty-record --timeout 5s";
@@ -353,6 +360,7 @@ fn a_record_that_circulates_ends_the_run() {
     );
 }
 
+#[kt_needs::time]
 #[test]
 fn acks_1_loses_records_with_the_leader() {
     let (_, rows) = chaos(&user(), "acks-1", "--observe invoices --scenario leader-loss");
@@ -369,6 +377,7 @@ fn an_upsert_does_not_hide_an_aborted_record() {
     assert_eq!(rows[1]["finding"], "unexpected", "{rows:#?}");
 }
 
+#[kt_needs::time]
 #[test]
 fn a_confirmed_request_must_have_its_record() {
     let user = user();
@@ -429,6 +438,7 @@ fn a_duplicate_in_a_database_is_found_again_by_its_replay() {
     );
 }
 
+#[kt_needs::time]
 #[test]
 fn what_was_not_seen_is_not_a_pass() {
     let user = user();

@@ -325,6 +325,7 @@ fn is_flat(samples: &[f64]) -> bool {
     most(late) <= most(early) * GROWTH + SLACK_KB
 }
 
+#[kt_needs::time]
 #[test]
 fn nothing_is_lost_or_duplicated_while_clients_come_and_go() {
     let broker = Broker::with(&[

@@ -97,6 +97,7 @@ fn may_open(who: &str, page: &str) -> bool {
     for_all.split(' ').chain(own.split(' ')).any(|own| own == page)
 }
 
+#[kt_needs::time]
 #[test]
 fn every_route_as_every_role() {
     let (user, _broker) = shop();

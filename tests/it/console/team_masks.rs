@@ -175,6 +175,7 @@ fn start_console(user: &User) -> Team {
     Team::with_config(user, &config)
 }
 
+#[kt_needs::time]
 #[test]
 fn no_route_shows_the_marker_to_a_restricted_role() {
     let shop = Shop::start();

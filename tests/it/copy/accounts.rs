@@ -44,6 +44,7 @@ fn records_that_are_not_due_yet_wait_for_a_later_run() {
     assert_eq!(sides.to.values("t"), "a b c d");
 }
 
+#[kt_needs::time]
 #[test]
 fn what_came_by_another_way_is_not_copied_again() {
     for release in ["", "--as-version 2.7"] {

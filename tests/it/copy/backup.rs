@@ -47,6 +47,7 @@ fn a_restore_tells_what_the_backup_has_missed() {
     assert_eq!(sides.to.records("t").len(), 45);
 }
 
+#[kt_needs::time]
 #[test]
 fn damage_is_named_and_costs_only_its_file() {
     let sides = Sides::new(&source(), KEEPING);

@@ -351,6 +351,7 @@ impl History {
     }
 }
 
+#[kt_needs::time]
 #[test]
 fn every_record_is_copied_once_or_reported() {
     let first = std::env::var("KT_SEED").map_or(1, |seed| seed.parse().expect("a number"));

@@ -22,6 +22,7 @@ fn sample(port: u16, name: &str) -> Option<f64> {
     line.rsplit(' ').next()?.parse().ok()
 }
 
+#[kt_needs::time]
 #[test]
 fn lag_shows_while_the_target_stalls_and_is_unknown_without_the_source() {
     for command in ["kt copy --to there --topic t --follow", "kt mirror mm2.properties"] {

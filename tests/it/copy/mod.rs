@@ -247,6 +247,7 @@ fn a_group_that_is_active_in_the_target_is_left_alone() {
     sides.assert_equal("t");
 }
 
+#[kt_needs::time]
 #[test]
 fn kills_lost_answers_and_dead_leaders_neither_lose_nor_double_a_record() {
     let sides = Sides::new(&source(), &format!("{KEEPING} --nodes 3"));

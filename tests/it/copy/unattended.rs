@@ -24,6 +24,7 @@ fn a_recreated_topic_does_not_stop_the_others() {
     assert_eq!(records(&user), "[1,2]");
 }
 
+#[kt_needs::time]
 #[test]
 fn a_partition_without_a_leader_is_backed_up_later() {
     let (user, _broker) = User::with_broker("--nodes 3");

@@ -8,6 +8,7 @@ use crate::interop::librdkafka_transactions::consumer;
 
 const VERIFY: &str = "kt copy --to there --topic t --verify";
 
+#[kt_needs::time]
 #[test]
 fn each_difference_is_named_and_nothing_is_changed() {
     let sides = Sides::new(&source(), KEEPING);

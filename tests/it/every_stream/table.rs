@@ -47,12 +47,18 @@ pub struct Row {
     pub output: Output,
     /// Otherwise it must stop, and say why.
     pub outlasts_recreation: bool,
-    pub is_built: bool,
+    /// Only tests/extended runs it.
+    pub is_extra: bool,
 }
 
 impl Row {
     pub fn follows(&self) -> bool {
         self.role != Role::Writes
+    }
+
+    /// tests/extended is the run that builds with SQL.
+    pub fn runs(&self) -> bool {
+        !self.is_extra || cfg!(feature = "sql")
     }
 }
 
@@ -64,7 +70,7 @@ const FOLLOWER: Row = Row {
     input: Input::Topic,
     output: Output::Stdout,
     outlasts_recreation: true,
-    is_built: true,
+    is_extra: false,
 };
 
 const WRITER: Row = Row {
@@ -78,12 +84,11 @@ const CONSOLE: &str = "kt ui --port 0";
 const COPY: &str = "kt copy --to $SERVERS --topic $IN --rename $OUT --follow";
 const MIRROR: &str = "kt mirror mirror.properties";
 const JOB: &str = "kt sql -f job.sql";
-const HAS_SQL: bool = cfg!(feature = "sql");
 
 pub const ROWS: &[Row] = &[
     Row {
         name: "consume",
-        files: &["cli/tools/console_consumer/read.rs", "ops/records/partitions.rs"],
+        files: &["tools/requests/console_consumer/read.rs", "ops/records/partitions.rs"],
         command: "kt consume $IN --follow",
         ..FOLLOWER
     },
@@ -95,7 +100,7 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "consume-group",
-        files: &["cli/tools/console_consumer/source.rs"],
+        files: &["tools/requests/console_consumer/source.rs"],
         command: "kt consume $IN --group $IN -X auto.offset.reset=earliest",
         ..FOLLOWER
     },
@@ -113,7 +118,7 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "verifiable",
-        files: &["cli/scripts/verifiable_consumer.rs"],
+        files: &["tools/scripts/verifiable_consumer.rs"],
         command: "kt verifiable-consumer --topic $IN --group-id $IN --verbose",
         ..FOLLOWER
     },
@@ -122,6 +127,7 @@ pub const ROWS: &[Row] = &[
         files: &["extras/console/views/records/stream.rs"],
         command: CONSOLE,
         output: Output::Tail,
+        is_extra: true,
         ..FOLLOWER
     },
     Row {
@@ -129,6 +135,7 @@ pub const ROWS: &[Row] = &[
         files: &["extras/rest/consumer/instance.rs"],
         command: PROXY,
         output: Output::Rest("subscription", r#"{"topics": ["$IN"]}"#),
+        is_extra: true,
         ..FOLLOWER
     },
     Row {
@@ -136,6 +143,7 @@ pub const ROWS: &[Row] = &[
         role: Role::FollowsAssigned,
         command: PROXY,
         output: Output::Rest("assignments", r#"{"partitions": [{"topic": "$IN", "partition": 0}]}"#),
+        is_extra: true,
         ..FOLLOWER
     },
     Row {
@@ -143,6 +151,7 @@ pub const ROWS: &[Row] = &[
         files: &["extras/connect/task/sink.rs"],
         command: "kt connect-standalone worker.properties sink.properties",
         output: Output::Printed("cat sunk"),
+        is_extra: true,
         ..FOLLOWER
     },
     Row {
@@ -150,6 +159,7 @@ pub const ROWS: &[Row] = &[
         files: &["extras/copy/transfer/source.rs"],
         command: COPY,
         output: Output::Topic,
+        is_extra: true,
         ..FOLLOWER
     },
     Row {
@@ -157,20 +167,21 @@ pub const ROWS: &[Row] = &[
         files: &["extras/copy/mirror/shift.rs", "extras/copy/mirror/flow.rs"],
         command: MIRROR,
         output: Output::Topic,
+        is_extra: true,
         ..FOLLOWER
     },
     Row {
         name: "query",
         files: &["extras/sql/follow/feed.rs"],
         command: "kt sql -f query.sql -o jsonl",
-        is_built: HAS_SQL,
+        is_extra: true,
         ..FOLLOWER
     },
     Row {
         name: "job-from",
         command: JOB,
         output: Output::Topic,
-        is_built: HAS_SQL,
+        is_extra: true,
         ..FOLLOWER
     },
     Row {
@@ -184,6 +195,7 @@ pub const ROWS: &[Row] = &[
         files: &["extras/rest/producer.rs"],
         command: PROXY,
         input: Input::Rest,
+        is_extra: true,
         ..WRITER
     },
     Row {
@@ -191,6 +203,7 @@ pub const ROWS: &[Row] = &[
         files: &["ops/plan/send.rs"],
         command: CONSOLE,
         input: Input::Console,
+        is_extra: true,
         ..WRITER
     },
     Row {
@@ -198,6 +211,7 @@ pub const ROWS: &[Row] = &[
         files: &["extras/connect/output.rs"],
         command: "kt connect-standalone worker.properties source.properties",
         input: Input::File,
+        is_extra: true,
         ..WRITER
     },
     Row {
@@ -205,26 +219,28 @@ pub const ROWS: &[Row] = &[
         files: &["extras/copy/cluster/prepare.rs"],
         command: COPY,
         outlasts_recreation: false,
+        is_extra: true,
         ..WRITER
     },
     Row {
         name: "mirror-to",
         files: &["extras/copy/mirror/internal.rs"],
         command: MIRROR,
+        is_extra: true,
         ..WRITER
     },
     Row {
         name: "job-to",
         files: &["extras/sql/follow/job.rs", "extras/sql/follow/state.rs"],
         command: JOB,
-        is_built: HAS_SQL,
+        is_extra: true,
         ..WRITER
     },
     Row {
         name: "insert",
         files: &["extras/sql/session/write.rs"],
         input: Input::Sql,
-        is_built: HAS_SQL,
+        is_extra: true,
         ..WRITER
     },
 ];

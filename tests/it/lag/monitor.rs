@@ -195,6 +195,7 @@ fn each_change_of_a_verdict_is_posted_until_it_is_taken() {
     user.fail("kt monitor --alert-webhook hooks.example/secret", "must be a URL");
 }
 
+#[kt_needs::time]
 #[test]
 fn findings_follow_a_broker_that_stops_and_returns() {
     let (user, _broker) = User::with_broker("--nodes 3 --topic t:3:3");

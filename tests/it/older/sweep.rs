@@ -119,21 +119,25 @@ fn every_tool_that_connects_is_swept() {
     }
 }
 
+#[kt_needs::time]
 #[test]
 fn on_2_1() {
     sweep("2.1");
 }
 
+#[kt_needs::time]
 #[test]
 fn on_2_8() {
     sweep("2.8");
 }
 
+#[kt_needs::time]
 #[test]
 fn on_3_7() {
     sweep("3.7");
 }
 
+#[kt_needs::time]
 #[test]
 fn on_4_0() {
     sweep("4.0");

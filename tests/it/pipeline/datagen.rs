@@ -68,6 +68,7 @@ fn the_demo_has_something_for_each_tool() {
     );
 }
 
+#[kt_needs::time]
 #[test]
 fn there_are_as_many_keys_as_asked_or_a_note_says_why_not() {
     let (user, _broker, _) = with_registry("");

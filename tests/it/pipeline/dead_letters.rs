@@ -115,6 +115,7 @@ fn an_unconfirmed_round_is_finished() {
     }
 }
 
+#[kt_needs::time]
 #[test]
 fn runs_that_are_killed_or_overlap_send_each_letter_once() {
     let (user, _broker) = User::with_broker("--topic t:3 --topic dlq:2");

@@ -51,6 +51,7 @@ fn a_killed_worker_loses_no_line() {
     assert!(BTreeSet::from_iter(written.lines()) == BTreeSet::from_iter(lines.lines()));
 }
 
+#[kt_needs::time]
 #[test]
 fn with_exactly_once_it_doubles_none() {
     let (lines, user, _broker) = survive("exactly.once.source.support=enabled");
@@ -81,6 +82,7 @@ fn a_group_has_one_worker_at_a_time() {
     second.wait_for("/connectors/c/status", "/tasks/0/state", "RUNNING");
 }
 
+#[kt_needs::time]
 #[test]
 fn no_line_is_lost_to_a_rotation_while_the_worker_is_down() {
     for settings in ["", "exactly.once.source.support=enabled\n"] {

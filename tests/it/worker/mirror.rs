@@ -117,6 +117,7 @@ fn routed_records_of_two_topics_arrive_once_despite_a_kill() {
     assert_eq!(committed_values(&to, "a.t"), "");
 }
 
+#[kt_needs::time]
 #[test]
 fn tasks_divide_the_partitions_anew_and_copy_each_record_once() {
     let (from, _source) = User::with_broker("--topic t:2");

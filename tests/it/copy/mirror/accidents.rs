@@ -77,6 +77,7 @@ fn kill_again_and_again(more: &str) -> (Sides, Running) {
     (sides, mirror)
 }
 
+#[kt_needs::time]
 #[test]
 fn kills_neither_lose_nor_double_a_record_with_exactly_once() {
     let (sides, _mirror) = kill_again_and_again(EXACTLY_ONCE);
@@ -92,12 +93,14 @@ fn kills_neither_lose_nor_double_a_record_with_exactly_once() {
     }
 }
 
+#[kt_needs::time]
 #[test]
 fn kills_lose_no_record() {
     let (sides, _mirror) = kill_again_and_again("");
     wait_until_none_is_missing(&sides);
 }
 
+#[kt_needs::time]
 #[test]
 fn it_copies_through_dead_leaders_on_both_sides() {
     for more in ["", EXACTLY_ONCE] {
@@ -136,6 +139,7 @@ fn share(mirror: &mut Running) -> usize {
     words.filter_map(|word| word.parse().ok()).next().expect("a number")
 }
 
+#[kt_needs::time]
 #[test]
 fn processes_share_the_partitions_and_take_over_from_each_other() {
     for more in ["", EXACTLY_ONCE] {

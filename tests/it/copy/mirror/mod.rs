@@ -90,6 +90,7 @@ fn stop(mut mirror: Running) -> String {
     log
 }
 
+#[kt_needs::time]
 #[test]
 fn records_arrive_unchanged_and_groups_go_on_with_the_same_record() {
     let old = "--as-version 2.8";
@@ -112,6 +113,7 @@ fn records_arrive_unchanged_and_groups_go_on_with_the_same_record() {
     }
 }
 
+#[kt_needs::time]
 #[test]
 fn a_group_is_never_moved_backwards_nor_while_it_is_active() {
     let sides = Sides::new(&source(), &format!("{KEEPING} --topic other"));

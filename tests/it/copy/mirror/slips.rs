@@ -24,6 +24,7 @@ fn a_dry_run_refuses_what_the_mirror_refuses() {
     }
 }
 
+#[kt_needs::time]
 #[test]
 fn positions_are_found_after_their_topic_has_grown() {
     let sides = Sides::new(&source(), KEEPING);
