@@ -11,6 +11,7 @@ from pathlib import Path
 
 import duckdb
 import random_queries
+
 from support import kt
 
 START_MS = 1_767_225_600_000  # 2026-01-01

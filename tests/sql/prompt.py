@@ -3,6 +3,7 @@
 import os
 
 import pexpect
+
 from support import KT, kt
 
 
