@@ -20,6 +20,11 @@ use crate::{CliError, CliResult};
 const LEVEL_VARIABLE: &str = "KT_LOG_LEVEL";
 const FORMAT_VARIABLE: &str = "KT_LOG_FORMAT";
 
+/// The prefix that the targets of all of kt's packages have.
+const EVERYTHING: &[&str] = &["kt_"];
+/// The targets of the command line and its client, without those of the servers.
+const COMMAND_LINE: &[&str] = &["kt_frame", "kt_tools", "kt_extra_commands", "kt_client"];
+
 /// The options for the log. The doc comments are help text for users.
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub struct LogArgs {
@@ -65,13 +70,13 @@ impl LogArgs {
             1 => Some(Detail::Debug),
             _ => Some(Detail::Trace),
         };
-        let (target, level) = match detail {
+        let (targets, level) = match detail {
             // Only what is wrong with the command line.
-            None => ("kt_cli", Level::WARN),
-            Some(Detail::Warn) => ("kt_", Level::WARN),
-            Some(Detail::Info) => ("kt_", Level::INFO),
-            Some(Detail::Debug) => ("kt_", Level::DEBUG),
-            Some(Detail::Trace) => ("kt_", Level::TRACE),
+            None => (COMMAND_LINE, Level::WARN),
+            Some(Detail::Warn) => (EVERYTHING, Level::WARN),
+            Some(Detail::Info) => (EVERYTHING, Level::INFO),
+            Some(Detail::Debug) => (EVERYTHING, Level::DEBUG),
+            Some(Detail::Trace) => (EVERYTHING, Level::TRACE),
         };
         let chosen = match self.log_format {
             Some(chosen) => chosen,
@@ -86,7 +91,7 @@ impl LogArgs {
         };
         let subscriber = tracing_subscriber::registry().with(layer).with(
             Targets::new()
-                .with_target(target, level)
+                .with_targets(targets.iter().map(|target| (*target, level)))
                 .with_target(kt_broker::REFUSALS_TARGET, Level::WARN),
         );
         let _ = tracing::subscriber::set_global_default(subscriber);
