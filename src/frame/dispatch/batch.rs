@@ -160,7 +160,8 @@ fn dry_run(ui: &mut Ui, session: &Session, trials: &Arc<Pool>, place: &str, word
 type Numbered<T> = (usize, T);
 
 /// The words of each command with its line, or the line that is no command and why.
-fn parse(text: &str) -> Result<Vec<Numbered<Vec<String>>>, Numbered<String>> {
+#[doc(hidden)]
+pub fn parse(text: &str) -> Result<Vec<Numbered<Vec<String>>>, Numbered<String>> {
     let (mut commands, mut lines) = (Vec::new(), (1..).zip(text.lines()));
     while let Some((number, first)) = lines.next() {
         let mut line = first.to_owned();
@@ -213,36 +214,4 @@ fn needs_shell(line: &str) -> Option<char> {
         previous = c;
     }
     None
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn lines_are_read_as_a_shell_would() {
-        let text = "# topics \\\nkt topics create 'a$b' \\ \n  -p 3 # three; no more\n\nkafka-topics.sh --list\n";
-        let commands = parse(text).unwrap();
-        assert_eq!(
-            commands[0],
-            (2, ["topics", "create", "a$b", "-p", "3"].map(String::from).into())
-        );
-        assert_eq!((commands[1].0, commands.len()), (5, 2));
-    }
-
-    #[test]
-    fn what_would_be_misread_is_refused() {
-        for (line, why) in [
-            ("topics create $NAME", "only a shell"),
-            ("topics create \"`date`\"", "only a shell"),
-            ("topics list | wc", "only a shell"),
-            ("topics create “a”", "only a shell"),
-            ("topics create 'a", "not closed"),
-            ("tpoics list", "did you mean"),
-            ("broker", "cannot be a part"),
-        ] {
-            let (number, text) = parse(&format!("topics list\n{line}")).unwrap_err();
-            assert!(number == 2 && text.contains(why), "{line}: {text}");
-        }
-    }
 }

@@ -1,5 +1,6 @@
 //! The rules of the frame, tried on all commands of the tools and the extras.
 
+mod batch;
 mod dialect;
 mod examples;
 mod names;
