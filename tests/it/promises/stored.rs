@@ -223,3 +223,13 @@ fn one_node_of_5bd038be() {
 fn three_nodes_of_5bd038be() {
     three_nodes("5bd038be");
 }
+
+#[test]
+fn one_node_of_1968958a() {
+    one_node("1968958a");
+}
+
+#[test]
+fn three_nodes_of_1968958a() {
+    three_nodes("1968958a");
+}

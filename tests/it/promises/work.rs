@@ -7,9 +7,10 @@ use crate::support::running::Running;
 use crate::support::user::{LIMIT, User};
 use crate::support::{free_ports, tests_dir, wait_until};
 
-const RELEASES: [&str; 4] = ["c29ec881", "3639e71f", "6963c1d9", "5bd038be"];
+const RELEASES: [&str; 5] = ["c29ec881", "3639e71f", "6963c1d9", "5bd038be", "1968958a"];
 pub const SINCE_3639E71F: &[&str] = RELEASES.split_at(1).1;
 const SINCE_6963C1D9: &[&str] = RELEASES.split_at(2).1;
+const SINCE_5BD038BE: &[&str] = RELEASES.split_at(3).1;
 
 /// Returns the broker and its address.
 fn start(user: &User, name: &str, options: &str) -> (Running, String) {
@@ -203,15 +204,17 @@ fn a_cluster_with_the_stand_in_for_zookeeper_starts() {
 
 #[test]
 fn tiered_segments_are_read_and_continued() {
-    let (mut user, _near) = resume("5bd038be", "");
-    let (_tiered, address) = start(&user, "tiered", "--override remote.log.storage.system.enable=true");
-    user.servers = address;
-    assert_eq!(
-        user.succeed("kt get-offsets archive --time earliest-local"),
-        "archive:0:1000\n"
-    );
+    for release in SINCE_5BD038BE {
+        let (mut user, _near) = resume(release, "");
+        let (_tiered, address) = start(&user, "tiered", "--override remote.log.storage.system.enable=true");
+        user.servers = address;
+        assert_eq!(
+            user.succeed("kt get-offsets archive --time earliest-local"),
+            "archive:0:1000\n"
+        );
 
-    user.succeed("seq -f %02999g 1001 1001 | kt produce archive");
+        user.succeed("seq -f %02999g 1001 1001 | kt produce archive");
 
-    user.succeed("kt consume archive | cmp - <(seq -f %02999g 401 1001)");
+        user.succeed("kt consume archive | cmp - <(seq -f %02999g 401 1001)");
+    }
 }

@@ -79,3 +79,9 @@ mod of_6963c1d9 {
 mod of_5bd038be {
     include!("5bd038be.rs");
 }
+
+/// What it added to those of 5bd038be.
+#[cfg(feature = "schemas")]
+mod of_1968958a {
+    include!("1968958a.rs");
+}
