@@ -52,8 +52,10 @@ impl Kind {
 #[derive(Debug)]
 pub struct Service {
     pub kind: Kind,
-    pub start: for<'a> fn(Launch<'a>) -> LocalBoxFuture<'a, CliResult<Box<dyn RunningService>>>,
+    pub start: for<'a> fn(Launch<'a>) -> LocalBoxFuture<'a, StartResult>,
 }
+
+type StartResult = CliResult<Box<dyn RunningService>>;
 
 /// What a service is told when it starts.
 #[allow(missing_debug_implementations, reason = "it contains passwords")]

@@ -148,7 +148,7 @@ pub async fn keys_of(ui: &Ui, formats: &Formats, clients: &Clients, topic: &str)
     };
     let selection = reading::selection(ui, &of_registry, &clients.props)?;
 
-    let source = pass::source(ui, &clients, topic, RangeArgs::default().scope()?).await?;
+    let source = pass::source(ui, clients, topic, RangeArgs::default().scope()?).await?;
     let mut pass = Pass::over(&source).await.map_err(failed)?;
 
     let mut keys = BTreeSet::new();

@@ -63,9 +63,9 @@ async fn import_schemas(restore: &Restore, connect: ConnectConfig) -> CliResult 
     })
     .await;
     let server = started.map_err(|e| kt_frame::CliError::failed(format!("schema registry: {e}")))?;
-    Ok(restore
-        .import_schemas(&registry::connect(&[(URL, server.url())].into_iter().collect())?)
-        .map_err(copy_failed)?)
+    let client = registry::connect(&[(URL, server.url())].into_iter().collect())?;
+
+    restore.import_schemas(&client).map_err(copy_failed)
 }
 
 struct NodeLogs(Arc<Node>);
