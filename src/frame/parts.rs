@@ -30,6 +30,8 @@ pub struct Part {
     pub generate_values: Option<GenerateValues>,
     /// The stack of each thread, if the usual one is too small.
     pub stack_bytes: Option<usize>,
+    /// Ends `kt --help`, whose text is the same in every build.
+    pub overview_note: Option<&'static str>,
 }
 
 /// Generates values that resemble a sample, which is JSON or the name of a file.
@@ -46,6 +48,7 @@ impl Part {
         unpack_backup: None,
         generate_values: None,
         stack_bytes: None,
+        overview_note: None,
     };
 }
 
@@ -98,11 +101,15 @@ pub(crate) fn stack_bytes() -> Option<usize> {
     parts.iter().filter_map(|part| part.stack_bytes).max()
 }
 
+pub(crate) fn overview_note() -> Option<&'static str> {
+    COMPOSITION.get()?.parts.iter().find_map(|part| part.overview_note)
+}
+
 /// The error of a command or option that only the extras have.
 pub fn without_extras(missing: &str) -> CliError {
     CliError::failed(format!(
-        "{missing} is one of the extras, and this kt was built without them. Replace it with kt-kafka (pip, apt, npm), \
-         or kt (Homebrew, Scoop, archives). In kt's source directory:\n  \
+        "{missing} is one of the extras, and this kt was built without them. Install the full build: the package \
+         kt-kafka (pip, apt, npm) or kt (Homebrew, Scoop, archives), or in kt's source directory:\n  \
          cargo install --locked --path ."
     ))
 }

@@ -29,6 +29,7 @@ pub static MISSING_EXTRAS: Part = Part {
         &script("connect-plugin-path", &["connect-plugin-path"]),
         &script("connect-standalone", &["connect-standalone"]),
     ]],
+    overview_note: Some("This kt lacks the extras, such as copy, backup and ui. Each says how to get it."),
     ..Part::EMPTY
 };
 

@@ -9,13 +9,18 @@ use super::registry::{self, Target};
 use super::{parser, tree};
 use crate::args::opts::{Arity, Opt, with_common};
 use crate::args::tool::{Purpose, Tool};
-use crate::{CliError, CliResult, Ui};
+use crate::{CliError, CliResult, Ui, parts};
 
 pub const OVERVIEW: &str = include_str!("overview.txt");
 
 /// Prints the main tools, the broker, some further commands, and the global options.
 pub fn print(ui: &mut Ui) -> CliResult {
-    Ok(write!(ui.out(), "{OVERVIEW}")?)
+    write!(ui.out(), "{OVERVIEW}")?;
+
+    if let Some(note) = parts::overview_note() {
+        writeln!(ui.out(), "\n{note}")?;
+    }
+    Ok(())
 }
 
 /// Prints all commands, grouped by purpose.
