@@ -29,7 +29,10 @@ pub async fn unpack(ui: &mut Ui, place: &str, keys: &KeyArgs) -> CliResult<Unpac
     let restore = Restore::new(backup::open(Place::of(place), keys).await?);
     let unpacked = Unpacked {
         dir: ScratchDir::new("broker")?,
+        #[cfg(feature = "schemas")]
         has_schemas: restore.has_schemas(),
+        #[cfg(not(feature = "schemas"))]
+        has_schemas: false,
     };
     let cluster = start_cluster(unpacked.configure(Cluster::builder())).await?;
     let connect = ConnectConfig {
