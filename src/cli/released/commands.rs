@@ -148,7 +148,7 @@ fn run_command(ui: &mut Ui, line: Line) -> Running<'_> {
     crate::install_parts();
 
     let name = line.tool.names[0].split(' ').map(str::to_owned);
-    let words = Vec::from_iter(name.chain(line.words));
+    let words: Vec<_> = name.chain(line.words).collect();
 
     Box::pin(async move { multicall::run_on_own_thread(ui, &words) })
 }

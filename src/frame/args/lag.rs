@@ -59,10 +59,8 @@ impl PolicyArgs {
 }
 
 fn filter(option: &str, included: Option<&str>, excluded: Option<&str>) -> CliResult<Option<Names>> {
-    let (included, excluded) = (
-        names::matching(option, included)?,
-        names::matching(&format!("exclude-{option}"), excluded)?,
-    );
+    let included = names::matching(option, included)?;
+    let excluded = names::matching(&format!("exclude-{option}"), excluded)?;
     let Some(is_excluded) = excluded else {
         return Ok(included);
     };

@@ -186,12 +186,13 @@ impl Running {
     /// # Errors
     /// It was asked for, and a connector does not get to run.
     pub fn wait(&self, ui: &mut Ui, workers: &Workers, names: &[String]) -> CliResult {
-        let Some(limit) = self
-            .wait_running
-            .filter(|_| !ui.session().is_dry_run() && !names.is_empty())
-        else {
+        let Some(limit) = self.wait_running else {
             return Ok(());
         };
+        if ui.session().is_dry_run() || names.is_empty() {
+            return Ok(());
+        }
+
         shutdown::report_progress(|| "the change was made, but the connector may not be RUNNING yet".to_owned());
         let spinner = ui.progress(Work::Waiting("waiting for the tasks to run"));
         let failures = workers.await_running(names, limit)?;

@@ -27,7 +27,7 @@ async fn start(launch: Launch<'_>) -> CliResult<Box<dyn RunningService>> {
 fn console_props(mut props: Properties, worker: Option<&str>, security: &Security) -> Properties {
     let Some(url) = worker else { return props };
     let shared = props.iter().filter(|(key, _)| key.starts_with("ssl.truststore."));
-    let mut defaults = Vec::from_iter(shared.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    let mut defaults: Vec<_> = shared.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
     defaults.push(("url".to_owned(), url.to_owned()));
     defaults.extend(security.http_users().first().map(|user| {
         (
