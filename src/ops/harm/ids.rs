@@ -73,6 +73,24 @@ harms! {
         "naming a context although a properties file or the environment chooses another cluster";
     NO_UNDO = "no-undo":
         "a change whose old state cannot be read or written to the journal";
+    OVERWRITTEN_VALUES = "overwritten-values":
+        "restoring or replaying a key's old value over a newer one, or without being able to check that";
+    COMPACTED_TARGET = "compacted-target":
+        "a restore or a copy that makes an existing topic compact or delete its own records";
+    SKIPPED_INPUT = "skipped-input":
+        "leaving a group's offsets past records that it has not processed in the target";
+    DUPLICATE_RECORDS = "duplicate-records":
+        "copying records that an earlier run has probably written already";
+    REVIVED_KEYS = "revived-keys":
+        "restoring keys whose deletion the backup has missed";
+    OPEN_TOPIC = "open-topic":
+        "a restored or copied topic that more users can read or write than its source";
+    UNENCRYPTED_COPY = "unencrypted-copy":
+        "copying an encrypted backup to one that is not encrypted";
+    UNMATCHED_GUARD = "unmatched-guard":
+        "an exclusion, a mask or a check whose name or pattern looks mistyped, and so protects nothing";
+    UNFILLED_TABLE = "unfilled-table":
+        "a SQL join that runs before its table is filled";
 }
 
 impl HarmId {

@@ -1,10 +1,12 @@
 //! Each harm is refused with nothing changed, done with `--accept`, and not reported on a healthy cluster.
 
 mod cluster;
+mod copies;
 mod groups;
 mod load;
 mod plans;
 mod readers;
+mod services;
 mod writers;
 
 use kt_ops::harm::HarmId;
@@ -54,10 +56,12 @@ pub fn walk(rows: &[Row]) {
 fn every_harm_has_a_row_and_a_line_in_the_manual() {
     let rows = [
         cluster::ROWS,
+        copies::ROWS,
         groups::ROWS,
         load::ROWS,
         plans::ROWS,
         readers::ROWS,
+        services::ROWS,
         writers::ROWS,
     ];
     let manual = std::fs::read_to_string(crate::support::root().join("docs/start/commands.md")).unwrap();
