@@ -100,19 +100,7 @@ pub trait Change: Clone + Debug + Send + Sync {
         admin: &Admin,
         changes: &[Self],
         present: &[Result<Self::Present, ApiError>],
-    ) -> impl Future<Output = Each<Self::Done>> + Send {
-        Self::rehearse(admin, changes, present)
-    }
-
-    /// The name that releases had for [`Change::dry_run`]. Each of the two calls the other by default, so an
-    /// implementation must provide one.
-    fn rehearse(
-        admin: &Admin,
-        changes: &[Self],
-        present: &[Result<Self::Present, ApiError>],
-    ) -> impl Future<Output = Each<Self::Done>> + Send {
-        Self::dry_run(admin, changes, present)
-    }
+    ) -> impl Future<Output = Each<Self::Done>> + Send;
 
     /// Lists the resources that the change touches, before and after. `present` is `None` if it could not be read.
     fn edits(&self, present: Option<&Self::Present>) -> Vec<Edit>;
