@@ -154,14 +154,8 @@ impl Session {
     /// From here to the end of the command, no client can change anything. The command runs as usual and would report
     /// success, so `ui` is silent until [`Session::end_dry_run`] prints the changes.
     pub fn begin_dry_run(&self, ui: &mut Ui) {
-        let gate = Gate::dry_run();
-        *self.state.dry_run.lock() = Some(DryRun::OfGate(gate.clone()));
+        *self.state.dry_run.lock() = Some(DryRun::OfGate(Gate::dry_run()));
         ui.set_silent(true);
-
-        gate.set_reviewer(Reviewer {
-            consent: ui.consent(),
-            ..Reviewer::default()
-        });
     }
 
     pub fn set_only_plans(&self, has_only_plans: bool) {
@@ -206,10 +200,7 @@ impl Session {
         }
 
         let gate = self.gate(place);
-        gate.set_reviewer(Reviewer {
-            consent: ui.consent(),
-            ..Reviewer::default()
-        });
+        gate.set_reviewer(Reviewer::unattended(ui.consent()));
         gate.check_journal()?;
         Ok(gate)
     }

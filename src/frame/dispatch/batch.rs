@@ -68,6 +68,7 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     session.share_clients(Arc::new(Pool::new(args.server.clone())));
     let trials = Arc::new(Pool::new(args.server.clone()));
     let accepted_harms: Vec<_> = ui.common.values(opts::ACCEPT).map(str::to_owned).collect();
+    ui.connection_options_of_batch = ui.connection_options.clone();
 
     runtime::sharing(|| {
         check(&trials, &commands).map_err(refusal)?;

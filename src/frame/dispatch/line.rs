@@ -1,7 +1,6 @@
 //! Runs the words after `kt`, and reports how that ended.
 
 use clap::ArgMatches;
-use kt_ops::plan::Reviewer;
 
 use super::compat::syntax::Syntax;
 use super::compat::{self, Canonical, Meaning, Mistake, Notes, Refusal, guesses};
@@ -222,14 +221,6 @@ pub(super) fn apply_notes(ui: &mut Ui, notes: &Notes) -> CliResult {
 
     for ids in &notes.accepted_harms {
         ui.accept(ids)?;
-    }
-
-    // The dry run of a batch has begun before its line was read.
-    if let Some(gate) = ui.session().dry_run_gate() {
-        gate.set_reviewer(Reviewer {
-            consent: ui.consent(),
-            ..Reviewer::default()
-        });
     }
 
     if notes.logs_requests {

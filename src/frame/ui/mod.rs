@@ -16,6 +16,7 @@ pub(crate) mod pager;
 pub mod progress;
 mod questions;
 pub mod stdout;
+mod suggestions;
 pub mod tabbed;
 pub mod table;
 pub mod terminal;
@@ -75,6 +76,8 @@ pub struct Ui {
     pub command_line: Vec<String>,
     /// The options with which the user has chosen the cluster.
     pub connection_options: Vec<String>,
+    /// Those of `kt batch`, which apply to its lines that name no cluster.
+    pub(crate) connection_options_of_batch: Vec<String>,
     /// The options of the command line that only earlier releases of Kafka had.
     pub(crate) removed_options: Vec<String>,
     /// See [`Ui::session`]. Nothing in this module uses it.
@@ -139,6 +142,7 @@ impl Ui {
             typed_line: Vec::new(),
             command_line: Vec::new(),
             connection_options: Vec::new(),
+            connection_options_of_batch: Vec::new(),
             removed_options: Vec::new(),
             session: Session::default(),
             is_silent: false,
@@ -164,6 +168,7 @@ impl Ui {
             typed_line: Vec::new(),
             command_line: Vec::new(),
             connection_options: Vec::new(),
+            connection_options_of_batch: Vec::new(),
             removed_options: Vec::new(),
             session: Session::default(),
             is_silent: false,
@@ -289,14 +294,6 @@ impl Ui {
     pub(crate) fn reset(&mut self) {
         (self.common, self.format, self.out.jq, self.pager) = (Parsed::default(), None, None, None);
         self.out.inner.inner.fails_if_closed = false;
-    }
-
-    /// A command for the user to run next, on the cluster that they have chosen. `command` follows `kt`, and is already
-    /// quoted for a shell.
-    pub fn suggestion(&self, command: &str) -> String {
-        let connection = crate::args::argv::quote_without_secrets(&self.connection_options);
-
-        format!("kt {command} {connection}").trim_end().to_owned()
     }
 
     /// The error for a command line that lacks something. A person is also shown their line with `missing` added.

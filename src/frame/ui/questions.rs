@@ -57,7 +57,9 @@ impl Ui {
                 accepted.contains(question) || (ask(question) && accepted.insert(question.to_owned()))
             })
         });
-        Consent::to(accepted).asking(ask_once)
+        Consent::to(accepted)
+            .asking(ask_once)
+            .with_connection(self.connection())
     }
 
     /// Takes a value of `--accept`.

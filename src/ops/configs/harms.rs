@@ -8,6 +8,7 @@ use super::alter::{ConfigChanges, ConfigPlan};
 use super::changes::items_of;
 use super::validation::describe_any_broker;
 use crate::harm::{Harm, HarmId};
+use crate::operations::Command;
 use crate::reassign::throttles;
 use crate::spelling::corrected;
 use crate::topics::internal;
@@ -68,18 +69,23 @@ pub(super) async fn of_broker_keys(admin: &Admin, plan: &ConfigPlan) -> Vec<Harm
     let described = describe_any_broker(admin).await.unwrap_or_default();
     unknown.retain(|key| !is_known(key, &described));
 
+    let cluster = admin.cluster().await.ok();
+    let any_broker = cluster.and_then(|cluster| cluster.nodes.keys().next().copied());
+
     let harm = |key: &str| {
         let effect = if TOPIC.defines(key) {
             format!("{key} is a topic config, which brokers store but ignore")
         } else {
             format!("brokers would store the unknown key {key}, but ignore it")
         };
-        let safe_way = match meant_for_broker(key) {
-            Some(meant) => format!("did you mean {meant}?"),
-            None => "look up the broker's name for it: kt configs describe --broker ID --all".to_owned(),
-        };
+        if let Some(meant) = meant_for_broker(key) {
+            return Harm::new(HarmId::IGNORED_CONFIG, effect, format!("did you mean {meant}?"));
+        }
 
-        Harm::new(HarmId::IGNORED_CONFIG, effect, safe_way)
+        let command = Command::new("configs describe")
+            .options("broker", any_broker)
+            .flag("all");
+        Harm::new(HarmId::IGNORED_CONFIG, effect, "look up the broker's name for it").with_command(command)
     };
     unknown.into_iter().map(harm).collect()
 }

@@ -15,6 +15,8 @@ use std::fmt;
 use std::sync::Arc;
 
 pub use self::ids::HarmId;
+use crate::journal::Origin;
+use crate::operations::Command;
 
 /// A wrong result, or a loss that nobody has asked for.
 #[must_use = "pass it to Consent::permit"]
@@ -23,6 +25,7 @@ pub struct Harm {
     id: HarmId,
     effect: String,
     safe_way: String,
+    command: Option<Command>,
 }
 
 impl Harm {
@@ -33,17 +36,38 @@ impl Harm {
             id,
             effect: effect.into(),
             safe_way: safe_way.into(),
+            command: None,
         }
+    }
+
+    /// Ends the safe way with a colon and this command. [`Consent::permit`] adds the options that choose the cluster.
+    pub fn with_command(mut self, command: Command) -> Self {
+        self.command = Some(command);
+        self
     }
 
     pub fn id(&self) -> HarmId {
         self.id
     }
+
+    /// The safe way as a sentence.
+    fn advice(&self) -> String {
+        let mut letters = self.safe_way.chars();
+        let first = letters.next().unwrap_or_default();
+        let text = format!("{}{}", first.to_uppercase(), letters.as_str());
+
+        match &self.command {
+            // A period would become a part of the command that the user copies.
+            Some(command) => format!("{text}: {command}"),
+            None if text.ends_with(['.', '?']) => text,
+            None => text + ".",
+        }
+    }
 }
 
 /// The error for a harm that the user has not accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refused(Harm);
+pub struct Refused(Box<Harm>);
 
 impl Refused {
     pub fn id(&self) -> HarmId {
@@ -56,9 +80,7 @@ impl Refused {
 
     /// What would happen, and the safe way. A front adds how to accept the harm.
     pub fn reason(&self) -> String {
-        let Harm { effect, safe_way, .. } = &self.0;
-
-        format!("refused, because {effect}\n{}", sentence(safe_way))
+        format!("refused, because {}\n{}", self.0.effect, self.0.advice())
     }
 }
 
@@ -70,20 +92,6 @@ impl fmt::Display for Refused {
 
 impl std::error::Error for Refused {}
 
-fn sentence(text: &str) -> String {
-    // A period would become a part of a command that the user copies.
-    let ends_with_command = text.contains(": kt ");
-    let period = if ends_with_command || text.ends_with(['.', '?']) {
-        ""
-    } else {
-        "."
-    };
-
-    let mut letters = text.chars();
-    let first = letters.next().unwrap_or_default();
-    format!("{}{}{period}", first.to_uppercase(), letters.as_str())
-}
-
 /// Puts a yes-or-no question to a person, and returns the answer.
 pub type Ask = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
@@ -92,13 +100,15 @@ pub type Ask = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 pub struct Consent {
     accepted: BTreeSet<HarmId>,
     ask: Option<Ask>,
+    /// The options that choose the cluster, quoted for a shell.
+    connection: String,
 }
 
 impl Consent {
     pub fn to(accepted: impl IntoIterator<Item = HarmId>) -> Self {
         Self {
             accepted: accepted.into_iter().collect(),
-            ask: None,
+            ..Self::default()
         }
     }
 
@@ -114,22 +124,44 @@ impl Consent {
         self
     }
 
+    /// Makes the commands in advice run on the cluster that these options choose. They are quoted already.
+    #[must_use]
+    pub fn with_connection(mut self, options: String) -> Self {
+        self.connection = options;
+        self
+    }
+
+    /// Makes the commands in advice run on this cluster.
+    #[must_use]
+    pub fn at(self, origin: &Origin) -> Self {
+        let options = Command::default().at(origin).to_string();
+
+        self.with_connection(options.trim_start().to_owned())
+    }
+
+    /// Adds the options that choose the user's cluster.
+    pub fn on_cluster(&self, command: Command) -> Command {
+        command.quoted_options(&self.connection)
+    }
+
     /// Whether it is worth looking for this harm. It is not if the user has accepted it.
     pub fn checks(&self, id: HarmId) -> bool {
         !self.accepted.contains(&id)
     }
 
     /// Call this before the first change, and also in a dry run.
-    pub fn permit(&self, harm: Harm) -> Result<(), Refused> {
+    pub fn permit(&self, mut harm: Harm) -> Result<(), Refused> {
         if !self.checks(harm.id) {
             return Ok(());
         }
 
-        let question = format!("{}\n{}\nDo it anyway?", harm.effect, sentence(&harm.safe_way));
+        harm.command = harm.command.map(|command| self.on_cluster(command));
+
+        let question = format!("{}\n{}\nDo it anyway?", harm.effect, harm.advice());
         if self.ask.as_ref().is_some_and(|ask| ask(&question)) {
             return Ok(());
         }
-        Err(Refused(harm))
+        Err(Refused(Box::new(harm)))
     }
 }
 

@@ -6,7 +6,7 @@ use crate::journal::Origin;
 use crate::words::shell_word;
 
 /// Every word that comes from outside is quoted for a shell.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Command {
     line: String,
     /// What comes after `--`, because it would look like an option.
@@ -67,6 +67,14 @@ impl Command {
         values
             .into_iter()
             .fold(self, |command, value| command.option(name, value))
+    }
+
+    /// Adds options that are quoted already.
+    pub(crate) fn quoted_options(mut self, options: &str) -> Self {
+        if !options.is_empty() {
+            self.line = format!("{} {options}", self.line);
+        }
+        self
     }
 
     /// Adds what names the brokers.

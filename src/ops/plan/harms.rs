@@ -87,8 +87,8 @@ fn unnamed_retention(edits: &[Edit], losses: &[Loss], occasion: Occasion) -> Opt
         .collect();
     let command = command_that_names(edits, &topics, &cleanup);
 
-    let safe_way = format!("to keep the records, leave the config as it is. To delete them, name that: {command}");
-    Some(Harm::new(HarmId::UNNAMED_RETENTION, effect, safe_way))
+    let safe_way = "to keep the records, leave the config as it is. To delete them, name that";
+    Some(Harm::new(HarmId::UNNAMED_RETENTION, effect, safe_way).with_command(command))
 }
 
 /// The command that has the same effect on the `topics` as the edits, but asks for it.

@@ -26,6 +26,16 @@ pub struct Reviewer {
     pub protection: Option<String>,
 }
 
+impl Reviewer {
+    /// A reviewer that refuses harms, but neither asks about losses nor shows them.
+    pub fn unattended(consent: Consent) -> Self {
+        Self {
+            consent,
+            ..Self::default()
+        }
+    }
+}
+
 impl std::fmt::Debug for Reviewer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Reviewer").finish_non_exhaustive()
@@ -61,7 +71,7 @@ impl Gate {
     /// Reviews changes before any of them is made. It does nothing for a script, or for a client without a gate.
     #[boxed]
     pub async fn review(admin: &Admin, edits: &[Edit], occasion: Occasion) -> Result<(), Error> {
-        let Some(gate) = admin.attachment::<Self>().filter(|gate| !gate.is_of_script()) else {
+        let Some(gate) = Self::reviewing(admin) else {
             return Ok(());
         };
 
@@ -74,9 +84,17 @@ impl Gate {
         Ok(())
     }
 
-    /// Whether [`Gate::review`] does anything for this client.
-    pub(crate) fn reviews(admin: &Admin) -> bool {
-        admin.attachment::<Self>().is_some_and(|gate| !gate.is_of_script())
+    /// The gate of this client, if [`Gate::review`] does anything for it.
+    pub(crate) fn reviewing(admin: &Admin) -> Option<&Self> {
+        admin.attachment::<Self>().filter(|gate| !gate.is_of_script())
+    }
+
+    /// The consent of the user of this client. Without a gate, no harm is accepted.
+    pub fn consent(admin: &Admin) -> Consent {
+        match admin.attachment::<Self>() {
+            Some(gate) => gate.review.reviewer.lock().consent.clone(),
+            None => Consent::default(),
+        }
     }
 
     /// Whether a review would ask somebody, so that it is worth reading more for the question.

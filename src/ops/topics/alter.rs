@@ -159,7 +159,7 @@ impl AlterTopics {
 impl TopicChanges<'_> {
     /// With the present counts, because a topic that has the count already comes to no harm.
     async fn growth_edits(&mut self, admin: &Admin) -> Vec<Edit> {
-        if !Gate::reviews(admin) || self.partitions.changes().is_empty() {
+        if Gate::reviewing(admin).is_none() || self.partitions.changes().is_empty() {
             return Vec::new();
         }
 

@@ -9,6 +9,7 @@ use kt_client::admin::{Admin, ConfigEntry, NewTopic, ResourceType};
 use crate::configs::changes::items_of;
 use crate::configs::{configs, setting};
 use crate::harm::{Consent, Harm, HarmId, Refused};
+use crate::operations::Command;
 
 const POLICY: &str = "cleanup.policy";
 const LIMITS: [&str; 2] = ["retention.ms", "retention.bytes"];
@@ -34,11 +35,18 @@ pub(super) async fn check(admin: &Admin, topics: &[NewTopic], consent: Consent) 
             };
 
             let name = &topic.name;
-            consent.permit(Harm::new(
+            let effect =
+                format!("topic {name} exists with {key}={present}, and deletes records that {requested} would keep");
+            let harm = Harm::new(
                 HarmId::DIFFERENT_TOPIC,
-                format!("topic {name} exists with {key}={present}, and deletes records that {requested} would keep"),
-                format!("request what the topic has, or change it: kt configs set {name} {key}={requested}"),
-            ))?;
+                effect,
+                "request what the topic has, or change it",
+            );
+            let command = Command::new("configs set")
+                .word(name)
+                .word(format!("{key}={requested}"));
+
+            consent.permit(harm.with_command(command))?;
         }
     }
     Ok(())

@@ -14,6 +14,7 @@ use kt_java::lang::now_ms;
 
 use super::{Facts, Finding, Limits, Lookup, Target, read_limits};
 use crate::harm::{Harm, HarmId};
+use crate::operations::Command;
 use crate::time::short_duration;
 
 /// So much of the records shows how well they compress. It is about one batch.
@@ -222,16 +223,20 @@ impl Target {
             return None;
         }
 
-        let topic = &self.topic;
-        Some(Harm::new(
-            HarmId::OVER_RETENTION,
-            format!(
-                "the records exceed the retention.bytes of topic {topic} ({} for each partition), so Kafka would \
-                 delete the first of them",
-                retention.limits.retention_bytes?
-            ),
-            format!("let the topic keep them: kt configs set {topic} retention.bytes=-1"),
-        ))
+        let effect = format!(
+            "the records exceed the retention.bytes of topic {} ({} for each partition), so Kafka would delete the \
+             first of them",
+            self.topic, retention.limits.retention_bytes?
+        );
+        Some(self.harm_of_limit(HarmId::OVER_RETENTION, effect, RETENTION_BYTES))
+    }
+
+    fn harm_of_limit(&self, id: HarmId, effect: String, config: &str) -> Harm {
+        let command = Command::new("configs set")
+            .word(&self.topic)
+            .word(format!("{config}=-1"));
+
+        Harm::new(id, effect, "let the topic keep them").with_command(command)
     }
 
     async fn expire(&mut self, retention_ms: i64, is_assumed: bool) -> Option<Harm> {
@@ -251,16 +256,12 @@ impl Target {
             return None;
         }
 
-        let topic = &self.topic;
-        Some(Harm::new(
-            HarmId::EXPIRED_RECORDS,
-            format!(
-                "records are older than the retention.ms of topic {topic} ({}), so Kafka would delete them at its \
-                 next check",
-                short_duration(retention_ms)
-            ),
-            format!("let the topic keep them: kt configs set {topic} retention.ms=-1"),
-        ))
+        let effect = format!(
+            "records are older than the retention.ms of topic {} ({}), so Kafka would delete them at its next check",
+            self.topic,
+            short_duration(retention_ms)
+        );
+        Some(self.harm_of_limit(HarmId::EXPIRED_RECORDS, effect, RETENTION_MS))
     }
 
     /// Finds the partitions in which an earlier record, which has not expired, keeps the new ones.

@@ -9,6 +9,7 @@ use tokio::sync::oneshot;
 
 use super::Target;
 use crate::harm::{Harm, HarmId};
+use crate::operations::Command;
 use crate::records::decode::plausible_schema_id;
 use crate::records::path::Part;
 use crate::records::{OwnedRecord, Record};
@@ -127,13 +128,17 @@ impl Target {
                         ),
                         choose_format,
                     ),
-                    (None, Some(url)) if !is_denied => harm(
-                        format!("kt cannot tell whether the {name}s of topic {topic} need a schema or encryption"),
-                        format!(
-                            "add '--{name}-format string' to write text, or see what is wrong with the registry: \
-                             kt schema list --schema-registry {url}"
-                        ),
-                    ),
+                    (None, Some(url)) if !is_denied => {
+                        let command = Command::new("schema list").option("schema-registry", url);
+
+                        harm(
+                            format!("kt cannot tell whether the {name}s of topic {topic} need a schema or encryption"),
+                            format!(
+                                "add '--{name}-format string' to write text, or see what is wrong with the registry"
+                            ),
+                        )
+                        .map(|harm| harm.with_command(command))
+                    }
                     _ => None,
                 }
             }

@@ -37,6 +37,8 @@ use super::replicas::Assignment;
 use super::state::{ClusterState, Liveness};
 use super::{control, phases, survey};
 use crate::identity::Identity;
+use crate::operations::Command;
+use crate::plan::Gate;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -284,6 +286,11 @@ pub async fn check(admin: &Admin, moves: &[Move]) -> Result<(), Stop> {
 impl Mover<'_> {
     fn tell_user(&self, text: String) {
         (self.on_event)(Event::Note(text));
+    }
+
+    /// A command for the user, on this cluster. `words` come after `kt`.
+    fn suggestion(&self, words: &str) -> Command {
+        Gate::consent(self.admin).on_cluster(Command::new(words))
     }
 
     fn continue_without_file(&mut self, why: &dyn fmt::Display) {

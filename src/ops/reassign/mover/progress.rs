@@ -141,14 +141,14 @@ impl Mover<'_> {
 
         if let Some(stall) = stall::find(self.admin, WatchTime::Long).await {
             self.meter.stall_checks = STALL_CHECKS;
-            self.tell_user(format!(
-                "warning: {stall}; raise it for this cluster from another terminal: kt {}",
-                stall.remedy()
-            ));
+
+            let remedy = self.suggestion(&stall.remedy());
+            self.tell_user(format!("warning: {stall}; raise it from another terminal: {remedy}"));
         } else if is_last_check {
             self.tell_user(format!(
-                "no progress for a minute in {}; see kt status",
-                partition_names(running)
+                "no progress for a minute in {}; see {}",
+                partition_names(running),
+                self.suggestion("status")
             ));
         }
     }

@@ -58,7 +58,8 @@ impl Mover<'_> {
                     if !has_announced_others {
                         has_announced_others = true;
                         self.tell_user(format!(
-                            "waiting for moves that were started elsewhere ({count}); see kt reassign-partitions list"
+                            "waiting for moves that were started elsewhere ({count}); see {}",
+                            self.suggestion("reassign-partitions list")
                         ));
                     }
                     pause(waiting_since).await;

@@ -18,6 +18,7 @@ use kt_client::produce::max_block;
 use kt_client::props::Properties;
 use kt_frame::{CliResult, Ui};
 use kt_ops::harm::{Consent, Harm, HarmId};
+use kt_ops::operations::Command;
 use kt_ops::spelling::slip_of;
 use kt_perf::library::{CONSUMER_ID, PRODUCER_ID, SHARE_CONSUMER_ID};
 
@@ -118,11 +119,15 @@ impl Checks {
             let topics = self.admin.list_topics(false).await.unwrap_or_default();
 
             if let Some(meant) = slip_of(name, topics.iter().map(|topic| topic.name.as_str())) {
-                self.consent.permit(Harm::new(
+                let effect = format!("there is no topic {name}, and the test would create it beside {meant}");
+                let harm = Harm::new(
                     HarmId::MISSPELLED_NAME,
-                    format!("there is no topic {name}, and the test would create it beside {meant}"),
-                    format!("correct the name, or create the topic first: kt topics create {name}"),
-                ))?;
+                    effect,
+                    "correct the name, or create the topic first",
+                );
+
+                self.consent
+                    .permit(harm.with_command(Command::new("topics create").word(name)))?;
             }
         }
         Ok(Some(MissingTopic::new(&self.admin, name)))
