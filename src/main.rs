@@ -8,10 +8,6 @@ mod manual;
 
 use std::process::ExitCode;
 
-// The feature `core` does without `kt-cli`, whose released paths include those of the extras.
-#[cfg(not(feature = "cli"))]
-kt_frame::compose!(kt_tools::PART, kt_tools::MISSING_EXTRAS);
-
 #[cfg(target_env = "musl")]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -29,5 +25,5 @@ fn main() -> ExitCode {
         kt_frame::COMMIT.get_or_init(|| commit);
     }
     kt_frame::dispatch::search::PAGES.get_or_init(|| manual::PAGES);
-    ExitCode::from(kt_frame::dispatch::multicall::main(std::env::args_os().collect()))
+    ExitCode::from(kt::cli::main(std::env::args_os().collect()))
 }

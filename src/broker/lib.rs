@@ -21,7 +21,6 @@ pub mod net;
 pub mod node;
 pub mod quota;
 pub mod raft;
-mod released;
 pub mod replica;
 mod security;
 pub mod share;
@@ -37,7 +36,6 @@ pub use metadata::topics::NewTopic;
 pub use node::Node;
 pub use node::maintenance::{Maintenance, MaintenanceResult};
 pub use node::release::Release;
-pub use released::*;
 
 /// The `tracing` target of warnings about unsupported request versions.
 #[doc(hidden)]

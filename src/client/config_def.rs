@@ -12,7 +12,6 @@ use super::props::Properties;
 use super::{config_providers, java_class};
 use crate::net::route;
 
-pub use crate::released::Type;
 pub use kt_java::config_def::split_list as list;
 
 /// The clients that a key belongs to, as a bit set.

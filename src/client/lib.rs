@@ -53,7 +53,6 @@ pub mod offset_reset;
 #[doc(hidden)]
 pub mod producer;
 pub mod props;
-mod released;
 pub mod rest;
 pub mod samples;
 pub mod security;
@@ -77,4 +76,3 @@ pub use error::{AdminError, ApiError};
 pub use librdkafka::{acked, backlog, bulk, consume, produce, record_size};
 #[doc(inline)]
 pub use net::{conn, probe, reach, router, view};
-pub use released::{gaps, needs, waits};

@@ -20,7 +20,6 @@ pub mod log;
 pub mod printable;
 pub mod properties;
 pub mod record;
-mod released;
 pub mod text;
 pub mod topic_name;
 mod topic_partition;
@@ -33,8 +32,6 @@ pub use backoff::Backoff;
 #[doc(hidden)]
 pub use fuzz_rounds::fuzz_rounds;
 pub use kt_java::{duration::java_duration_ms, hash::java_hash};
-#[doc(hidden)]
-pub use released::{join_all, spawn};
 pub use topic_partition::TopicPartition;
 
 /// Boxes the future of an `async fn`. Without that, its body and all that it awaits are compiled again in each package

@@ -3,7 +3,7 @@
 //! A command under `kt` is a [`definition::Command`], and one of Kafka's scripts is a [`Tool`]. This package has next to
 //! none of them. A binary is composed of [`parts`] that have them, and [`dispatch`] finds the one that a command line means.
 //!
-//! This package is internal. Programs use `kt-cli`, which exports what releases have published of it.
+//! This package is internal.
 #![warn(unused_crate_dependencies)]
 
 #[cfg(test)]
@@ -17,14 +17,12 @@ pub mod dispatch;
 pub mod parts;
 pub mod process;
 pub mod records;
-mod released;
 pub mod server;
 pub mod ui;
 
 pub use args::opts::{Opt, Parsed};
 pub use args::tool::Tool;
 pub use dialect::Dialect;
-pub use released::rules::Rules;
 pub use ui::error::{CliError, CliResult};
 pub use ui::{Invocation, Ui};
 

@@ -3,10 +3,9 @@
 //! Each is a [`Part`] that lists its commands, scripts and services. Neither imports the other, so they compile side by
 //! side, and a build can omit the extras.
 
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use itertools::Itertools as _;
-pub use linkme;
 
 use crate::definition::{Command, Noun};
 use crate::server::backup::UnpackBackup;
@@ -61,42 +60,35 @@ impl Part {
 
 /// The parts of this binary, with their lists merged.
 pub(crate) struct Composition {
+    parts: &'static [&'static Part],
     pub nouns: Vec<&'static Noun>,
     pub commands: Vec<&'static Command>,
     pub scripts: Vec<&'static Tool>,
 }
 
-/// What [`compose!`](crate::compose) has named. The linker supplies it, because released functions get no parts, and a
-/// program may call them without `main`.
-#[linkme::distributed_slice]
-pub static COMPOSED: [&[&Part]];
+static COMPOSITION: OnceLock<Composition> = OnceLock::new();
 
-/// Says which parts a binary consists of. It stands once in a program, outside any function.
-#[macro_export]
-macro_rules! compose {
-    ($($part:path),+) => {
-        #[allow(unsafe_code, reason = "linkme names the section of its static")]
-        const _: () = {
-            #[$crate::parts::linkme::distributed_slice($crate::parts::COMPOSED)]
-            #[linkme(crate = $crate::parts::linkme)]
-            static PARTS: &[&$crate::parts::Part] = &[$(&$part),+];
-        };
-    };
+/// Says which parts the binary consists of. Only the first call counts.
+pub fn install(parts: &'static [&'static Part]) {
+    COMPOSITION.get_or_init(|| Composition {
+        parts,
+        nouns: merge(parts, |part| part.nouns, |noun| noun.name),
+        commands: merge(parts, |part| part.commands, |command| command.name),
+        scripts: merge(parts, |part| part.scripts, |tool| tool.script),
+    });
+}
+
+pub(crate) fn composition() -> &'static Composition {
+    COMPOSITION.get().expect("`main` has installed the parts")
 }
 
 pub(crate) fn parts() -> &'static [&'static Part] {
-    COMPOSED.first().copied().unwrap_or_default()
+    COMPOSITION.get().map_or(&[], |composition| composition.parts)
 }
 
-pub(crate) static COMPOSITION: LazyLock<Composition> = LazyLock::new(|| Composition {
-    nouns: merge(|part| part.nouns, |noun| noun.name),
-    commands: merge(|part| part.commands, |command| command.name),
-    scripts: merge(|part| part.scripts, |tool| tool.script),
-});
-
 /// Interleaves the parts' lists by name, and keeps the order within each. `kt help --json` has this order.
-fn merge<T>(list: fn(&Part) -> &'static [&'static T], name: fn(&T) -> &str) -> Vec<&'static T> {
-    let lists = parts().iter().map(|part| list(part).iter().copied());
+fn merge<T>(parts: &[&Part], list: fn(&Part) -> &'static [&'static T], name: fn(&T) -> &str) -> Vec<&'static T> {
+    let lists = parts.iter().map(|part| list(part).iter().copied());
 
     lists.kmerge_by(|a: &&T, b: &&T| name(a) < name(b)).collect()
 }

@@ -22,6 +22,5 @@ pub mod random;
 pub mod re2;
 pub mod regex;
 mod release;
-mod released;
 
 pub use release::{CONNECT_COMMIT, CONNECT_VERSION, KAFKA_COMMIT, KAFKA_VERSION};

@@ -39,7 +39,6 @@ pub mod plan;
 pub mod progress;
 pub mod reassign;
 pub mod records;
-mod released;
 pub mod restart;
 pub mod rows;
 pub mod spelling;
@@ -54,8 +53,6 @@ pub mod topics;
 pub mod visible;
 pub mod words;
 pub mod write_target;
-
-pub use crate::released::names::root::*;
 
 /// A filter on names, such as those of topics or groups. It returns true for a name that matches.
 pub type Names = Box<dyn Fn(&str) -> bool + Send + Sync>;

@@ -4,7 +4,7 @@
 //! same typed request. `scripts` has Kafka's other scripts, `broker` the commands of the embedded cluster, and `commands`
 //! kt's further commands. [`PART`] lists them all for the binary.
 //!
-//! This package is internal. `kt-cli` exports the paths that releases have published of it.
+//! This package is internal.
 #![warn(unused_crate_dependencies)]
 
 #[cfg(test)]
@@ -23,12 +23,9 @@ mod missing_extras;
 mod part;
 mod perf_test;
 mod reassign_partitions;
-pub mod released;
 mod scripts;
 mod topics;
 
 pub use missing_extras::MISSING_EXTRAS;
 pub use part::PART;
-
-#[cfg(test)]
-kt_frame::compose!(PART);
+pub use perf_test::DEBUG_BUILD;

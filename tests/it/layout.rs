@@ -9,8 +9,8 @@ use crate::support::process::Process;
 use crate::support::root;
 use crate::support::user::LIMIT;
 
-/// These two compose the binary of the product and the extras.
-const COMPOSERS: [&str; 2] = ["kt", "kt-cli"];
+/// It composes the binary of the product and the extras.
+const COMPOSER: &str = "kt";
 
 fn cargo(arguments: &str) -> String {
     let mut command = Command::new(env!("CARGO"));
@@ -26,7 +26,7 @@ fn is_in_extras(path: &Value) -> bool {
         .is_some_and(|path| Path::new(path).starts_with(root().join("src/extras")))
 }
 
-/// The packages outside of `src/extras` that depend on an extra or on a composer, each with that dependency.
+/// The packages outside of `src/extras` that depend on an extra or on the composer, each with that dependency.
 fn dependencies_on_extras() -> Vec<(String, String)> {
     let metadata: Value = serde_json::from_str(&cargo("metadata --no-deps --format-version 1")).expect("JSON");
     let name = |item: &Value| item["name"].as_str().expect("a name").to_owned();
@@ -38,7 +38,7 @@ fn dependencies_on_extras() -> Vec<(String, String)> {
         }
 
         for dependency in package["dependencies"].as_array().expect("dependencies") {
-            if is_in_extras(&dependency["path"]) || COMPOSERS.contains(&name(dependency).as_str()) {
+            if is_in_extras(&dependency["path"]) || name(dependency) == COMPOSER {
                 found.push((name(package), name(dependency)));
             }
         }
@@ -48,12 +48,12 @@ fn dependencies_on_extras() -> Vec<(String, String)> {
 
 #[test]
 fn no_package_of_the_product_depends_on_an_extra() {
-    let (of_composers, of_product): (Vec<_>, Vec<_>) = dependencies_on_extras()
+    let (of_composer, of_product): (Vec<_>, Vec<_>) = dependencies_on_extras()
         .into_iter()
-        .partition(|(package, _)| COMPOSERS.contains(&package.as_str()));
+        .partition(|(package, _)| package == COMPOSER);
 
     assert_eq!(of_product, []);
-    assert!(of_composers.contains(&("kt-cli".to_owned(), "kt-extra-commands".to_owned())));
+    assert!(of_composer.contains(&(COMPOSER.to_owned(), "kt-extra-commands".to_owned())));
 }
 
 #[test]

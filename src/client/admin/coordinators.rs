@@ -16,8 +16,8 @@ use kt_formats::topic_name::{GROUP_METADATA, TRANSACTION_STATE};
 use parking_lot::Mutex;
 
 use super::{Admin, Items, NodeInfo};
+use crate::diagnostics::incomplete_listings;
 use crate::error::ApiError;
-use crate::gaps;
 use crate::net::router::{CallSpec, View};
 
 /// Kafka's `CoordinatorType`.
@@ -120,7 +120,7 @@ impl Admin {
             };
             let listing = join_all(view.nodes.keys().map(|&id| list_at(id)));
             // No broker lists the entries of an offline partition of the internal topic, so the user is warned below.
-            let listing = join(listing, gaps::offline_partitions(self, internal_topic));
+            let listing = join(listing, incomplete_listings::offline_partitions(self, internal_topic));
 
             // The loop ends once every broker has responded and the list of brokers is confirmed. It starts over with a
             // newer list if the cached one was wrong, or if a broker leaves before the listing is complete.

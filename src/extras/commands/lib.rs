@@ -1,6 +1,6 @@
 //! The commands, scripts and broker services of the extras. [`PART`] lists them for the binary.
 //!
-//! This package is internal. Programs use `kt-cli`, which exports what releases have published of it.
+//! This package is internal.
 #![warn(unused_crate_dependencies)]
 
 #[cfg(test)]

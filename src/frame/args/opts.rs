@@ -17,13 +17,10 @@ use crate::{CliError, CliResult, Dialect, Invocation};
 /// }
 /// // options.value(opt::TOPIC)
 /// ```
-///
-/// A first line `@released PATH;` also exports the constants of that module, without putting them into the table.
 #[macro_export]
 macro_rules! options {
-    ($(@released $($released:ident)::+;)? $($name:ident = $opt:expr),* $(,)?) => {
+    ($($name:ident = $opt:expr),* $(,)?) => {
         pub mod opt {
-            $(pub use $($released)::+::*;)?
             #[allow(unused_imports, reason = "the definitions may use what is in scope")]
             use super::*;
             $(pub const $name: &$crate::Opt = &$opt;)*

@@ -46,8 +46,6 @@ pub use client_log::{
 };
 pub use session::Session;
 
-pub use crate::released::cluster::*;
-
 /// How long `kt TOOL` waits for a topic that the cluster does not know.
 const UNKNOWN_TOPIC_LIMIT: Duration = Duration::from_secs(1);
 

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use parking_lot::Mutex;
 
 use crate::Dialect;
-pub use crate::released::properties_file::*;
 use kt_client::props::{Encoding, Properties};
 use kt_client::{ApiError, config_def};
 use kt_formats::text::CURLY_QUOTES;

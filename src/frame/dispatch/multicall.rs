@@ -10,12 +10,14 @@ use super::{completions, line, reference, script};
 use crate::args::argv::{self, SCRIPT_OPTION};
 use crate::args::tool::Tool;
 use crate::dispatch::run_class;
+use crate::parts::{self, Part};
 use crate::process::ending;
 use crate::ui::{progress, table, voice};
 use crate::{CliResult, Invocation, Ui};
 
 /// Runs the command that argv names, and returns its exit code.
-pub fn main(argv: Vec<OsString>) -> u8 {
+pub fn main(parts: &'static [&'static Part], argv: Vec<OsString>) -> u8 {
+    parts::install(parts);
     kt_client::prompts::show_with(progress::tell);
 
     ending::supervise(move || run(&argv)).unwrap_or_else(|e| {

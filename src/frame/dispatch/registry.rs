@@ -77,16 +77,16 @@ fn effect_of_script(tool: &Tool) -> Effect {
 }
 
 pub(crate) fn nouns() -> impl Iterator<Item = &'static Noun> {
-    parts::COMPOSITION.nouns.iter().copied()
+    parts::composition().nouns.iter().copied()
 }
 
 pub fn commands_without_verbs() -> impl Iterator<Item = &'static Command> {
-    parts::COMPOSITION.commands.iter().copied()
+    parts::composition().commands.iter().copied()
 }
 
 /// The scripts that have help, completions and man pages.
 pub fn listed_scripts() -> impl Iterator<Item = &'static Tool> {
-    parts::COMPOSITION.scripts.iter().copied()
+    parts::composition().scripts.iter().copied()
 }
 
 /// All scripts, including those that `kt` cannot run.

@@ -14,7 +14,6 @@ use serde_json::Value;
 use super::table::{self, Receipt, Shape, Sheet};
 use super::{Ui, count, progress};
 use crate::args::units;
-pub use crate::released::edits::*;
 use crate::{CliError, CliResult};
 
 pub static EDITS: Shape = Shape {

@@ -20,8 +20,6 @@ pub mod schemas;
 pub mod state_topics;
 pub mod work;
 
-pub use crate::released::names::apply::*;
-
 use std::fmt;
 use std::path::Path;
 use std::sync::Arc;

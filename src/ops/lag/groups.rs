@@ -9,6 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use futures_util::future::join_all;
 use kt_client::ApiError;
 use kt_client::admin::{
     Admin, GroupDescription, GroupListings, GroupState, GroupType, Items, StreamsGroupDescription, StreamsMember,
@@ -16,7 +17,7 @@ use kt_client::admin::{
 use kt_client::wording::list;
 use kt_formats::check::caught_up::GroupFacts;
 use kt_formats::wire::ErrorCode;
-use kt_formats::{TopicPartition, boxed, join_all};
+use kt_formats::{TopicPartition, boxed};
 
 use super::report::{NOT_COMMITTED, SHARE};
 use super::survey::why;

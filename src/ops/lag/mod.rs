@@ -44,5 +44,3 @@ pub use tracker::{Options, Tracker};
 pub use verdict::{Commit, Rules, Verdict};
 pub use visibility::Visibility;
 pub(crate) use visibility::{UNLIKELY_NAME, allows, hidden_topics, sees_topics_on};
-
-pub use crate::released::names::lag::*;

@@ -7,11 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
+use futures_util::future::join_all;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, ListGroupsOptions, NodeInfo, OffsetSpec};
 use kt_client::wording::{brief, obstacle};
 use kt_formats::wire::ErrorCode;
-use kt_formats::{TopicPartition, boxed, join_all, topic_name};
+use kt_formats::{TopicPartition, boxed, topic_name};
 
 use super::{Partition, Policy, Report, Topic, Visibility, groups};
 use crate::health::lookups_at_once;

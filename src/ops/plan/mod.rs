@@ -70,8 +70,6 @@ pub use gate::Notice;
 pub use mixed::Plans;
 pub use review::{Occasion, Reviewer};
 
-pub use crate::released::names::plan::*;
-
 /// One result for each change, in their order.
 pub type Each<T> = Vec<Result<T, ApiError>>;
 
@@ -397,7 +395,7 @@ where
     let mut outputs = Vec::with_capacity(changes.len());
     for chunk in changes.chunks(MAX_IN_FLIGHT) {
         let calls: Vec<F> = chunk.iter().map(&call).collect();
-        outputs.extend(kt_formats::join_all(calls).await);
+        outputs.extend(futures_util::future::join_all(calls).await);
     }
     outputs
 }

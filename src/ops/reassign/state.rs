@@ -7,10 +7,11 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use futures_util::future::join_all;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, PartitionReassignment};
 use kt_formats::wire::ErrorCode;
-use kt_formats::{TopicPartition, boxed, join_all};
+use kt_formats::{TopicPartition, boxed};
 
 use super::cordons::Cordons;
 use super::replicas::Placement;

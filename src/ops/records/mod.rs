@@ -59,5 +59,3 @@ pub use selection::{Decoder, Selection, SelectionError};
 pub use selection::{DecodingWarning, Fit, Spelling};
 pub use sink::Delivery;
 pub use sink::{Sink, Taken};
-
-pub use crate::released::names::records::*;

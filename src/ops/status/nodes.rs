@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 
 use futures_util::TryFutureExt;
+use futures_util::future::join_all;
 use kt_client::admin::{Admin, DescribeClusterOptions, NodeInfo, TopicDescription};
 use kt_client::{ApiError, wording};
 use kt_formats::wire::ErrorCode;
-use kt_formats::{TopicPartition, boxed, join_all};
+use kt_formats::{TopicPartition, boxed};
 
 use super::{Status, Timeouts, disks};
 use crate::health::{self, Quorum};

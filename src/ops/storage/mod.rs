@@ -19,7 +19,6 @@ use tokio::time::Instant;
 pub use self::error::Error;
 pub use self::topic::Topic;
 use crate::records::{Cause, Event, Gap, LeaderTimeouts, Partitions, Reader, Received, Span};
-pub use crate::released::names::storage::*;
 
 type Result<T = (), E = ApiError> = std::result::Result<T, E>;
 

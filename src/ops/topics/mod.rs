@@ -18,4 +18,3 @@ pub use self::delete::{DeleteTopics, TopicDeletion};
 pub use self::filter::TopicFilter;
 pub use self::purge::PurgeTopics;
 pub use self::selection::{Selection, Term, Topics};
-pub use crate::released::names::topics::*;

@@ -20,10 +20,10 @@ use kt_frame::definition::{self, Command, Effect, Standalone};
 use kt_frame::process::{runtime, system};
 pub use kt_frame::server::client_config::ClientConfigFile;
 use kt_frame::server::environment::Environment;
-pub use kt_frame::server::options::{Args, ClusterArgs, serve_control, start, start_cluster};
+pub use kt_frame::server::options::{Args, ClusterArgs, serve_control, start};
 use kt_frame::server::services::{self, Kind, RequestedServices};
 use kt_frame::server::{self, advice};
-pub use kt_frame::server::{LogArgs, STARTED, StopCondition, parse_overrides, read_properties, schema_registry_url};
+pub use kt_frame::server::{LogArgs, STARTED, StopCondition};
 use kt_frame::ui::OutputArgs;
 use kt_frame::{CliError, CliResult, Ui};
 
@@ -200,15 +200,7 @@ pub struct Service<'a> {
     args: Option<&'a Args>,
 }
 
-impl Service<'_> {
-    /// For `kafka-server-start.sh`.
-    pub fn as_server() -> Self {
-        Self {
-            is_kafka_server: true,
-            ..Self::default()
-        }
-    }
-}
+impl Service<'_> {}
 
 /// Starts the cluster, prints its address, and shuts it down cleanly on SIGINT or SIGTERM.
 pub fn serve(ui: &mut Ui, builder: ClusterBuilder, service: &Service<'_>) -> CliResult {

@@ -30,7 +30,7 @@ use kt_java::lang::parse_int;
 use kt_ops::configs::alter::wait_for_broker;
 
 use crate::front::Terminal;
-pub use kt_frame::args::configs::{EntityType, names_for};
+pub use kt_frame::args::configs::EntityType;
 
 pub(crate) static NOUN: Noun = Noun {
     name: "configs",

@@ -49,8 +49,6 @@ pub struct DefaultFormatter {
     headers_deserializer: Option<Configured>,
     /// Confluent's formatters never deserialize a null, and show no header's value without a deserializer.
     pub(super) is_confluent: bool,
-    /// Deserializer classes that are unknown or lack a setting. Kafka logs an error for each and prints the raw bytes.
-    pub unknown_classes: Vec<String>,
 }
 
 impl DefaultFormatter {
@@ -62,13 +60,8 @@ impl DefaultFormatter {
                 .map_or(default, |v| v.trim().eq_ignore_ascii_case("true"))
         };
         let bytes = |key: &str, default: &str| props.get(key).unwrap_or(default).as_bytes().to_vec();
-        let mut unknown_classes = Vec::new();
-        let mut deserializer = |key: &str| {
-            Configured::of(props, key).unwrap_or_else(|_| {
-                unknown_classes.extend(props.get(key).map(str::to_owned));
-                None
-            })
-        };
+        // As in Kafka, an unknown class prints the raw bytes.
+        let deserializer = |key: &str| Configured::of(props, key).ok().flatten();
 
         let is_partition_last = Older::PartitionAfterValue.applies();
         let prints_partition = flag("print.partition", false) && !Older::NoPartition.applies();
@@ -92,7 +85,6 @@ impl DefaultFormatter {
             value_deserializer: deserializer("value.deserializer"),
             headers_deserializer: deserializer("headers.deserializer"),
             is_confluent: false,
-            unknown_classes,
         }
     }
 
@@ -182,24 +174,6 @@ impl DefaultFormatter {
             out.write_all(&self.text(self.headers_deserializer, value)?)?;
         }
         Ok(())
-    }
-
-    /// Returns the key as text, or `None` if the record has none.
-    ///
-    /// # Errors
-    /// The deserializer rejects it.
-    pub fn key<'a>(&'a self, r: &Received<'a>) -> Result<Option<Cow<'a, [u8]>>, FormatError> {
-        let text = |key| self.text(self.key_deserializer, Some(key));
-        r.key.map(text).transpose()
-    }
-
-    /// Returns the value as text, or `None` if it is null.
-    ///
-    /// # Errors
-    /// The deserializer rejects it.
-    pub fn value<'a>(&'a self, r: &Received<'a>) -> Result<Option<Cow<'a, [u8]>>, FormatError> {
-        let text = |value| self.text(self.value_deserializer, Some(value));
-        r.value.map(text).transpose()
     }
 
     /// Deserializes a field to text. As in Kafka, null is replaced with its literal first.
@@ -311,9 +285,8 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_deserializer_is_reported_and_bytes_are_printed_raw() {
+    fn an_unknown_deserializer_prints_the_raw_bytes() {
         let f = DefaultFormatter::new(&[("value.deserializer", "no.such.Deser")].into_iter().collect());
-        assert_eq!(f.unknown_classes, ["no.such.Deser"]);
         let mut out = Vec::new();
         f.write(
             &Received {

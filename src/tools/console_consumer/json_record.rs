@@ -1,4 +1,4 @@
-//! Converts records to JSON objects and back, without loss. Bytes become text if they are UTF-8, and base64 under
+//! The shape of a record as a JSON object, which loses nothing. Bytes become text if they are UTF-8, and base64 under
 //! `*_base64` otherwise.
 //!
 //! ```json
@@ -6,11 +6,9 @@
 //!  "key":"k","value_base64":"/w==","headers":[{"key":"h","value":"v"}]}
 //! ```
 //! A key or value that was read with a schema can be any JSON. A null key or value is `null`. [`RECORD`] describes all
-//! fields. [`parse_line`] reads them back, and also the records of `kt dump-log` and `kcat -J`.
+//! fields. `kt_lines::json_record` reads them back, and also the records of `kt dump-log` and `kcat -J`.
 
 use kt_frame::ui::table::{self, Shape};
-pub use kt_lines::json_record::{ByteHeaders, JsonRecord, parse, parse_line};
-pub use kt_ops::records::json::write;
 
 pub static RECORD: Shape = Shape {
     action: "",

@@ -6,12 +6,11 @@ use kt_client::admin::Admin;
 use kt_formats::boxed;
 use kt_frame::cluster::Session;
 use kt_frame::{CliResult, Ui};
-use kt_ops::groups;
 use kt_ops::groups::partitions::expand;
 use kt_ops::groups::{list_in_kafkas_order, wait_until_inactive};
 
 use super::skipped::Skipped;
-use super::{DescribeGroups, Groups, Kind, ListGroups, consumer, list, listing_failed, of_topics, share, streams};
+use super::{DescribeGroups, Groups, Kind, ListGroups, consumer, list, of_topics, share, streams};
 use crate::front::{attend, failure};
 
 /// The timeout of each request in Kafka's tools.
@@ -91,12 +90,5 @@ impl Service {
         let groups = wanted.resolve(&self.admin, self.kind).await;
 
         groups.map_err(|e| failure(ui, e))
-    }
-
-    /// A group's committed offsets, or the start offsets of a share group.
-    pub async fn committed(&self, group: &str) -> CliResult<groups::Committed> {
-        let committed = groups::committed(&self.admin, self.kind, group).await;
-
-        committed.map_err(|e| listing_failed(self.kind, &e))
     }
 }

@@ -20,7 +20,6 @@ pub static TOOL: Tool = Tool {
 };
 
 kt_frame::options! {
-    @released crate::released::delete_records::opt;
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server(s) to use for bootstrapping")
         .help("REQUIRED: Brokers to connect to."),
     COMMAND_CONFIG = Opt::value("command-config", "String: command config property file path").help("Client properties file."),

@@ -31,38 +31,31 @@ pub(crate) static COMMAND: Command = Command {
         "The results were compared.",
         "One is worse than --fail-above allows, or cannot be read.",
     ],
-    ..Command::standalone::<AllArgs>()
+    ..Command::standalone::<Args>()
 };
 
-/// [`Args`] is a released struct, which cannot get further fields.
 #[derive(Debug, clap::Args)]
-struct AllArgs {
-    #[command(flatten)]
-    pair: Args,
+struct Args {
+    /// The baseline result.
+    a: PathBuf,
+    /// The result to compare with the baseline.
+    b: PathBuf,
     /// Further results, each of which is compared with the baseline.
     more: Vec<PathBuf>,
+    /// Fail if any figure of B is worse than that of A by more than this factor (1.1 or 10%).
+    #[arg(long, value_name = "FACTOR", value_parser = super::values::factor)]
+    fail_above: Option<f64>,
+    #[command(flatten)]
+    output: OutputArgs,
     /// Write an HTML page that overlays all results.
     #[arg(long, value_name = "FILE", value_parser = names::parse)]
     report: Option<String>,
 }
 
-impl Standalone for AllArgs {
+impl Standalone for Args {
     fn run(self, ui: &mut Ui) -> CliResult {
-        compare(ui, &self.pair, &self.more, self.report.as_deref())
+        compare(ui, &self)
     }
-}
-
-#[derive(Debug, clap::Args)]
-pub struct Args {
-    /// The baseline result.
-    pub a: PathBuf,
-    /// The result to compare with the baseline.
-    pub b: PathBuf,
-    /// Fail if any figure of B is worse than that of A by more than this factor (1.1 or 10%).
-    #[arg(long, value_name = "FACTOR", value_parser = super::values::factor)]
-    pub fail_above: Option<f64>,
-    #[command(flatten)]
-    pub output: OutputArgs,
 }
 
 pub static COMPARISON: Shape = Shape {
@@ -81,20 +74,15 @@ pub static COMPARISON: Shape = Shape {
     ],
 };
 
-/// # Errors
-/// A file is not a result, the results are from different tools, or a figure is worse than `--fail-above` allows.
-pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
-    compare(ui, args, &[], None)
-}
-
 /// A result, and the name of its file.
 struct Saved {
     name: String,
     result: TestResult,
 }
 
-fn compare(ui: &mut Ui, args: &Args, more: &[PathBuf], page: Option<&str>) -> CliResult {
+fn compare(ui: &mut Ui, args: &Args) -> CliResult {
     args.output.apply(ui)?;
+    let page = args.report.as_deref();
     page.map(check_writable).transpose()?;
 
     if let Some(factor) = args.fail_above.filter(|factor| *factor < 1.0) {
@@ -104,14 +92,14 @@ fn compare(ui: &mut Ui, args: &Args, more: &[PathBuf], page: Option<&str>) -> Cl
     }
 
     let baseline = read(&args.a)?;
-    let others = std::iter::once(&args.b).chain(more).map(|path| read(path));
+    let others = std::iter::once(&args.b).chain(&args.more).map(|path| read(path));
     let others = others.collect::<CliResult<Vec<_>>>()?;
 
     let mut sheet = Sheet::new(&COMPARISON);
     let mut failures = Vec::new();
     for other in &others {
         // With several, a message has to say which it is about.
-        let prefix = if more.is_empty() {
+        let prefix = if args.more.is_empty() {
             String::new()
         } else {
             format!("{}: ", other.name)
@@ -134,7 +122,7 @@ fn compare(ui: &mut Ui, args: &Args, more: &[PathBuf], page: Option<&str>) -> Cl
         {
             sheet.remove_column("spread");
         }
-        if more.is_empty() {
+        if args.more.is_empty() {
             sheet.remove_column("b_file");
         }
     }

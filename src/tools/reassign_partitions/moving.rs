@@ -12,7 +12,7 @@ use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::ui::progress::{self, Work};
 use kt_frame::ui::table::{self, Column};
 use kt_frame::ui::{Format, count};
-use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
+use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::reassign::mover::{self, Event, Options, Pace, Progress, Stop};
 use kt_ops::reassign::planner::Move;
 use kt_ops::reassign::survey::{self, Copied};
@@ -20,39 +20,11 @@ use kt_ops::reassign::{control, harms};
 pub use kt_ops::words::{parse_rate, size};
 use parking_lot::Mutex;
 use serde_json::Value;
-
-pub const THROTTLE: &Opt = &Opt::value("throttle", "RATE")
-    .extension()
-    .help("The bytes per second that each broker may send and receive for the copies, such as 50MB.");
-pub const PHASE_SIZE: &Opt = &Opt::value("phase-size", "N")
-    .extension()
-    .help("How many partitions a broker sends or receives at once (20 by default).");
-pub const WAIT: &Opt = &Opt::optional("wait", "DURATION").extension().help(
-    "With --execute and no value: move in phases, wait for the end, and restore the throttles. With a value: how \
-     long to wait for a cluster that does not respond (10s by default).",
-);
-
 pub const BYTES_LEFT: Column = table::number("bytes_left", "what is still to be copied, if the brokers report it");
 pub const PERCENT: Column = table::number("percent", "how much has been copied");
 
 /// How often the progress is printed where there is no terminal for bars.
 const LINE_INTERVAL: Duration = Duration::from_secs(10);
-
-/// Whether `--wait` was given without a value.
-pub fn waits(p: &Parsed) -> bool {
-    p.given().any(|(option, value)| option == WAIT && value.is_none())
-}
-
-/// # Errors
-/// An option does not parse.
-pub fn pace(p: &Parsed) -> CliResult<Pace> {
-    let throttle = p.value(THROTTLE)?.map(parse_rate).transpose();
-    let phase_size: Option<std::num::NonZeroUsize> = p.parsed(PHASE_SIZE)?;
-    Ok(Pace {
-        throttle: throttle.map_err(|why| CliError::usage(format!("--throttle: {why}")))?,
-        phase_size: phase_size.map_or(Pace::default().phase_size, usize::from),
-    })
-}
 
 pub fn time(duration: Duration) -> String {
     short_duration(

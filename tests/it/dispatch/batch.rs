@@ -4,6 +4,8 @@ use kt_frame::dispatch::batch::parse;
 
 #[test]
 fn lines_are_read_as_a_shell_would() {
+    crate::support::install_parts();
+
     let text = "# topics \\\nkt topics create 'a$b' \\ \n  -p 3 # three; no more\n\nkafka-topics.sh --list\n";
     let commands = parse(text).unwrap();
     assert_eq!(
@@ -15,6 +17,8 @@ fn lines_are_read_as_a_shell_would() {
 
 #[test]
 fn what_would_be_misread_is_refused() {
+    crate::support::install_parts();
+
     for (line, why) in [
         ("topics create $NAME", "only a shell"),
         ("topics create \"`date`\"", "only a shell"),

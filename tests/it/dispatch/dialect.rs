@@ -5,6 +5,8 @@ use std::fs;
 /// The compiler cannot check this, because `Ui::invocation` is public for programs that use `kt` as a library.
 #[test]
 fn no_command_asks_how_it_was_called() {
+    crate::support::install_parts();
+
     let root = crate::support::root().join("src");
     let mut paths = Vec::from(
         [

@@ -5,6 +5,8 @@ use kt_frame::dispatch::{parser, registry};
 
 #[test]
 fn each_of_kts_own_commands_has_an_example() {
+    crate::support::install_parts();
+
     for command in registry::commands().filter(|command| !command.is_hidden) {
         let parser = parser::of(command);
         let below = parser.get_subcommands().map(|below| name_below(command.name, below));

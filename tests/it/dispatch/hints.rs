@@ -4,6 +4,8 @@ use crate::support::user::User;
 
 #[test]
 fn an_unknown_option_gets_the_one_that_fits() {
+    crate::support::install_parts();
+
     let user = User::of("127.0.0.1:1");
 
     for (line, hint) in [
@@ -36,6 +38,8 @@ fn an_unknown_option_gets_the_one_that_fits() {
 
 #[test]
 fn the_same_idea_has_the_same_option() {
+    crate::support::install_parts();
+
     let (user, _broker) = User::with_broker("--topic t");
     user.succeed("echo k:v | kt produce t --property parse.key=true --property key.separator=:");
     assert_eq!(user.succeed("kt consume t --property print.key=true"), "k\tv\n");

@@ -13,6 +13,8 @@ fn read(line: &str) -> String {
 
 #[test]
 fn commands_are_found_by_any_of_their_names() {
+    crate::support::install_parts();
+
     for line in [
         "topics --list",
         "topic --list",
@@ -27,6 +29,8 @@ fn commands_are_found_by_any_of_their_names() {
 
 #[test]
 fn options_before_the_command_belong_to_it() {
+    crate::support::install_parts();
+
     assert_eq!(read("--context prod topics --list"), "topics: --context prod --list");
     assert_eq!(read("-o json --yes topics list"), "topics: -o json --yes list");
     assert_eq!(read("--context=prod ready"), "ready: --context=prod");
@@ -34,6 +38,8 @@ fn options_before_the_command_belong_to_it() {
 
 #[test]
 fn help_and_version_are_commands() {
+    crate::support::install_parts();
+
     assert_eq!(read("help topics"), "topics: --help");
     assert_eq!(read("help broker"), "broker: --help");
     assert_eq!(read("help"), "Overview");
@@ -44,6 +50,8 @@ fn help_and_version_are_commands() {
 
 #[test]
 fn unclear_names_get_a_hint() {
+    crate::support::install_parts();
+
     assert_eq!(
         read("tpoics"),
         "there is no command 'tpoics'; did you mean 'kt topics'?"

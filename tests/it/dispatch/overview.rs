@@ -13,6 +13,8 @@ fn names_under(heading: &str) -> Vec<&'static str> {
 
 #[test]
 fn the_overview_fits_a_terminal_and_names_only_real_commands() {
+    crate::support::install_parts();
+
     assert!(OVERVIEW.lines().all(|line| line.len() <= 80));
 
     let tools = names_under("Kafka's tools");
@@ -25,6 +27,8 @@ fn the_overview_fits_a_terminal_and_names_only_real_commands() {
 
 #[test]
 fn the_overview_has_every_global_option() {
+    crate::support::install_parts();
+
     let command = tree::find("topics list").unwrap();
     let words: Vec<_> = OVERVIEW.split([' ', ',', '\n']).collect();
 

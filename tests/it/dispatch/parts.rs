@@ -2,9 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use kt_cli::dispatch::multicall::TOOLS;
-use kt_frame::dispatch::registry;
-
 #[test]
 fn a_build_without_the_extras_knows_all_of_their_names() {
     let extras = &kt_extra_commands::PART;
@@ -30,12 +27,4 @@ fn a_build_without_the_extras_knows_all_of_their_names() {
         .map(|tool| (tool.script, tool.names.to_vec()))
         .collect();
     assert_eq!(known, expected);
-}
-
-#[test]
-fn the_released_table_has_the_scripts_of_both_parts_in_order() {
-    let released: Vec<_> = TOOLS.iter().map(|tool| tool.script).collect();
-    let composed: Vec<_> = registry::listed_scripts().map(|tool| tool.script).collect();
-
-    assert_eq!(released, composed);
 }

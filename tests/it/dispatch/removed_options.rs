@@ -14,6 +14,8 @@ fn today(line: &str) -> String {
 
 #[test]
 fn options_with_one_meaning_are_replaced() {
+    crate::support::install_parts();
+
     for (old, new) in [
         ("kafka-console-producer --broker-list=a:1", "--bootstrap-server a:1"),
         ("kafka-verifiable-producer --broker-list a:1", "--bootstrap-server a:1"),
@@ -42,6 +44,8 @@ fn options_with_one_meaning_are_replaced() {
 
 #[test]
 fn todays_options_and_all_values_stay() {
+    crate::support::install_parts();
+
     for line in [
         "kafka-log-dirs --broker-list 1,2",
         "kafka-reassign-partitions --broker-list 1,2",
@@ -54,12 +58,16 @@ fn todays_options_and_all_values_stay() {
 
 #[test]
 fn the_addresses_of_two_clusters_are_refused() {
+    crate::support::install_parts();
+
     let said = today("kafka-topics --zookeeper z --bootstrap-server b --delete --topic t");
     assert!(said.contains("only without --bootstrap-server"), "{said}");
 }
 
 #[test]
 fn a_class_that_the_shell_cut_short_is_not_guessed() {
+    crate::support::install_parts();
+
     let said = today("kafka-console-consumer --formatter kafka.coordinator.group.GroupMetadataManager");
     assert!(
         said.ends_with(".OffsetsMessageFormatter or org.apache.kafka.tools.consumer.GroupMetadataMessageFormatter.")
@@ -68,6 +76,8 @@ fn a_class_that_the_shell_cut_short_is_not_guessed() {
 
 #[test]
 fn every_entry_applies_and_names_an_option_that_exists() {
+    crate::support::install_parts();
+
     for (old, tools, _) in OPTIONS {
         for syntax in tools.iter().map(|name| Syntax::of(name)) {
             assert!(syntax.is_released_table, "{}", syntax.name);

@@ -63,6 +63,8 @@ fn dashed(arg: &Arg) -> Option<String> {
 
 #[test]
 fn all_definitions_are_consistent() {
+    crate::support::install_parts();
+
     registry::commands().for_each(|command| parser::of(command).debug_assert());
     tree::all().debug_assert();
     tree::with_released_options(tree::Deprecated::Shown).debug_assert();
@@ -70,6 +72,8 @@ fn all_definitions_are_consistent() {
 
 #[test]
 fn no_flag_takes_a_value() {
+    crate::support::install_parts();
+
     for_each_argument(|name, arg| {
         if let Some(flag) = dashed(arg).filter(|_| !arg.get_action().takes_values()) {
             for value in ["false", "no", "0", ""] {
@@ -96,6 +100,8 @@ fn no_flag_takes_a_value() {
 
 #[test]
 fn no_repeated_option_is_dropped_in_silence() {
+    crate::support::install_parts();
+
     let mut dropping = Vec::new();
 
     for_each_argument(|name, arg| {
@@ -123,6 +129,8 @@ fn are_joined(name: &str, arguments: &[String]) -> bool {
 
 #[test]
 fn no_name_is_empty() {
+    crate::support::install_parts();
+
     let mut accepting = Vec::new();
 
     for_each_argument(|name, arg| {
@@ -142,6 +150,8 @@ fn no_name_is_empty() {
 
 #[test]
 fn no_second_verb_is_taken_for_something_else() {
+    crate::support::install_parts();
+
     for target in registry::listed() {
         let name = target.name();
         let actions = released::syntax(name).map(|syntax| syntax.actions).unwrap_or_default();
@@ -169,6 +179,8 @@ fn verbs_of(name: &str) -> Vec<&'static Command> {
 
 #[test]
 fn a_released_option_is_obeyed_by_some_verb_and_never_ignored_in_silence() {
+    crate::support::install_parts();
+
     for target in registry::listed()
         .into_iter()
         .filter(|target| !matches!(target, Target::Script(_)))
@@ -202,6 +214,8 @@ fn a_released_option_is_obeyed_by_some_verb_and_never_ignored_in_silence() {
 /// A released abbreviation wins, so an option with such a name could never be reached.
 #[test]
 fn no_new_option_is_named_like_a_released_abbreviation() {
+    crate::support::install_parts();
+
     for command in registry::commands() {
         let Some(syntax) = released::syntax(registry::listed_name(command)) else {
             continue;
@@ -255,6 +269,8 @@ fn options_with_values() -> Vec<(String, String)> {
 
 #[test]
 fn no_option_is_taken_for_a_value() {
+    crate::support::install_parts();
+
     let mut accepting = Vec::new();
 
     for (line, other) in options_with_values() {
@@ -286,6 +302,8 @@ fn no_option_is_taken_for_a_value() {
 
 #[test]
 fn no_word_starts_with_a_typographic_dash() {
+    crate::support::install_parts();
+
     for command in registry::commands() {
         let found = mistake(&format!("{} \u{2013}dry-run", command.name));
 
@@ -295,6 +313,8 @@ fn no_word_starts_with_a_typographic_dash() {
 
 #[test]
 fn no_stray_word_becomes_a_resource_in_silence() {
+    crate::support::install_parts();
+
     let mut lines = vec![
         "acls add --group".to_owned(),
         "acls remove --transactional-id".to_owned(),
@@ -333,6 +353,8 @@ fn no_stray_word_becomes_a_resource_in_silence() {
 /// Finds the options for durations by what they accept, because the rule itself goes by the names of their values.
 #[test]
 fn no_duration_lacks_a_unit() {
+    crate::support::install_parts();
+
     const DEFINED_BY_KAFKA: [&str; 2] = ["--timeout", "--reporting-interval"];
     let mut lines = Vec::from(
         [
@@ -385,6 +407,8 @@ fn no_duration_lacks_a_unit() {
 
 #[test]
 fn twin_commands_take_the_same_options() {
+    crate::support::install_parts();
+
     const CONSUMERS: [&str; 2] = ["consume t", "console-consumer t"];
     const PRODUCERS: [&str; 2] = ["produce t", "console-producer t"];
 

@@ -11,6 +11,8 @@ fn resolved(line: &str) -> String {
 
 #[test]
 fn a_class_stands_for_its_script() {
+    crate::support::install_parts();
+
     assert_eq!(
         resolved("org.apache.kafka.tools.GetOffsetShell --topic t"),
         "kafka-get-offsets --topic t"
@@ -28,6 +30,8 @@ fn a_class_stands_for_its_script() {
 
 #[test]
 fn the_preferred_election_is_of_all_partitions_unless_a_file_names_some() {
+    crate::support::install_parts();
+
     let class = "kafka.admin.PreferredReplicaLeaderElectionCommand";
 
     assert_eq!(
@@ -42,6 +46,8 @@ fn the_preferred_election_is_of_all_partitions_unless_a_file_names_some() {
 
 #[test]
 fn every_class_has_a_script() {
+    crate::support::install_parts();
+
     for (class, script) in MAIN_CLASSES {
         assert!(find_script(script).is_some(), "{class}");
     }

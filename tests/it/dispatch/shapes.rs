@@ -9,6 +9,8 @@ fn is_snake_case(name: &str) -> bool {
 
 #[test]
 fn names_are_in_snake_case_and_distinct() {
+    crate::support::install_parts();
+
     for (command, shape) in shapes() {
         for (n, column) in shape.columns.iter().enumerate() {
             assert!(is_snake_case(column.name), "{command}: {}", column.name);
@@ -39,6 +41,8 @@ fn fields(jq: &str) -> Vec<&str> {
 
 #[test]
 fn every_table_has_an_example() {
+    crate::support::install_parts();
+
     let page = page();
     // The introduction has an example of its own.
     let (_, commands) = page.split_once("\n## ").unwrap();
@@ -47,6 +51,8 @@ fn every_table_has_an_example() {
 
 #[test]
 fn examples_belong_to_a_shape_and_use_its_fields() {
+    crate::support::install_parts();
+
     for Example {
         command, action, code, ..
     } in examples()

@@ -61,6 +61,8 @@ fn line_of(text: &str) -> Line {
 
 #[test]
 fn every_command_takes_the_shared_options_before_and_after_its_name() {
+    crate::support::install_parts();
+
     const RULES: [(&str, &str); 7] = [
         ("help", "-h -v --yes"),
         ("bootstrap-server", "-b host:1 -X a=b"),
@@ -90,6 +92,8 @@ fn every_command_takes_the_shared_options_before_and_after_its_name() {
 
 #[test]
 fn kafkas_spelling_and_its_abbreviations_become_the_canonical_form() {
+    crate::support::install_parts();
+
     for (typed, meant) in [
         ("topics --create --topic t", "topics create --topic=t"),
         (
@@ -114,6 +118,8 @@ fn kafkas_spelling_and_its_abbreviations_become_the_canonical_form() {
 
 #[test]
 fn a_word_that_could_change_the_meaning_is_refused() {
+    crate::support::install_parts();
+
     for (typed, why) in [
         ("topics list --delete", "--delete is a second action"),
         ("topics --list --delete", "--delete is a second action"),
@@ -135,6 +141,8 @@ fn a_word_that_could_change_the_meaning_is_refused() {
 
 #[test]
 fn a_harmless_word_gets_a_warning() {
+    crate::support::install_parts();
+
     for typed in [
         "topics delete t --if-exists=true",
         "topics delete t --if-exists --if-exists",
@@ -154,6 +162,8 @@ fn a_harmless_word_gets_a_warning() {
 
 #[test]
 fn every_command_takes_the_shared_verbs() {
+    crate::support::install_parts();
+
     let pairs = [
         ("list", "ls"),
         ("show", "describe"),
@@ -174,6 +184,8 @@ fn every_command_takes_the_shared_verbs() {
 
 #[test]
 fn released_meanings_and_values_stay() {
+    crate::support::install_parts();
+
     for line in [
         "topics create rm",
         "copy --to ./b --last 10m",
@@ -197,6 +209,8 @@ fn released_meanings_and_values_stay() {
 
 #[test]
 fn shared_spellings_are_translated() {
+    crate::support::install_parts();
+
     for (typed, meant) in [
         ("-bhost:1 topic ls", "topics list --bootstrap-server=host:1"),
         ("consume --json t -l10m", "consume --output=json t --from-time=10m ago"),
@@ -220,12 +234,16 @@ fn shared_spellings_are_translated() {
 
 #[test]
 fn an_end_time_can_be_a_duration() {
+    crate::support::install_parts();
+
     assert_eq!(translated("consume t --until 5m"), "consume t --until-time=5m ago");
     assert_eq!(translated("consume t --until 5"), "consume t --until-time=5");
 }
 
 #[test]
 fn a_wrong_guess_gets_a_command_with_the_users_arguments() {
+    crate::support::install_parts();
+
     for (typed, meant) in [
         ("-b host:1 get topics", "kt -b host:1 topics list"),
         ("describe topic a;b", "kt topics describe 'a;b'"),

@@ -11,8 +11,6 @@ mod signals;
 use std::process::Command;
 use std::sync::LazyLock;
 
-use kt::cli::multicall::TOOLS;
-
 use crate::support::broker::Broker;
 use crate::support::running::Running;
 use crate::support::{free_port_range, http, in_parallel, kt, many_processes};
@@ -231,7 +229,7 @@ fn every_tool_that_connects_has_a_line() {
         "server-stop",
         "storage",
     ];
-    let names = TOOLS.iter().map(|tool| tool.names[0]);
+    let names = crate::support::scripts().map(|tool| tool.names[0]);
     for name in names.filter(|name| !without_cluster.contains(name)) {
         let has_line = include_str!("tools.txt").contains(&format!("| {name} "));
         assert!(has_line, "tools.txt has no line for {name}");

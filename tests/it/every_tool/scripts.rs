@@ -3,8 +3,6 @@
 use std::io::ErrorKind;
 use std::net::TcpListener;
 
-use kt::cli::multicall::TOOLS;
-
 use crate::support::in_parallel;
 use crate::support::user::User;
 
@@ -59,7 +57,7 @@ const OTHERS: &[&str] = &[
 
 #[test]
 fn no_script_takes_its_cluster_from_kts_variables_or_contexts() {
-    for tool in TOOLS.iter().filter(|tool| tool.script.starts_with("kafka-")) {
+    for tool in crate::support::scripts().filter(|tool| tool.script.starts_with("kafka-")) {
         let mut known = LINES.iter().chain(OTHERS);
         let is_known = known.any(|line| line.split(' ').next() == Some(tool.script));
         assert!(is_known || tool.script.contains("-console-"), "{}", tool.script);

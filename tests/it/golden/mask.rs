@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use fancy_regex::{Captures, Regex};
-use kt::cli::perf_test::DEBUG_BUILD;
+use kt_tools::DEBUG_BUILD;
 
 use super::scenario::Case;
 use crate::support::Outcome;

@@ -1,7 +1,6 @@
 //! Every tool on older releases: it works, or it names the release that it needs.
 
 use kt::broker::Release;
-use kt::cli::multicall::TOOLS;
 
 use super::Cluster;
 use crate::support::{Outcome, is_nightly};
@@ -107,7 +106,7 @@ fn sweep(release: &str) {
 #[test]
 fn every_tool_that_connects_is_swept() {
     let table = table(0);
-    for tool in TOOLS.iter().filter(|tool| !WITHOUT_CLUSTER.contains(&tool.script)) {
+    for tool in crate::support::scripts().filter(|tool| !WITHOUT_CLUSTER.contains(&tool.script)) {
         let is_swept = lines(&table).any(|line| {
             line.command
                 .split(' ')

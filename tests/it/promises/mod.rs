@@ -4,8 +4,6 @@
 
 mod console;
 mod interface;
-mod paths;
 mod programs;
 mod stored;
-mod without_main;
 mod work;

@@ -172,3 +172,17 @@ pub fn in_parallel<I: Sync, O: Send>(items: &[I], threads: usize, map: impl Fn(&
     });
     results.into_inner()
 }
+
+/// Hands the frame its commands, as `main` does. A test calls it before it looks one up in its own process.
+pub fn install_parts() {
+    static PARTS: &[&kt_frame::parts::Part] = &[&kt_tools::PART, &kt_extra_commands::PART];
+
+    kt_frame::parts::install(PARTS);
+}
+
+/// Kafka's scripts, as the help lists them.
+pub fn scripts() -> impl Iterator<Item = &'static kt_frame::Tool> {
+    install_parts();
+
+    kt_frame::dispatch::registry::listed_scripts()
+}

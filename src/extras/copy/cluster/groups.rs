@@ -9,10 +9,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use futures_util::future::join_all;
 use kt_client::admin::{Admin, GroupOffsets, GroupState, Items, ListGroupsOptions, OffsetAndMetadata};
 use kt_client::{ApiError, wording};
+use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_formats::{TopicPartition, join_all};
 use kt_ops::groups::changes::SetOffsets;
 use kt_ops::groups::{Committed, Kind, states};
 use kt_ops::plan::Plan;

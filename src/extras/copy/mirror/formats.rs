@@ -9,9 +9,9 @@
 
 use bytes::{Buf, BufMut};
 use kt_client::consumer::mark::Mark;
+use kt_client::producer::partition_of;
 use kt_formats::TopicPartition;
 use kt_ops::records::Received;
-use kt_ops::storage::producer::partition_of;
 use serde::{Deserialize, Serialize};
 
 use super::trail::Trail;

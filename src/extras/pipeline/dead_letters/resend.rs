@@ -9,6 +9,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use kt_client::admin::{IsolationLevel, OffsetSpec, parse_topic_id};
+use kt_client::net::metadata::is_other_topic;
 use kt_client::producer::{self, Identity, Options, Producer, ProducerId, Sequence};
 use kt_formats::TopicPartition;
 use kt_formats::record::Compression;
@@ -298,7 +299,7 @@ impl Run<'_> {
             .1
         {
             Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Ok(false),
-            topic => Ok(!storage::is_other(
+            topic => Ok(!is_other_topic(
                 topic?.topic_id,
                 parse_topic_id(&entry.topic_id).unwrap_or_default(),
             )),

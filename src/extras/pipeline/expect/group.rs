@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use kt_client::admin::{Admin, Ahead, IsolationLevel, OffsetSpec};
+use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::check::caught_up::{GroupFacts, PartitionFacts};
 use kt_formats::topic_name::TRANSACTION_STATE;
 use kt_formats::wire::ErrorCode;
-use kt_formats::{TopicPartition, join_all};
 use kt_ops::lag::{self, Visibility};
 use kt_ops::words::count;
 use tokio::time::Instant;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_client::consumer::{Assignment, Consumer, Event, KnownTopic, Pattern, Scope, Settings, Start, Times};
+use kt_client::net::metadata::is_other_topic;
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
@@ -106,7 +107,7 @@ impl Watch {
             let topic = match (found, self.known.get(name.as_str())) {
                 (Err(e), None) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => continue,
                 (Err(e), Some(_)) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Err(deleted(&name)),
-                (Ok(now), Some(before)) if storage::is_other(before.id, now.topic_id) => return Err(deleted(&name)),
+                (Ok(now), Some(before)) if is_other_topic(before.id, now.topic_id) => return Err(deleted(&name)),
                 (found, _) => found.map_err(|e| e.about(format_args!("topic {name}")))?,
             };
             let (name, partitions) = (Arc::<str>::from(name), topic.partitions.len() as i32);

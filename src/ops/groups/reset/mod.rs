@@ -13,8 +13,9 @@ mod scenario;
 
 use std::collections::{BTreeSet, HashSet, VecDeque};
 
+use futures_util::future::join_all;
 use kt_client::admin::{Admin, Items};
-use kt_formats::{TopicPartition, boxed, join_all};
+use kt_formats::{TopicPartition, boxed};
 use tokio::time::Instant;
 
 pub use self::coverage::NoCommit;
@@ -31,7 +32,6 @@ use crate::groups::{self, Kind};
 use crate::identity::Identity;
 use crate::operations::{Command, Error, Front, Operation, Progress, Warning};
 use crate::plan::Plans;
-pub use crate::released::names::reset::*;
 
 /// How many groups have their requests in flight together.
 const GROUPS_AT_ONCE: usize = 200;

@@ -12,9 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::StreamExt;
+use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use kt_client::admin::Admin;
-use kt_formats::join_all;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::metadata_log::{self, Progress};

@@ -5,9 +5,10 @@
 use std::collections::BTreeSet;
 
 use futures_util::StreamExt;
+use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use kt_client::admin::Admin;
-use kt_formats::{boxed, join_all};
+use kt_formats::boxed;
 
 use super::poll;
 

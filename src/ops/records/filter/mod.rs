@@ -413,10 +413,6 @@ impl Filter {
             format!("filter '{}': no record had {what}", filter.text)
         })
     }
-
-    pub(crate) fn is_negated(&self) -> bool {
-        self.condition.is_negated
-    }
 }
 
 fn place_of(record: &Received<'_>) -> String {

@@ -3,7 +3,6 @@
 mod options;
 
 use kt_client::admin::Admin;
-pub use kt_frame::args::configs::EntityType;
 use kt_frame::args::configs::entity::Entity;
 use kt_frame::args::tool::{Line, Purpose};
 use kt_frame::cluster::{Access, Target, log_client_error};

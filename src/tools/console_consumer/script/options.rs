@@ -12,7 +12,6 @@ pub use crate::console_consumer::formatter::DEFAULT_FORMATTER;
 use crate::console_consumer::printer::Printing;
 
 kt_frame::options! {
-    @released crate::released::console_consumer::extensions;
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("Brokers to connect to: HOST:PORT, separated by commas."),
     COMMAND_CONFIG = Opt::value("command-config", "String: config file").help("File with consumer properties. --command-property overrides it."),
     COMMAND_PROPERTY = Opt::value("command-property", "String: consumer_prop").help("Consumer property, key=value. May be repeated."),
@@ -61,16 +60,6 @@ pub fn check(_ui: &Ui, options: &Parsed) -> CliResult {
     }
 
     options.require(&[opt::BOOTSTRAP_SERVER])
-}
-
-/// Returns the consumer's properties, and whether its group is a new one. Warns about deprecated options on stdout.
-///
-/// # Errors
-/// Conflicting options or group IDs, an unreadable file, or invalid values.
-pub fn consumer_props(ui: &mut Ui, options: &Parsed) -> CliResult<(Properties, bool)> {
-    let client = open_client(ui, options)?;
-
-    Ok((client.props, client.is_new_group))
 }
 
 pub(super) fn open_client(ui: &mut Ui, options: &Parsed) -> CliResult<Client> {

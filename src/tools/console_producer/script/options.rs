@@ -7,10 +7,8 @@ use kt_frame::{CliError, CliResult, Dialect, Opt, Parsed, Ui};
 
 pub use crate::console_producer::LINE_READER;
 use crate::console_producer::tuning::{Profile, Tuning, defaults};
-use crate::console_producer::{Delivery, Feed};
 
 kt_frame::options! {
-    @released crate::released::console_producer::extensions;
     BATCH_SIZE = Opt::value("batch-size", "Integer: size").default(defaults::BATCH_SIZE).help("Maximum size of a partition's batch, in bytes (batch.size)."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: server to connect to").help("Brokers to connect to: HOST:PORT, separated by commas."),
     COMMAND_CONFIG = Opt::value("command-config", "String: config file").help("File with producer properties. --command-property overrides it."),
@@ -115,17 +113,6 @@ pub fn validate_bootstrap(servers: Option<&str>) -> Result<(), String> {
     } else {
         Err("Please provide valid host:port like host1:9091,host2:9092\n".to_string())
     }
-}
-
-/// Returns the producer's properties (Kafka: `ConsoleProducerOptions.producerProps`).
-///
-/// # Errors
-/// An invalid number or an unreadable file.
-pub fn producer_props(ui: &Ui, options: &Parsed) -> CliResult<(Properties, Target)> {
-    let target = open_target(ui, options)?;
-    let props = tuning(options)?.producer_props(&target, &Delivery::Independent, Feed::Stdin.is_typed());
-
-    Ok((props, target))
 }
 
 pub(super) fn open_target(ui: &Ui, options: &Parsed) -> CliResult<Target> {

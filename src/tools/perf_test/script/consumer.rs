@@ -23,7 +23,6 @@ pub static TOOL: Tool = Tool {
 };
 
 kt_frame::options! {
-    @released crate::released::perf_test::consumer_extensions::opt;
     BOOTSTRAP_SERVER = *common::BOOTSTRAP_SERVER,
     COMMAND_CONFIG = *common::COMMAND_CONFIG,
     COMMAND_PROPERTY = *common::COMMAND_PROPERTY,

@@ -24,7 +24,6 @@ pub static TOOL: Tool = Tool {
 };
 
 kt_frame::options! {
-    @released crate::released::perf_test::opt;
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "String: bootstrap-server")
         .help("Brokers to connect to: HOST:PORT, separated by commas."),
     COMMAND_CONFIG = Opt::optional("command-config", "String: config-file")

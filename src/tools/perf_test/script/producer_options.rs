@@ -14,7 +14,6 @@ use crate::perf_test::payload_file::{DEFAULT_DELIMITER, PayloadFile};
 use crate::perf_test::producer::{DEFAULT_REPORTING_INTERVAL_MS, Workload};
 
 kt_frame::options! {
-    @released crate::released::perf_test::producer_extensions::opt;
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "BOOTSTRAP-SERVER").help("Brokers to connect to. Overrides bootstrap.servers."),
     TOPIC = Opt::value("topic", "TOPIC").help("Topic to write to."),
     NUM_RECORDS = Opt::value("num-records", "NUM-RECORDS").help("Number of records to send."),

@@ -21,7 +21,6 @@ pub static TOOL: Tool = Tool {
 };
 
 kt_frame::options! {
-    @released crate::released::perf_test::opt;
     BOOTSTRAP_SERVER = *common::BOOTSTRAP_SERVER,
     COMMAND_CONFIG = common::COMMAND_CONFIG.help("File with share consumer properties. --command-property overrides it."),
     COMMAND_PROPERTY = common::COMMAND_PROPERTY.help("Share consumer property, key=value. May be repeated."),

@@ -3,7 +3,6 @@
 use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 
 kt_frame::options! {
-    @released crate::released::reassign_partitions::opt;
     ADDITIONAL = Opt::flag("additional").help("With --execute: allow this while other reassignments are in progress. Can also change their throttle."),
     BOOTSTRAP_CONTROLLER = Opt::optional("bootstrap-controller", "String: bootstrap controller to connect to").help("Controllers to connect to, for --list and --cancel."),
     BOOTSTRAP_SERVER = Opt::optional("bootstrap-server", "String: Server(s) to use for bootstrapping").help("Brokers to connect to, HOST:PORT, comma-separated."),

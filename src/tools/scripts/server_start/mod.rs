@@ -8,7 +8,6 @@ use kt_broker::Cluster;
 use kt_frame::args::help;
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
 use kt_frame::server;
-pub use kt_frame::server::log_start;
 use kt_frame::{CliError, CliResult, Ui};
 
 pub static TOOL: Tool = Tool {
