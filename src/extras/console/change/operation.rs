@@ -95,6 +95,6 @@ fn sentence(error: &Error) -> String {
 impl Visit {
     /// The harms whose boxes the visitor has ticked.
     pub(super) fn consent(&self) -> Consent {
-        Consent::to(self.params.all("accept").filter_map(HarmId::named))
+        Consent::to(self.params.all("accept").filter_map(HarmId::named)).at(&self.cluster.given.origin)
     }
 }

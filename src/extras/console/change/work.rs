@@ -145,10 +145,7 @@ impl Work {
         let gate = self.gate(visit, command, warnings.clone())?;
         let mut admin = visit.cluster.admin().await?.with_timeout(super::TIME_LIMIT);
         if let Some(gate) = &gate {
-            gate.set_reviewer(Reviewer {
-                consent: visit.consent(),
-                ..Reviewer::default()
-            });
+            gate.set_reviewer(Reviewer::unattended(visit.consent()));
             gate.check_journal()?;
 
             admin = gate.guard(&admin);
