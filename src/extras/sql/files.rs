@@ -128,7 +128,7 @@ impl TextFile {
             });
         }
         let bytes = text::read_to_limit(file, text::MAX_FILE_BYTES).map_err(failed)?;
-        let mut decoded = text::decode_or_windows_1252(&bytes).map_err(failed)?;
+        let mut decoded = text::decode_detected(&bytes).map_err(failed)?;
         if format == FileFormat::Json {
             decoded = json_lines(&decoded).map_err(failed)?;
         }

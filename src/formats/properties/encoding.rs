@@ -8,7 +8,7 @@ use crate::text;
 pub enum Encoding {
     /// As Java does. A byte order mark becomes part of the first key, and UTF-8 turns into other characters.
     Latin1,
-    /// As the file was saved: UTF-16 or UTF-8, with or without a byte order mark, or else Windows-1252.
+    /// As the file was saved: UTF-8, UTF-16 with a byte order mark, or Windows-1252.
     Detected,
 }
 
@@ -20,7 +20,7 @@ impl Encoding {
     pub fn decode(self, bytes: &[u8]) -> Result<String, PropertiesError> {
         match self {
             Self::Latin1 => Ok(bytes.iter().map(|&b| char::from(b)).collect()),
-            Self::Detected => text::decode_or_windows_1252(bytes).map_err(|_| PropertiesError::NotText),
+            Self::Detected => text::decode_detected(bytes).map_err(|_| PropertiesError::NotText),
         }
     }
 }
@@ -44,16 +44,16 @@ mod tests {
             format!("{MARK}a=ä€\r\n{MARK}b=2\r\n").into_bytes(),
             in_utf16(&marked, u16::to_le_bytes),
             in_utf16(&marked, u16::to_be_bytes),
-            in_utf16(TEXT, u16::to_le_bytes),
-            in_utf16(TEXT, u16::to_be_bytes),
         ] {
             assert_eq!(Encoding::Detected.decode(&bytes).as_deref(), Ok(TEXT), "{bytes:x?}");
         }
         for bytes in [TEXT.as_bytes(), b"a=\xe4\x80\r\nb=2\r\n"] {
             assert_eq!(Encoding::Detected.decode(bytes).as_deref(), Ok(TEXT));
         }
-        let mixed = Encoding::Detected.decode(b"#\xe4\na=\xc3\xa4");
-        assert_eq!(mixed.as_deref(), Ok("#ä\na=ä"));
+
+        // These bytes are a word in Cyrillic code pages, too.
+        let letters = Encoding::Detected.decode(b"a=\xef\xe0\xf0\xee\xeb\xfc");
+        assert_eq!(letters.as_deref(), Ok("a=ïàðîëü"));
     }
 
     #[test]
@@ -65,7 +65,12 @@ mod tests {
     #[test]
     fn other_bytes_are_refused() {
         let appended_in_utf16 = b"a=1\r\nb\0=\0x\0";
-        for bytes in [&b"\xff\xfea\0="[..], b"\xff\xfe\0\0a\0\0\0", appended_in_utf16] {
+        for bytes in [
+            &b"\xff\xfea\0="[..],
+            b"\xff\xfe\0\0a\0\0\0",
+            b"a\0=\0",
+            appended_in_utf16,
+        ] {
             assert_eq!(Encoding::Detected.decode(bytes), Err(PropertiesError::NotText));
         }
     }

@@ -18,12 +18,12 @@ pub fn read(bytes: &[u8], encoding: Encoding) -> Result<Entries, PropertiesError
     parse(&encoding.decode(bytes)?)
 }
 
-/// Like [`read`] with [`Encoding::Detected`]. The error also says what a file is that is not text.
+/// Like [`read`] with [`Encoding::Detected`]. The error also names the line that is not text.
 ///
 /// # Errors
 /// As [`read`]. Also a key with a character that cannot be seen, which would make it an unknown one.
 pub fn read_as_saved(bytes: &[u8]) -> io::Result<Entries> {
-    let text = text::decode_or_windows_1252(bytes)?;
+    let text = text::decode_detected(bytes)?;
     for (number, key) in kt_java::properties::written_keys(&text) {
         if let Some(c) = key.chars().find(|&c| text::is_invisible(c))
             && !key.trim_start_matches(text::is_invisible).starts_with(['#', '!'])

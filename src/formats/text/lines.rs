@@ -4,19 +4,16 @@ use std::fmt;
 use std::io::{self, ErrorKind, Read, Write};
 use std::ops::Range;
 
-use encoding_rs::Decoder;
-
-use super::encoding::{self, MARK};
+use super::encoding::MARK;
+use super::stream::{CHUNK_BYTES, Stream};
 use super::{MAX_LINE_BYTES, Problem};
-
-const CHUNK_BYTES: usize = 256 * 1024;
 
 /// The lines of a file or a pipe, without their ends (`\n`, `\r\n` or `\r`). The last line may lack its end. A line
 /// is returned as soon as it has arrived. Lines are data here, so they may contain zero bytes. An error is the last
 /// item.
 pub struct Lines<R> {
-    input: R,
-    reading: Reading,
+    input: Stream<R>,
+    reads_like_java: bool,
     limit: usize,
     chunk: Vec<u8>,
     /// Input in UTF-8, of which `at` bytes are used.
@@ -25,11 +22,12 @@ pub struct Lines<R> {
     /// Whether the last line ended with `\r`, so that a `\n` right after it belongs to the same line end.
     skip_line_feed: bool,
     has_ended: bool,
+    /// Whether what follows the ready input is broken UTF-16.
+    is_damaged: bool,
     has_failed: bool,
     /// What has been taken of a line that is too long or not UTF-8. After other errors, the input cannot be continued.
     refused_line: Option<Vec<u8>>,
     number: u64,
-    bytes_read: u64,
 }
 
 /// Lines that arrived together, in one piece of text.
@@ -62,15 +60,6 @@ impl Block {
     }
 }
 
-enum Reading {
-    Undecided,
-    Utf8,
-    Utf16(Decoder),
-    /// What follows the ready input is not UTF-16.
-    BrokenUtf16,
-    Java,
-}
-
 impl<R> fmt::Debug for Lines<R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Lines")
@@ -82,27 +71,28 @@ impl<R> fmt::Debug for Lines<R> {
 impl<R: Read> Lines<R> {
     /// Reads UTF-8, or UTF-16 with a byte order mark.
     pub fn new(input: R) -> Self {
+        Self::open(input, false)
+    }
+
+    /// Reads as Java's `BufferedReader` does, for scripts: a mark stays, and bytes that are not UTF-8 become U+FFFD.
+    pub fn as_in_java(input: R) -> Self {
+        Self::open(input, true)
+    }
+
+    fn open(input: R, reads_like_java: bool) -> Self {
         Self {
-            input,
-            reading: Reading::Undecided,
+            input: Stream::new(input, reads_like_java),
+            reads_like_java,
             limit: MAX_LINE_BYTES,
             chunk: vec![0; CHUNK_BYTES],
             ready: Vec::new(),
             at: 0,
             skip_line_feed: false,
             has_ended: false,
+            is_damaged: false,
             has_failed: false,
             refused_line: None,
             number: 0,
-            bytes_read: 0,
-        }
-    }
-
-    /// Reads as Java's `BufferedReader` does, for scripts: a mark stays, and bytes that are not UTF-8 become U+FFFD.
-    pub fn as_in_java(input: R) -> Self {
-        Self {
-            reading: Reading::Java,
-            ..Self::new(input)
         }
     }
 
@@ -119,7 +109,7 @@ impl<R: Read> Lines<R> {
 
     /// How many bytes were taken from the input.
     pub fn bytes_read(&self) -> u64 {
-        self.bytes_read
+        self.input.bytes_read()
     }
 
     /// Whether the next line can be had without waiting for input.
@@ -151,14 +141,12 @@ impl<R: Read> Lines<R> {
     /// nothing is validated. `None` at the end.
     #[doc(hidden)]
     pub fn next_chunk(&mut self) -> Result<Option<&[u8]>, Problem> {
-        let is_first = self.bytes_read == 0;
         if !self.refill()? {
             return Ok(None);
         }
 
         self.at = self.ready.len();
-        let unmarked = self.ready.strip_prefix("\u{feff}".as_bytes()).filter(|_| is_first);
-        Ok(Some(unmarked.unwrap_or(&self.ready)))
+        Ok(Some(&self.ready))
     }
 
     /// Writes what has not been returned as a line, in UTF-8 if the input is in UTF-16. That includes a line that was
@@ -254,13 +242,13 @@ impl<R: Read> Lines<R> {
     }
 
     fn text(&mut self, line: Vec<u8>) -> Result<String, Problem> {
-        match (String::from_utf8(line), &self.reading) {
-            (Ok(text), Reading::Java) => Ok(text),
-            (Err(e), Reading::Java) => Ok(String::from_utf8_lossy(e.as_bytes()).into_owned()),
+        match String::from_utf8(line) {
+            Ok(text) if self.reads_like_java => Ok(text),
+            Err(e) if self.reads_like_java => Ok(String::from_utf8_lossy(e.as_bytes()).into_owned()),
             // Files that were joined have marks further down, too.
-            (Ok(text), _) if text.starts_with(MARK) => Ok(text.trim_start_matches(MARK).to_owned()),
-            (Ok(text), _) => Ok(text),
-            (Err(e), _) => {
+            Ok(text) if text.starts_with(MARK) => Ok(text.trim_start_matches(MARK).to_owned()),
+            Ok(text) => Ok(text),
+            Err(e) => {
                 let byte = e.as_bytes()[e.utf8_error().valid_up_to()];
                 self.refused_line = Some([e.as_bytes(), b"\n"].concat());
                 Err(Problem::NotUtf8 {
@@ -273,27 +261,22 @@ impl<R: Read> Lines<R> {
 
     /// Replaces the ready input. Returns false at the end.
     fn refill(&mut self) -> Result<bool, Problem> {
-        if matches!(self.reading, Reading::BrokenUtf16) {
+        if self.is_damaged {
             return Err(Problem::NotUtf16 { line: self.number + 1 });
         }
         if self.has_ended {
             return Ok(false);
         }
-        let mut len = self.read_chunk(0)?;
-        if matches!(self.reading, Reading::Undecided) {
-            while !self.has_ended && encoding::is_undecided(&self.chunk[..len]) {
-                len += self.read_chunk(len)?;
-            }
-            self.reading = detect(&self.chunk[..len])?;
+
+        let mut len = self.read_chunk()?;
+        self.has_ended = len == 0;
+        if let Some(at) = self.input.find_damage(&self.chunk[..len]) {
+            self.is_damaged = true;
+            len = at;
         }
+
         self.at = 0;
-        if let Reading::Utf16(decoder) = &mut self.reading {
-            let mut text = String::new();
-            if !encoding::append_utf16(decoder, &self.chunk[..len], self.has_ended, &mut text) {
-                self.reading = Reading::BrokenUtf16;
-            }
-            self.ready = text.into_bytes();
-        } else if len == self.chunk.len() && len == self.ready.len() {
+        if len == self.chunk.len() && len == self.ready.len() {
             std::mem::swap(&mut self.ready, &mut self.chunk);
         } else {
             self.ready.clear();
@@ -302,38 +285,14 @@ impl<R: Read> Lines<R> {
         Ok(true)
     }
 
-    fn read_chunk(&mut self, from: usize) -> io::Result<usize> {
+    fn read_chunk(&mut self) -> io::Result<usize> {
         loop {
-            match self.input.read(&mut self.chunk[from..]) {
+            match self.input.read(&mut self.chunk) {
                 Err(e) if e.kind() == ErrorKind::Interrupted => {}
-                Err(e) => return Err(e),
-                Ok(len) => {
-                    self.has_ended = len == 0;
-                    self.bytes_read += len as u64;
-                    return Ok(len);
-                }
+                result => return result,
             }
         }
     }
-}
-
-fn detect(start: &[u8]) -> Result<Reading, Problem> {
-    if let Some(problem) = encoding::foreign(start) {
-        return Err(problem);
-    }
-    if let Some(utf16) = encoding::marked_utf16(start) {
-        return Ok(Reading::Utf16(utf16.new_decoder_without_bom_handling()));
-    }
-    // Data may have zero bytes, so it takes more than one character to tell, and even then it is only likely.
-    let first = encoding::unmarked_utf16(start);
-    let mut units = start.chunks(2).take(8);
-    if first.is_some() && start.len() >= 6 && units.all(|unit| encoding::unmarked_utf16(unit) == first) {
-        return Err(Problem::Foreign {
-            kind: "probably in the encoding UTF-16, without a byte order mark",
-            advice: "save it as UTF-8",
-        });
-    }
-    Ok(Reading::Utf8)
 }
 
 impl<R: Read> Iterator for Lines<R> {
@@ -371,7 +330,8 @@ mod tests {
 
     #[test]
     fn every_spelling_gives_the_same_lines_in_pieces_of_any_size() {
-        for text in spellings::texts(120) {
+        // In a stream of UTF-16, U+FFFD stands for a broken character.
+        for text in spellings::texts(120).map(|text| text.replace('\u{fffd}', "\u{fffc}")) {
             for (name, bytes) in spellings::of(&text) {
                 for size in [1, 2, 3, 1000] {
                     let lines = all(Lines::new(Trickle(&bytes, size)));
@@ -405,6 +365,7 @@ mod tests {
             (&b"a\n\xe4\nb\n"[..], "! line 2 is not UTF-8"),
             (b"\xff\xfea\0\n\0\0\xdcb\0", "! line 2 is not valid UTF-16"),
             (b"\xff\xfea\0\n\0b", "! line 2 is not valid UTF-16"),
+            (b"\xff\xfea\0\n\0\0\0", "! line 2 is not valid UTF-16"),
         ] {
             let lines = all(Lines::new(bytes));
             assert!(
@@ -415,11 +376,23 @@ mod tests {
     }
 
     #[test]
-    fn other_files_are_named_before_the_first_line() {
-        let zip = all(Lines::new(Trickle(b"PK\x03\x04\n", 1)));
-        assert!(zip.len() == 1 && zip[0].starts_with("! it is a zip archive"), "{zip:?}");
-        assert!(all(Lines::new(&b"a\0b\0\n\0"[..]))[0].contains("UTF-16"));
+    fn lines_may_have_zero_bytes() {
         assert_eq!(all(Lines::new(&b"a\0bc\0\n"[..])), ["a\0bc\0"]);
+    }
+
+    #[test]
+    fn a_short_first_line_does_not_wait_for_more() {
+        struct Silent;
+
+        impl Read for Silent {
+            fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
+                panic!("this would wait")
+            }
+        }
+
+        let mut lines = Lines::new(b"a\n".chain(Silent));
+        assert_eq!(lines.next().unwrap().unwrap(), "a");
+        assert_eq!(lines.bytes_read(), 2);
     }
 
     #[test]

@@ -1,8 +1,8 @@
 //! The one way to read a user's file: bytes become text here, and each format's own rules come after that.
 //!
-//! UTF-8 with or without a byte order mark, UTF-16, and all three line ends give the same text. Anything else is an
-//! error that names the encoding or the kind of file. [`read_file`] reads a whole file, [`Lines`] input of any length,
-//! and [`json`] says what is wrong with JSON.
+//! UTF-8, UTF-16 with a byte order mark, and all three line ends give the same text. Anything else is an error that
+//! names the line. [`read_file`] reads a whole file, [`Lines`] input of any length, and [`json`] says what is wrong with
+//! JSON.
 
 mod encoding;
 pub mod json;
@@ -11,12 +11,13 @@ mod lines;
 pub mod spellings;
 #[doc(hidden)]
 pub mod stdin;
+mod stream;
 
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-pub use encoding::{decode, decode_keeping_line_ends, decode_or_windows_1252};
+pub use encoding::{decode, decode_detected, decode_keeping_line_ends};
 pub use lines::{Block, Lines};
 
 /// The size of a file that is read as a whole: plans, schemas.
@@ -46,18 +47,11 @@ pub enum Problem {
     TooLarge { limit: usize },
     #[error("line {line} is too long: kt reads at most {} in one line", size(*limit))]
     LongLine { line: u64, limit: usize },
-    /// A kind of file or an encoding that the first bytes give away.
-    #[error("it is {kind}; {advice}")]
-    Foreign { kind: &'static str, advice: &'static str },
-    #[error(
-        "line {line} is not UTF-8: it has the byte 0x{byte:02X}, which is {:?} in the encoding Windows-1252 (Latin-1); \
-         save it as UTF-8",
-        encoding::windows_1252(&[*byte])
-    )]
+    #[error("line {line} is not UTF-8: it has the byte 0x{byte:02X}; save it as UTF-8 text")]
     NotUtf8 { line: u64, byte: u8 },
     #[error("line {line} is not valid UTF-16, although the text starts in that encoding; save it as UTF-8")]
     NotUtf16 { line: u64 },
-    #[error("line {line} has a zero byte, so it is binary data or partly UTF-16; save it as UTF-8 text")]
+    #[error("line {line} has a zero byte, so it is binary data or in an unsupported encoding; save it as UTF-8 text")]
     ZeroByte { line: u64 },
 }
 
@@ -134,12 +128,12 @@ pub fn read_settings(path: impl AsRef<Path>) -> io::Result<String> {
     Ok(decode(&read_bytes(path, MAX_SETTINGS_BYTES)?)?)
 }
 
-/// Like [`read_settings`], for files that Java accepts in any encoding: see [`decode_or_windows_1252`].
+/// Like [`read_settings`], for files that Java accepts in any encoding: see [`decode_detected`].
 ///
 /// # Errors
 /// The file cannot be read, is too large, or is not text.
 pub fn read_settings_or_windows_1252(path: impl AsRef<Path>) -> io::Result<String> {
-    let text = decode_or_windows_1252(&read_bytes(path, MAX_SETTINGS_BYTES)?)?;
+    let text = decode_detected(&read_bytes(path, MAX_SETTINGS_BYTES)?)?;
     Ok(encoding::with_line_feeds(text))
 }
 

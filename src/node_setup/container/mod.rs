@@ -67,7 +67,7 @@ pub fn service(variables: &BTreeMap<String, String>, data_dir: &str) -> Result<O
 /// The file exists, but cannot be read.
 pub fn read_mounted(path: &Path) -> Result<String> {
     let read = match text::read_bytes(path, text::MAX_SETTINGS_BYTES) {
-        Ok(bytes) => text::decode_or_windows_1252(&bytes).map_err(|e| io::Error::other(e.to_string())),
+        Ok(bytes) => text::decode_detected(&bytes).map_err(|e| io::Error::other(e.to_string())),
         Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(String::new()),
         Err(e) => Err(e),
     };

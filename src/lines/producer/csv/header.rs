@@ -187,6 +187,10 @@ impl Header {
 }
 
 fn check_names(names: &[&str], csv: &Csv) -> Result<(), CsvError> {
+    if names.iter().any(|name| name.contains('\0')) {
+        return Err(CsvError::NotUtf8);
+    }
+
     if names
         .first()
         .is_some_and(|first| first.starts_with(|c: char| c.is_ascii_digit()) && first.parse::<f64>().is_ok())

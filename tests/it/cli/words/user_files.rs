@@ -155,6 +155,8 @@ fn records_are_the_same_in_each_spelling() {
         "console-producer u --file FILE --input-format jsonl",
         "line 2 is not UTF-8",
     );
+    b.save("a\0,\0b\0\n\0");
+    b.refuse("console-producer u --file FILE --input-format csv", "it is not UTF-8");
     b.save("\n\n{\"key\":\"b\"}\n");
     b.refuse(
         "console-producer u --file FILE --input-format jsonl",
@@ -165,11 +167,11 @@ fn records_are_the_same_in_each_spelling() {
 }
 
 #[test]
-fn other_files_are_named_and_huge_ones_refused() {
+fn binary_and_huge_files_are_refused() {
     let b = Setup::new();
     for (line, ..) in READERS {
         b.save(b"PK\x03\x04\x14\0");
-        b.refuse(line, "Excel workbook");
+        b.refuse(line, "line 1 has a zero byte");
         let huge = std::fs::File::create(b.path()).expect("a file");
         huge.set_len(MAX_FILE_BYTES as u64 + 1).expect("a file with a hole");
         b.refuse(line, "too large");
