@@ -1,19 +1,16 @@
 //! Encryption with passwords: PBES2 (RFC 8018), and the older algorithms of PKCS#12 (RFC 7292, appendix C).
 
-use aes::{Aes128, Aes192, Aes256};
 use cbc::cipher::block_padding::Pkcs7;
-use cbc::cipher::{BlockCipherDecrypt, BlockModeDecrypt, BlockModeEncrypt, KeyInit, KeyIvInit};
-use des::TdesEde3;
+use cbc::cipher::{BlockCipherDecrypt, BlockModeDecrypt, KeyInit, KeyIvInit};
+use der::{Decode, Encode, ErrorKind};
+use des::{TdesEde2, TdesEde3};
+use pkcs5::pbes2::{self, PBES2_OID, PBKDF2_OID};
 use rc2::Rc2;
 
 use super::hash::{Hash, Purpose, Salt};
 use super::tlv::{Der, INTEGER, OCTET_STRING, OID, SEQUENCE, dotted, encode, sequence};
 
-const PBES2: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x05, 0x0d];
-const PBKDF2: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x05, 0x0c];
 const PKCS12_PBE: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x0c, 0x01];
-const HMAC_SHA256: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x02, 0x09];
-const AES_256_CBC: &[u8] = &[0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x01, 0x2a];
 
 /// Java's limit. More would keep the reader busy for minutes.
 const MAX_ITERATIONS: u32 = 5_000_000;
@@ -86,27 +83,6 @@ impl Password {
     }
 }
 
-#[derive(Clone, Copy, Debug)]
-enum Cipher {
-    Aes,
-    TripleDes,
-    Rc2,
-}
-
-impl Cipher {
-    fn decrypt(self, key: &[u8], iv: &[u8], data: &[u8]) -> Result<Vec<u8>, PbeError> {
-        match (self, key.len()) {
-            (Self::Aes, 16) => decrypt_cbc::<Aes128>(key, iv, data),
-            (Self::Aes, 24) => decrypt_cbc::<Aes192>(key, iv, data),
-            (Self::Aes, _) => decrypt_cbc::<Aes256>(key, iv, data),
-            // With two keys, the first one is used again.
-            (Self::TripleDes, 16) => decrypt_cbc::<TdesEde3>(&[key, &key[..8]].concat(), iv, data),
-            (Self::TripleDes, _) => decrypt_cbc::<TdesEde3>(key, iv, data),
-            (Self::Rc2, _) => decrypt_cbc::<Rc2>(key, iv, data),
-        }
-    }
-}
-
 fn decrypt_cbc<C: BlockCipherDecrypt + KeyInit>(key: &[u8], iv: &[u8], data: &[u8]) -> Result<Vec<u8>, PbeError> {
     let cipher = cbc::Decryptor::<C>::new_from_slices(key, iv).map_err(|_| MALFORMED)?;
     cipher
@@ -132,7 +108,7 @@ pub(super) fn salt(values: Der<'_>) -> Result<(Salt<'_>, Der<'_>), PbeError> {
 /// Derives a key with the PBKDF2 `AlgorithmIdentifier` that comes next. Returns the values after it, too.
 pub(super) fn pbkdf2<'a>(values: Der<'a>, password: &Password, len: usize) -> Result<(Vec<u8>, Der<'a>), PbeError> {
     let (oid, parameters, rest) = values.expect_oid_sequence().ok_or(MALFORMED)?;
-    if oid.0 != PBKDF2 {
+    if oid.0 != PBKDF2_OID.as_bytes() {
         return Err(unsupported(oid));
     }
     let (parameters, _) = parameters.expect(SEQUENCE).ok_or(MALFORMED)?;
@@ -154,33 +130,50 @@ pub(super) fn decrypt(
     password: &Password,
 ) -> Result<Vec<u8>, PbeError> {
     let (parameters, _) = parameters.expect(SEQUENCE).ok_or(MALFORMED)?;
-    if oid.0 == PBES2 {
-        let (cipher, iv, _) = parameters
-            .next()
-            .and_then(|(_, _, rest)| rest.expect_oid_sequence())
-            .ok_or(MALFORMED)?;
-        let (kind, key_len) = match cipher.0 {
-            [0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x01, 0x02] => (Cipher::Aes, 16),
-            [0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x01, 0x16] => (Cipher::Aes, 24),
-            AES_256_CBC => (Cipher::Aes, 32),
-            [0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x03, 0x07] => (Cipher::TripleDes, 24),
-            _ => return Err(unsupported(cipher)),
-        };
-        let (iv, _) = iv.expect(OCTET_STRING).ok_or(MALFORMED)?;
-        let (key, _) = pbkdf2(parameters, password, key_len)?;
-        return kind.decrypt(&key, iv.0, data);
+    if oid.0 == PBES2_OID.as_bytes() {
+        return decrypt_pbes2(parameters, data, password);
     }
-    let (kind, key_len) = match oid.0.strip_prefix(PKCS12_PBE) {
-        Some([3]) => (Cipher::TripleDes, 24),
-        Some([4]) => (Cipher::TripleDes, 16),
-        Some([5]) => (Cipher::Rc2, 16),
-        Some([6]) => (Cipher::Rc2, 5),
-        _ => return Err(unsupported(oid)),
+
+    let Some(&[number @ 3..=6]) = oid.0.strip_prefix(PKCS12_PBE) else {
+        return Err(unsupported(oid));
     };
     let (salt, _) = salt(parameters)?;
-    let key = password.pkcs12_key(Hash::Sha1, Purpose::Key, salt, key_len);
+    let key = |len| password.pkcs12_key(Hash::Sha1, Purpose::Key, salt, len);
     let iv = password.pkcs12_key(Hash::Sha1, Purpose::Iv, salt, 8);
-    kind.decrypt(&key, &iv, data)
+
+    match number {
+        3 => decrypt_cbc::<TdesEde3>(&key(24), &iv, data),
+        4 => decrypt_cbc::<TdesEde2>(&key(16), &iv, data),
+        5 => decrypt_cbc::<Rc2>(&key(16), &iv, data),
+        _ => decrypt_cbc::<Rc2>(&key(5), &iv, data),
+    }
+}
+
+fn decrypt_pbes2(parameters: Der<'_>, data: &[u8], password: &Password) -> Result<Vec<u8>, PbeError> {
+    // pkcs5 panics if the IV of 3DES is too short.
+    let (_, _, scheme) = parameters.next().ok_or(MALFORMED)?;
+    let (_, iv, _) = scheme.expect_oid_sequence().ok_or(MALFORMED)?;
+    if iv.expect(OCTET_STRING).is_some_and(|(iv, _)| iv.0.len() < 8) {
+        return Err(MALFORMED);
+    }
+
+    let parameters = pbes2::Parameters::from_der(&encode(SEQUENCE, parameters.0)).map_err(|e| match e.kind() {
+        ErrorKind::OidUnknown { oid } => PbeError::Unsupported(oid.to_string()),
+        _ => PbeError::Unsupported(format!("{PBES2_OID} with these parameters")),
+    })?;
+
+    // Java does not read scrypt either, whose parameters can ask for any amount of memory.
+    let Some(derivation) = parameters.kdf.pbkdf2() else {
+        return Err(PbeError::Unsupported(parameters.kdf.oid().to_string()));
+    };
+    if !(1..=MAX_ITERATIONS).contains(&derivation.iteration_count) {
+        return Err(PbeError::Iterations);
+    }
+
+    parameters.decrypt(&password.utf8, data).map_err(|e| match e {
+        pkcs5::Error::DecryptFailed => PbeError::WrongPassword,
+        _ => MALFORMED,
+    })
 }
 
 /// Decrypts an `EncryptedPrivateKeyInfo` into a PKCS#8 key.
@@ -208,24 +201,13 @@ pub fn decrypt_key(der: &[u8], password: &str) -> Result<Vec<u8>, PbeError> {
 /// Encrypts as keytool does: with AES-256 and a key from PBKDF2 with HMAC-SHA256. Returns the `AlgorithmIdentifier` and
 /// the encrypted bytes.
 pub(super) fn encrypt(data: &[u8], password: &Password) -> (Vec<u8>, Vec<u8>) {
-    let (bytes, iv) = (rand::random::<[u8; 20]>(), rand::random::<[u8; 16]>());
-    let salt = Salt {
-        bytes: &bytes,
-        iterations: ITERATIONS.into(),
-    };
-    let key = Hash::Sha256.pbkdf2(&password.utf8, salt, 32);
-    let cipher = cbc::Encryptor::<Aes256>::new_from_slices(&key, &iv).expect("lengths that AES-256 has");
-    let derivation = sequence(&[
-        &encode(OCTET_STRING, &bytes),
-        &encode(INTEGER, &ITERATIONS.to_be_bytes()),
-        &sequence(&[&encode(OID, HMAC_SHA256), &[0x05, 0]]),
-    ]);
-    let parameters = sequence(&[
-        &sequence(&[&encode(OID, PBKDF2), &derivation]),
-        &sequence(&[&encode(OID, AES_256_CBC), &encode(OCTET_STRING, &iv)]),
-    ]);
-    let algorithm = sequence(&[&encode(OID, PBES2), &parameters]);
-    (algorithm, cipher.encrypt_padded_vec::<Pkcs7>(data))
+    let salt: [u8; 20] = rand::random();
+    let parameters = pbes2::Parameters::generate_pbkdf2_sha256_aes256cbc(ITERATIONS.into(), &salt, rand::random())
+        .expect("a valid salt and iteration count");
+
+    let encrypted = parameters.encrypt(&password.utf8, data).expect("valid parameters");
+    let parameters = parameters.to_der().expect("parameters of a fixed size");
+    (sequence(&[&encode(OID, PBES2_OID.as_bytes()), &parameters]), encrypted)
 }
 
 #[cfg(test)]
@@ -244,5 +226,16 @@ mod tests {
         }
         let values = encode(OCTET_STRING, b"salt");
         assert_eq!(salt(Der(&values)).unwrap().0.iterations, 1);
+    }
+
+    #[test]
+    fn a_short_iv_is_malformed() {
+        let salt = sequence(&[&encode(OCTET_STRING, b"salt"), &encode(INTEGER, &[1])]);
+        let derivation = sequence(&[&encode(OID, PBKDF2_OID.as_bytes()), &salt]);
+        let cipher = encode(OID, pbes2::DES_EDE3_CBC_OID.as_bytes());
+        let parameters = [derivation, sequence(&[&cipher, &encode(OCTET_STRING, b"iv")])].concat();
+
+        let decrypted = decrypt_pbes2(Der(&parameters), &[0; 8], &Password::new("secret"));
+        assert_eq!(decrypted, Err(MALFORMED));
     }
 }
