@@ -5,8 +5,11 @@
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
 
+mod replace;
 mod scratch_dir;
 
+#[doc(hidden)]
+pub use replace::{Access, replace_file, write_atomically};
 #[doc(hidden)]
 pub use scratch_dir::ScratchDir;
 pub use system::{
@@ -37,15 +40,4 @@ pub fn temp_dir(prefix: &str) -> std::io::Result<tempfile::TempDir> {
         builder.permissions(permissions);
     }
     builder.prefix(prefix).tempdir()
-}
-
-/// Writes a file so that readers see either all of it or nothing.
-#[doc(hidden)]
-pub fn write_atomically(path: &std::path::Path, text: &str) -> std::io::Result<()> {
-    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
-    let mut file = tempfile::NamedTempFile::new_in(dir.unwrap_or(std::path::Path::new(".")))?;
-
-    std::io::Write::write_all(&mut file, text.as_bytes())?;
-    file.persist(path)?;
-    Ok(())
 }

@@ -9,10 +9,11 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use kt_client::admin::ConfigResource;
+use kt_formats::files::write_atomically;
 use serde::{Deserialize, Serialize};
 
 use super::planner::Move;
@@ -183,9 +184,6 @@ impl MemoFile {
             };
         }
 
-        let mut file = tempfile::NamedTempFile::new_in(self.path.parent().unwrap_or(Path::new(".")))?;
-        file.write_all(&serde_json::to_vec(memo)?)?;
-        file.as_file().sync_data()?;
-        file.persist(&self.path).map(drop).map_err(|e| e.error)
+        write_atomically(&self.path, &serde_json::to_string(memo)?)
     }
 }

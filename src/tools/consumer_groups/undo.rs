@@ -2,8 +2,9 @@
 
 use std::fs::File;
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
+use kt_formats::files::{Access, replace_file};
 use kt_formats::{TopicPartition, text};
 use kt_frame::{CliError, CliResult, Ui};
 
@@ -93,11 +94,7 @@ impl UndoFile {
     fn append(&mut self, lines: &str) -> io::Result<()> {
         let file = match &mut self.file {
             Some(file) => file,
-            None => {
-                let dir = self.path.parent().filter(|d| !d.as_os_str().is_empty());
-                let private = tempfile::NamedTempFile::new_in(dir.unwrap_or(Path::new(".")))?;
-                self.file.insert(private.persist(&self.path)?)
-            }
+            None => self.file.insert(replace_file(&self.path, Access::Private, |_| Ok(()))?),
         };
         let len = file.metadata()?.len();
         if let Err(e) = file.write_all(lines.as_bytes()) {

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use kt_connect_plugins::catalog::VERSION;
+use kt_formats::files::{Access, replace_file};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
 
@@ -73,15 +74,26 @@ impl Change {
     }
 
     fn rewrite_jar(&self) -> io::Result<()> {
-        // A link stays a link.
-        let path = self.path.canonicalize().or_else(|_| std::path::absolute(&self.path))?;
-        let mut builder = tempfile::Builder::new();
-        let mut new = builder
-            .suffix(".tmp")
-            .make_in(path.parent().unwrap_or(Path::new(".")), |path| File::create_new(path))?;
-        let (files, mut jar, mut count) = (self.files(), ZipWriter::new(new.as_file_mut()), 0);
-        if path.exists() {
-            let mut old = ZipArchive::new(File::open(&path)?)?;
+        let mut count = 0;
+        replace_file(&self.path, Access::Unchanged, |new| {
+            count = self.write_jar(new)?;
+            Ok(())
+        })?;
+
+        if count == 0 {
+            return fs::remove_file(&self.path);
+        }
+        Ok(())
+    }
+
+    /// Writes the old jar's entries and the new manifests. Returns how many there are.
+    fn write_jar(&self, new: &mut File) -> io::Result<usize> {
+        let files = self.files();
+        let mut jar = ZipWriter::new(new);
+        let mut count = 0;
+
+        if self.path.exists() {
+            let mut old = ZipArchive::new(File::open(&self.path)?)?;
             let replaced = Vec::from_iter(files.iter().filter_map(|(name, _)| old.index_for_name(name)));
             for index in (0..old.len()).filter(|index| !replaced.contains(index)) {
                 jar.raw_copy_file(old.by_index_raw(index)?)?;
@@ -93,13 +105,8 @@ impl Change {
             jar.write_all(text.as_bytes())?;
             count += 1;
         }
-        jar.finish()?.sync_all()?;
-        if count == 0 {
-            return fs::remove_file(&self.path);
-        }
-        if let Ok(old) = path.metadata() {
-            new.as_file().set_permissions(old.permissions())?;
-        }
-        new.persist(&path).map(drop).map_err(|e| e.error)
+
+        jar.finish()?;
+        Ok(count)
     }
 }

@@ -4,6 +4,7 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use kt_client::ApiError;
+use kt_formats::files::{Access, replace_file};
 use kt_formats::text;
 
 use super::offsets::Entries;
@@ -36,18 +37,16 @@ pub(super) fn load(path: &Path) -> Result<Entries, ApiError> {
 
 /// Replaces the file, so that a crash leaves the old one or the new one.
 pub(super) fn save(path: &Path, entries: &Entries) -> Result<(), ApiError> {
-    let replace = || {
-        let path = path.canonicalize().or_else(|_| std::path::absolute(path))?;
-        let mut new = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(&path))?;
-        new.write_all(&encode(entries))?;
-        if let Ok(old) = path.metadata() {
-            new.as_file().set_permissions(old.permissions())?;
-        }
-        new.as_file().sync_all()?;
-        new.persist(path).map_err(|e| e.error)
+    // Offsets can name hosts and files, so a new file is private.
+    let access = if path.exists() {
+        Access::Unchanged
+    } else {
+        Access::Private
     };
+    let replaced = replace_file(path, access, |file| file.write_all(&encode(entries)));
+
     let fail = |e: io::Error| ApiError::kafka(format!("cannot write the offsets to {}: {e}", path.display()));
-    replace().map(drop).map_err(fail)
+    replaced.map(drop).map_err(fail)
 }
 
 fn encode(entries: &Entries) -> Vec<u8> {
