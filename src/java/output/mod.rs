@@ -1,5 +1,6 @@
 //! `KT_KAFKA_OUTPUT`: whose output the tools print where Kafka has changed it in a way that would break a pipeline. Like a
-//! locale, it holds for the process. docs/start/upgrading.md lists what 4.4 changes, and `Older` what earlier releases do.
+//! locale, it holds for the process. The default is the newest release. `Output` names what 4.4 has changed, and
+//! `Older` what releases before 4.3 do. docs/reference/differences.md lists the former.
 
 mod older;
 mod release;
@@ -14,8 +15,8 @@ pub const VARIABLE: &str = "KT_KAFKA_OUTPUT";
 /// A release of Kafka whose output differs from that of the one before.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Output {
-    #[default]
     Kafka4_3,
+    #[default]
     Kafka4_4,
 }
 
@@ -38,7 +39,7 @@ impl Output {
     pub fn applies(self) -> bool {
         match self {
             Self::Kafka4_3 => true,
-            Self::Kafka4_4 => chosen().is_some_and(|release| release.line() >= (4, 4)),
+            Self::Kafka4_4 => chosen().is_none_or(|release| release.line() >= (4, 4)),
         }
     }
 

@@ -1,4 +1,4 @@
-//! What the golden scenarios cannot show: the output without `KT_KAFKA_OUTPUT`, and the forms that only `kt TOOL` has.
+//! What the golden scenarios cannot show: the output of Kafka 4.3, and the forms that only `kt TOOL` has.
 
 use kt_formats::wire::messages::streams_group_heartbeat_request::{Subtopology, Topology};
 use kt_formats::wire::messages::{GroupId, StreamsGroupHeartbeatRequest, TopicName};
@@ -31,7 +31,7 @@ fn join_streams_group(user: &User) -> Vec<String> {
 }
 
 #[test]
-fn output_that_pipelines_parse_changes_only_on_request() {
+fn the_output_is_that_of_kafka_4_4_unless_another_is_chosen() {
     let (user, broker) = User::with_broker("--topic t");
     user.succeed("kt install-links bin && echo a | kt produce t --atomic");
     join_streams_group(&user);
@@ -69,7 +69,7 @@ fn output_that_pipelines_parse_changes_only_on_request() {
         ),
     ] {
         let line = line.replace("$B", &format!("--bootstrap-server {}", user.servers));
-        for (output, expected) in [("", before), ("4.3", before), ("4.4", since)] {
+        for (output, expected) in [("", since), ("4.3", before), ("4.4", since)] {
             let printed = user.run(&format!("KT_KAFKA_OUTPUT={output} bin/kafka-{line}")).out();
             assert!(printed.contains(expected), "{output} {line}: {printed}");
         }
@@ -80,7 +80,9 @@ fn output_that_pipelines_parse_changes_only_on_request() {
     user.succeed(&format!(
         "for g in {groups}; do kt configs alter --group $g --add-config consumer.session.timeout.ms=50000; done"
     ));
-    let listed = user.succeed("kt configs describe --entity-type groups | awk '/^Dynamic/ { print $5 }' | xargs");
+    let listed = user.succeed(
+        "KT_KAFKA_OUTPUT=4.3 kt configs describe --entity-type groups | awk '/^Dynamic/ { print $5 }' | xargs",
+    );
     assert_eq!(listed.trim(), groups);
     user.fail(
         "KT_KAFKA_OUTPUT=new kt topics list",
@@ -89,7 +91,7 @@ fn output_that_pipelines_parse_changes_only_on_request() {
 
     let (user, _broker) = User::with_broker("--as-version 2.3");
     user.fail(
-        "KT_KAFKA_OUTPUT=4.4 kt consumer-groups list --state stable",
+        "kt consumer-groups list --state stable",
         "does not support [StatesFilter] in LIST_GROUPS API version 2.",
     );
 }

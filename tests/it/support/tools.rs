@@ -162,7 +162,6 @@ impl Tools {
                     .env("PATH", "/usr/bin:/bin")
                     .env("LANG", "C.UTF-8")
                     .env("TZ", "UTC")
-                    .env("KT_KAFKA_OUTPUT", kt_java::KAFKA_VERSION)
                     .env("HOME", links.path());
                 Running::Process(Process::start(&mut command, stdin))
             }
