@@ -239,23 +239,15 @@ pub(crate) fn table(out: &mut dyn Write, title: &str, rows: &[(String, String)])
 
 /// Breaks text into lines of at most `width` columns. Continuation lines are indented by two.
 fn wrap(text: &str, width: usize) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for part in text.split('\n') {
-        let mut line = String::new();
-        for word in part.split(' ') {
-            if !line.trim().is_empty() && line.len() + 1 + word.len() > width {
-                lines.push(std::mem::replace(&mut line, "  ".to_string()));
-                line.push_str(word);
-            } else {
-                if !line.trim().is_empty() {
-                    line.push(' ');
-                }
-                line.push_str(word);
-            }
-        }
-        lines.push(line);
-    }
-    lines
+    let options = textwrap::Options::new(width)
+        .subsequent_indent("  ")
+        .break_words(false)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+
+    let lines = text
+        .split('\n')
+        .flat_map(|part| textwrap::wrap(part.trim_start(), &options));
+    lines.map(String::from).collect()
 }
 
 #[cfg(test)]

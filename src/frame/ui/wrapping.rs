@@ -1,5 +1,7 @@
 //! Breaks text into lines, and keeps names whole.
 
+use textwrap::core::Word;
+use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 /// A topic's name has up to 249 characters, and a partition adds its number. A longer word is data, and may be broken.
@@ -36,67 +38,52 @@ pub(super) fn longest_word(text: &str) -> usize {
 pub fn wrap(text: &str, first: usize, rest: usize) -> Vec<&str> {
     let mut lines = Vec::new();
 
-    for part in text.split('\n') {
-        let mut line = part;
-        let mut is_inside_word = false;
-        loop {
-            let room = if lines.is_empty() { first } else { rest };
-            if line.width() <= room {
-                break;
-            }
+    for mut part in text.split('\n') {
+        let first = if lines.is_empty() { first } else { rest };
+        let words = words(part, first.min(rest));
 
-            let end = break_at(line, room, is_inside_word);
-            is_inside_word = !line[..end].ends_with(ends_word);
-            lines.push(line[..end].trim_end_matches(' '));
-            line = line[end..].trim_start_matches(' ');
-        }
-        if !line.is_empty() || part.is_empty() {
-            lines.push(line);
+        for line in wrap_first_fit(&words, &[first as f64, rest as f64]) {
+            let len = line.iter().map(|word| word.len() + word.whitespace.len()).sum();
+            let (line, after) = part.split_at(len);
+            lines.push(line.trim_end_matches(' '));
+            part = after;
         }
     }
     lines
 }
 
-/// Where to break a line that is longer than `room`. At least one character is before the break.
-fn break_at(line: &str, room: usize, is_inside_word: bool) -> usize {
-    let mut used = 0;
-    // The last places to break at that still fit.
-    let mut anywhere = 0;
-    let mut word = 0;
-    let mut list = 0;
+/// Splits a line into the pieces that stay whole. Only what is wider than `room` is split after `=`, or inside a word.
+fn words(line: &str, room: usize) -> Vec<Word<'_>> {
+    let mut words = Vec::new();
 
-    for (at, c) in line.char_indices() {
-        used += c.width().unwrap_or(0);
-        let end = at + c.len_utf8();
-        // The space at the end of a line does not need room.
-        if used > room && c != ' ' && anywhere > 0 {
-            break;
+    for item in split_after(line, &[' ', ',', ';']) {
+        if Word::from(item).width <= room {
+            words.push(Word::from(item));
+            continue;
         }
-        anywhere = end;
-        if ends_word(c) {
-            word = end;
-        }
-        if ends_word(c) && c != '=' {
-            list = end;
-        }
-        if used > room {
-            break;
-        }
-    }
 
-    // A comma near the start would waste most of the line.
-    if list > anywhere / 3 {
-        return list;
+        for word in split_after(item, &['=']).map(Word::from) {
+            if may_be_name(&word) {
+                words.push(word);
+            } else {
+                words.extend(word.break_apart(room));
+            }
+        }
     }
-    if word > 0 {
-        return word;
-    }
+    words
+}
 
-    let first_word = line.split_inclusive(ends_word).next().unwrap_or(line);
-    match may_be_name(first_word) && !is_inside_word {
-        true => first_word.len(),
-        false => anywhere,
-    }
+/// Like [`str::split_inclusive`], but a piece also has the spaces that follow it.
+fn split_after<'a>(mut text: &'a str, ends: &[char]) -> impl Iterator<Item = &'a str> {
+    std::iter::from_fn(move || {
+        let after = text
+            .split_once(ends)
+            .map_or("", |(_, after)| after.trim_start_matches(' '));
+        let piece = &text[..text.len() - after.len()];
+        text = after;
+
+        (!piece.is_empty()).then_some(piece)
+    })
 }
 
 #[cfg(test)]
