@@ -34,7 +34,7 @@ fn attribute(attribute: &Attribute<'_>) -> String {
     match (keyword, attribute.text()) {
         (Some(keyword), Some(text)) => format!("{keyword}={}", escaped(&text)),
         (keyword, _) => {
-            let hex: String = attribute.encoded.iter().map(|b| format!("{b:02x}")).collect();
+            let hex = hex::encode(attribute.encoded);
             format!("{}=#{hex}", keyword.map_or_else(|| dotted(attribute.id), str::to_owned))
         }
     }
