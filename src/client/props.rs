@@ -115,7 +115,7 @@ impl Properties {
 
     /// The observer to which the clients with these properties report.
     pub fn observer(&self) -> Observer {
-        Observer::choose(self.observer.as_ref())
+        self.observer.clone().unwrap_or_default()
     }
 
     pub fn get(&self, key: &str) -> Option<&str> {

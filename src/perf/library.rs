@@ -110,7 +110,7 @@ impl Topic {
             return Ok(Arc::new(NativeProducer::connect(&props, &self.name, reports).await?));
         };
 
-        let create = move || BulkProducer::with_own_defaults(&props, &self.name, destination, reports);
+        let create = move || BulkProducer::new(&props, &self.name, destination, reports);
         let created = tokio::task::spawn_blocking(create).await;
         Ok(Arc::new(created.map_err(|e| ApiError::kafka(e.to_string()))??))
     }

@@ -1,4 +1,4 @@
-//! A fault with all options of `kt broker-ctl`. The released [`ApiFault`] cannot get more fields.
+//! A fault of one API: the requests that it affects, and how often it has fired.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,19 +6,21 @@ use std::sync::Arc;
 use kt_formats::wire::api::ApiKey;
 use tokio::sync::watch;
 
-use super::faults::{ApiFault, CLIENT_ID, Call, Effect, OBSERVER_CLIENT_ID};
+use super::faults::{CLIENT_ID, Call, Effect, OBSERVER_CLIENT_ID};
 use crate::control::words::quoted;
 use crate::link::NODE_CLIENT_ID;
 
 /// Where a request is held: before it has any effect, or after.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Phase {
+pub enum Phase {
     Request,
     Response,
 }
 
+/// What a fault does to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Action {
+#[non_exhaustive]
+pub enum Action {
     Effect(Effect),
     Hold(Phase),
 }
@@ -30,50 +32,40 @@ pub(crate) enum HoldEnd {
     Discard,
 }
 
+/// Which requests a fault affects, and how.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Rule {
+#[non_exhaustive]
+pub struct ApiFault {
     pub api: ApiKey,
     pub action: Action,
+    /// Only requests with this client id. `None` means all clients except other nodes and `kt broker-ctl`, which must
+    /// be able to end the fault.
     pub client: Option<String>,
     pub topic: Option<String>,
     /// The number of matching requests that pass first.
     pub after: u32,
+    /// The fault ends after this many requests.
     pub times: Option<u32>,
+    /// The share of requests that it affects, from 0 to 1.
     pub probability: f64,
 }
 
-impl From<ApiFault> for Rule {
-    fn from(fault: ApiFault) -> Self {
+impl ApiFault {
+    /// Affects every request of all clients.
+    pub fn new(api: ApiKey, effect: Effect) -> Self {
         Self {
-            api: fault.api,
-            action: Action::Effect(fault.effect),
-            client: fault.client,
+            api,
+            action: Action::Effect(effect),
+            client: None,
             topic: None,
             after: 0,
-            times: fault.times,
-            probability: fault.probability,
+            times: None,
+            probability: 1.0,
         }
-    }
-}
-
-impl Rule {
-    /// `None` if an [`ApiFault`] cannot express it.
-    pub fn as_fault(&self) -> Option<ApiFault> {
-        let Action::Effect(effect) = self.action else {
-            return None;
-        };
-
-        (self.topic.is_none() && self.after == 0).then(|| ApiFault {
-            api: self.api,
-            effect,
-            client: self.client.clone(),
-            times: self.times,
-            probability: self.probability,
-        })
     }
 
     /// Whether it stands for a slow network, and so must not hide the faults that are set later.
-    pub fn is_permanent_delay(&self) -> bool {
+    pub(super) fn is_permanent_delay(&self) -> bool {
         matches!(self.action, Action::Effect(Effect::Delay(_))) && self.times.is_none()
     }
 
@@ -81,8 +73,6 @@ impl Rule {
         let is_node = call.client_id.starts_with(NODE_CLIENT_ID);
         let is_for_the_application = self.times.is_some() || self.after > 0 || matches!(self.action, Action::Hold(_));
         let is_meant = match &self.client {
-            // Earlier releases of the observing commands sent the Admin client's default id.
-            Some(client) if client == "adminclient-1" && call.client_id == OBSERVER_CLIENT_ID => true,
             Some(client) => call.client_id == client,
             None if [OBSERVER_CLIENT_ID, "GetOffsetShell"].contains(&call.client_id) => !is_for_the_application,
             None => !is_node && call.client_id != CLIENT_ID,
@@ -97,7 +87,7 @@ impl Rule {
     }
 }
 
-impl fmt::Display for Rule {
+impl fmt::Display for ApiFault {
     /// The command that sets it.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let api = self.api;
@@ -134,14 +124,14 @@ pub(crate) type Barrier = Arc<watch::Sender<Option<HoldEnd>>>;
 /// A rule with its counts, which outlive it.
 #[derive(Debug)]
 pub(super) struct ArmedRule {
-    pub rule: Rule,
+    pub rule: ApiFault,
     pub barrier: Barrier,
     pub fired: u32,
     passed: u32,
 }
 
 impl ArmedRule {
-    pub fn new(rule: Rule) -> Self {
+    pub fn new(rule: ApiFault) -> Self {
         Self {
             rule,
             barrier: Barrier::default(),
@@ -167,8 +157,8 @@ impl ArmedRule {
     }
 
     /// The rule that would have the same effect from now on.
-    pub fn remainder(&self) -> Rule {
-        Rule {
+    pub fn remainder(&self) -> ApiFault {
+        ApiFault {
             after: self.rule.after - self.passed,
             times: self.rule.times.map(|times| times.saturating_sub(self.fired)),
             ..self.rule.clone()

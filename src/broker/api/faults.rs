@@ -4,7 +4,6 @@
 //! without any rights, and reports the injected code instead of the missing permission. So a request that fails has no
 //! effect, and no API needs code for this.
 
-use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -12,7 +11,8 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
 use parking_lot::Mutex;
 
-use super::fault_rule::{Action, ArmedRule, Barrier, HoldEnd, Rule};
+pub use super::fault_rule::{Action, ApiFault, Phase};
+use super::fault_rule::{ArmedRule, Barrier, HoldEnd};
 use super::traffic::Recorder;
 use crate::control::ControlError;
 
@@ -37,20 +37,6 @@ pub enum Effect {
     Delay(Duration),
 }
 
-/// Which requests a fault affects.
-#[derive(Debug, Clone, PartialEq)]
-pub struct ApiFault {
-    pub api: ApiKey,
-    pub effect: Effect,
-    /// Only requests with this client id. `None` means all clients except other nodes and `kt broker-ctl`, which must
-    /// be able to end the fault.
-    pub client: Option<String>,
-    /// The fault ends after this many requests.
-    pub times: Option<u32>,
-    /// The share of requests that it affects, from 0 to 1.
-    pub probability: f64,
-}
-
 /// What decides whether a fault applies to a request.
 #[derive(Clone, Copy)]
 pub(crate) struct Call<'a> {
@@ -59,26 +45,6 @@ pub(crate) struct Call<'a> {
     /// Whether it came through a controller's listener.
     pub is_to_controller: bool,
     pub has_topic: &'a dyn Fn(&str) -> bool,
-}
-
-impl ApiFault {
-    /// Affects every request of all clients.
-    pub fn new(api: ApiKey, effect: Effect) -> Self {
-        Self {
-            api,
-            effect,
-            client: None,
-            times: None,
-            probability: 1.0,
-        }
-    }
-}
-
-impl fmt::Display for ApiFault {
-    /// The command that sets it.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        Rule::from(self.clone()).fmt(f)
-    }
 }
 
 /// How often a fault has fired.
@@ -116,11 +82,7 @@ impl ApiFaults {
     ///
     /// # Errors
     /// The API has no place for the error in its answers.
-    pub fn add(&self, fault: ApiFault) -> Result<(), String> {
-        self.add_rule(fault.into()).map_err(|e| e.to_string())
-    }
-
-    pub(crate) fn add_rule(&self, rule: Rule) -> Result<(), ControlError> {
+    pub fn add(&self, rule: ApiFault) -> Result<(), ControlError> {
         if matches!(rule.action, Action::Effect(Effect::Fail(_))) && WITHOUT_ERRORS.contains(&rule.api) {
             return Err(ControlError::Refused(format!(
                 "responses to {:?} cannot carry an error; use drop instead of fail",
@@ -153,7 +115,7 @@ impl ApiFaults {
         });
     }
 
-    fn end(&self, how: HoldEnd, is_chosen: impl Fn(&Rule) -> bool) {
+    fn end(&self, how: HoldEnd, is_chosen: impl Fn(&ApiFault) -> bool) {
         let faults = self.faults.lock();
         faults
             .iter()
@@ -163,12 +125,8 @@ impl ApiFaults {
             .store(faults.iter().any(ArmedRule::is_active), Ordering::Relaxed);
     }
 
-    /// The faults that have not ended and that an [`ApiFault`] can express, oldest first.
+    /// The faults that have not ended, oldest first.
     pub fn all(&self) -> Vec<ApiFault> {
-        self.rules().iter().filter_map(Rule::as_fault).collect()
-    }
-
-    pub(crate) fn rules(&self) -> Vec<Rule> {
         self.faults
             .lock()
             .iter()

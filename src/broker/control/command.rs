@@ -141,7 +141,7 @@ pub enum Command {
         delay: Duration,
     },
     Heal(Healed),
-    /// `fail`, `drop` and `delay`.
+    /// `fail`, `drop`, `delay` and `hold`.
     Break(ApiFault),
     Move(Led, i32),
     Step(Duration),
@@ -207,13 +207,13 @@ impl Command {
     /// Says what is wrong with it.
     pub fn from_words(words: impl IntoIterator<Item = String>) -> Result<Self, ControlError> {
         let instruction = Instruction::from_words(words)?;
-        let command = match &instruction.0 {
-            Operation::Command(command) => Some(command.clone()),
-            Operation::Fault(rule) => rule.as_fault().map(Self::Break),
-            _ => None,
+        let Operation::Command(command) = instruction.0 else {
+            return Err(ControlError::Malformed(format!(
+                "pass '{instruction}' to cluster.controls().run()"
+            )));
         };
 
-        command.ok_or_else(|| ControlError::Malformed(format!("pass '{instruction}' to cluster.controls().run()")))
+        Ok(command)
     }
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::parse::{Words, operation};
 use super::words::{duration_text, quoted, split};
 use super::{Answer, Command, ControlError};
-use crate::api::fault_rule::{HoldEnd, Rule};
+use crate::api::fault_rule::HoldEnd;
 use crate::api::faults::FaultCount;
 use crate::cluster::Nodes;
 use crate::group::disruption::Disruption;
@@ -22,7 +22,6 @@ pub struct Instruction(pub(super) Operation);
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Operation {
     Command(Command),
-    Fault(Rule),
     EndHolds(Option<ApiKey>, HoldEnd),
     WaitHeld(ApiKey, Duration),
     Disrupt(String, Disruption),
@@ -72,7 +71,6 @@ impl fmt::Display for Instruction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             Operation::Command(command) => command.fmt(f),
-            Operation::Fault(rule) => rule.fmt(f),
             Operation::EndHolds(api, how) => {
                 f.write_str(if *how == HoldEnd::Release { "release" } else { "discard" })?;
                 api.map_or(Ok(()), |api| write!(f, " {api:?}"))
@@ -113,7 +111,6 @@ impl Nodes {
         match operation {
             Operation::Command(command) => return self.run(command).await.map(Reply::Answer),
             Operation::ShowFired => return Ok(Reply::Counts(faults.counts())),
-            Operation::Fault(rule) => faults.add_rule(rule.clone())?,
             Operation::EndHolds(api, how) => faults.end_holds(*api, *how),
             Operation::WaitHeld(api, timeout) => {
                 let check = || {

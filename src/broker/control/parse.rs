@@ -11,7 +11,7 @@ use super::ControlError;
 use super::command::{Command, Condition, Healed, Led, OPTIONS, VOCABULARY, View};
 use super::instruction::Operation;
 use super::words::duration;
-use crate::api::fault_rule::{Action, HoldEnd, Phase, Rule};
+use crate::api::fault_rule::{Action, ApiFault, HoldEnd, Phase};
 use crate::api::faults::Effect;
 use crate::api::traffic::WITH_TOPICS;
 use crate::group::disruption::Disruption;
@@ -130,7 +130,7 @@ fn api_key(name: &str) -> Option<ApiKey> {
 pub(super) fn operation(words: &mut Words) -> Result<Operation, ControlError> {
     let verb = words.verb.clone();
     Ok(match verb.as_str() {
-        "fail" | "drop" | "delay" | "hold" => Operation::Fault(rule(words)?),
+        "fail" | "drop" | "delay" | "hold" => Operation::Command(Command::Break(rule(words)?)),
         "release" => Operation::EndHolds(words.optional_api()?, HoldEnd::Release),
         "discard" => Operation::EndHolds(words.optional_api()?, HoldEnd::Discard),
         "rebalance" => Operation::Disrupt(words.next("a group")?, Disruption::Rebalance),
@@ -209,7 +209,7 @@ fn view(words: &mut Words) -> Result<View, ControlError> {
     })
 }
 
-fn rule(words: &mut Words) -> Result<Rule, ControlError> {
+fn rule(words: &mut Words) -> Result<ApiFault, ControlError> {
     let verb = words.verb.clone();
     let (api, action) = match verb.as_str() {
         "hold" if words.accept("request") => (words.api()?, Action::Hold(Phase::Request)),
@@ -225,7 +225,7 @@ fn rule(words: &mut Words) -> Result<Rule, ControlError> {
     }
 
     let share = |text: &str| text.parse().ok().filter(|share| (0.0..=1.0).contains(share));
-    Ok(Rule {
+    Ok(ApiFault {
         api,
         action,
         topic,

@@ -53,12 +53,14 @@ pub(super) fn run(faults: &ApiFaults, operation: &Operation) -> Result<Reply, Co
     match operation {
         Operation::Command(Command::Show(View::Faults)) => {
             return Ok(Reply::Answer(Answer::Faults(
-                faults.rules().iter().map(ToString::to_string).collect(),
+                faults.all().iter().map(ToString::to_string).collect(),
             )));
         }
         Operation::ShowFired => return Ok(Reply::Counts(faults.counts())),
-        Operation::Fault(rule) if rule.topic.is_none() && matches!(rule.action, Action::Effect(_)) => {
-            faults.add_rule(rule.clone())?
+        Operation::Command(Command::Break(rule))
+            if rule.topic.is_none() && matches!(rule.action, Action::Effect(_)) =>
+        {
+            faults.add(rule.clone())?
         }
         Operation::Command(Command::Heal(Healed::All)) => faults.clear(None),
         Operation::Command(Command::Heal(Healed::Api(api))) => faults.clear(Some(*api)),

@@ -68,7 +68,7 @@ impl Nodes {
                 self.faults().heal_node(*id);
             }
             Command::Heal(Healed::Api(api)) => self.api_faults().clear(Some(*api)),
-            Command::Break(fault) => self.api_faults().add(fault.clone()).map_err(ControlError::Refused)?,
+            Command::Break(fault) => self.api_faults().add(fault.clone())?,
             Command::Move(Led::Partition(partition), to) => self.move_leader(partition, *to).await?,
             Command::Move(Led::Group(group), to) => self.move_group(group, *to).await?,
             Command::Move(Led::Transaction(id), to) => self.move_transaction(id, *to).await?,
@@ -129,7 +129,7 @@ impl Nodes {
                 commands.push(Command::Slow { from, to, delay }.to_string());
             }
         }
-        commands.extend(self.api_faults().rules().iter().map(ToString::to_string));
+        commands.extend(self.api_faults().all().iter().map(ToString::to_string));
         commands
     }
 

@@ -5,10 +5,6 @@
 //! are a *burst*, and share a *tag*: a number of the caller's choice, which comes back in their reports. One report
 //! covers a *run* of consecutive records with the same tag and size, which keeps measuring cheap.
 //!
-//! There are two ways to use it. kt's load tests create it with `with_own_defaults`, and send through `BurstProducer`.
-//! Users of this library create it with [`BulkProducer::new`], which has Java's defaults, call [`BulkProducer::send`],
-//! and get one report for each record through [`Completions`].
-//!
 //! `events` is the thread that receives the delivery reports. `buffer` blocks the sender while too many records are
 //! unreported.
 
@@ -33,9 +29,7 @@ use crate::librdkafka::produce::{Destination, ProducerCallbacks, SendRules, to_a
 use crate::librdkafka::statistics::{self, Statistics};
 use crate::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
 use crate::librdkafka::{self, DataConfig, own_defaults, record_size};
-#[doc(inline)]
-pub use crate::producer::burst::Payloads;
-use crate::producer::burst::{Burst, BurstProducer, Label, Record, Reports, Run};
+use crate::producer::burst::{Burst, BurstProducer, Label, Payloads, Record, Reports, Run};
 use crate::producer::statistics::Obstacles;
 use crate::props::Properties;
 
@@ -44,44 +38,6 @@ const DEFAULT_QUEUE_RECORDS: usize = 100_000;
 const DEFAULT_QUEUE_KBYTES: usize = 1 << 20;
 /// The longest interval between librdkafka's statistics reports, however many partitions the topic has.
 const MAX_STATISTICS_INTERVAL_MS: usize = 5000;
-
-/// Receives delivery reports, on the producer's event thread.
-pub trait Completions: Send + Sync + 'static {
-    /// Handles a batch of delivery reports: the tag of each record, and its size in bytes or the error.
-    fn completed(&self, reports: &mut dyn Iterator<Item = (usize, Result<usize, ApiError>)>);
-}
-
-/// Adapts reports about runs of records to [`Completions`], which expects one report for each record.
-struct PerRecordReports<C>(Arc<C>);
-
-impl<C: Completions> PerRecordReports<C> {
-    fn report(&self, runs: &[Run], error: Option<&ApiError>) {
-        let labels = runs.iter().flat_map(|run| std::iter::repeat_n(run.label, run.records));
-        let mut reports = labels.map(|label| {
-            let result = match error {
-                Some(error) => Err(error.clone()),
-                None => Ok(label.value_bytes),
-            };
-            (label.tag as usize, result)
-        });
-
-        self.0.completed(&mut reports);
-    }
-}
-
-impl<C: Completions> Reports for PerRecordReports<C> {
-    fn acknowledged(&self, runs: &[Run]) {
-        self.report(runs, None);
-    }
-
-    fn failed(&self, runs: &[Run], error: &ApiError) {
-        self.report(runs, Some(error));
-    }
-
-    fn withdrawn(&self, runs: &[Run]) {
-        self.failed(runs, &ApiError::kafka("The record was withdrawn."));
-    }
-}
 
 /// Which partitioner a producer uses: kt's port of Java's, or librdkafka's own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,16 +73,6 @@ pub struct BulkProducer {
     topic_name: String,
     /// What the event thread updates: the buffer, the caller's receiver of reports, and the statistics.
     sinks: Arc<EventSinks>,
-    has_statistics: bool,
-}
-
-/// Options of a [`BulkProducer`].
-#[derive(Clone, Copy, Debug)]
-pub struct BulkOptions {
-    /// Limit on unacknowledged payload bytes. A single call may exceed it. `buffer.memory` applies as well.
-    pub max_unacked_bytes: usize,
-    /// Whether to collect statistics for [`BulkProducer::statistics`].
-    pub statistics: bool,
 }
 
 impl std::fmt::Debug for BulkProducer {
@@ -136,36 +82,11 @@ impl std::fmt::Debug for BulkProducer {
 }
 
 impl BulkProducer {
-    /// Creates a producer from Java's producer properties.
-    ///
-    /// # Errors
-    /// Kafka's `ConfigException`, or librdkafka's error for a setting.
-    pub fn new<C: Completions>(
-        props: &Properties,
-        topic: &str,
-        options: BulkOptions,
-        completions: Arc<C>,
-    ) -> Result<Self, ApiError> {
-        let mut config = librdkafka::producer(props)?;
-        if options.statistics {
-            let interval = statistics::INTERVAL_MS.to_string();
-            config.rdkafka.set("statistics.interval.ms", interval);
-        }
-
-        let rules = SendRules::new(&mut config);
-        let unlimited_records = usize::MAX;
-        let buffer = Buffer::new(unlimited_records, options.max_unacked_bytes);
-        let sinks = EventSinks::new(buffer, Arc::new(PerRecordReports(completions)));
-
-        Self::create(&config, rules, Partitioning::Java, topic, sinks)
-    }
-
     /// Creates a producer with librdkafka's own defaults, and blocks until it is connected.
     ///
     /// # Errors
     /// Kafka's `ConfigException`, librdkafka's error for a setting, or the coordinator refuses the transactional id.
-    #[doc(hidden)]
-    pub fn with_own_defaults(
+    pub fn new(
         props: &Properties,
         topic: &str,
         destination: Destination,
@@ -245,43 +166,12 @@ impl BulkProducer {
             inner,
             topic_name: topic.to_owned(),
             sinks,
-            has_statistics: config.rdkafka.get("statistics.interval.ms").is_some(),
         })
     }
 
     /// Keeps batches within the limit of a topic. To be called before the first record.
-    pub fn fit_batches(&self, destination: Destination) {
+    fn fit_batches(&self, destination: Destination) {
         self.rules().fit_batches(self.inner.client(), destination);
-    }
-
-    /// Queues records, blocking while the buffer is full. Without a `partition`, the partitioner chooses. Calls
-    /// `rejected` for each record that is too large or that librdkafka refuses. Those never complete.
-    pub fn send(&self, partition: Option<i32>, payloads: Payloads<'_>, tag: usize, mut rejected: impl FnMut(ApiError)) {
-        let mut rejected = |_: &[Run], error: ApiError| rejected(error);
-        let burst = Burst::new(tag as u64, payloads);
-        let mut messages = self.admit_messages(&burst, &mut rejected);
-
-        let copy_flag = copy_flag(payloads);
-        if let Some(partition) = partition {
-            return self.produce(partition, &mut messages, copy_flag, &mut rejected);
-        }
-
-        // librdkafka reveals which partitions have a leader only while it calls the partitioner, and that is too slow
-        // for every record. So only the first record goes through the partitioner, and the others join its partition.
-        let partitioner = &self.rules().partitioner;
-        let client = self.inner.client();
-        let topic = &self.topic_name;
-        let Some((first, rest)) = messages.split_at_mut_checked(1) else {
-            return;
-        };
-
-        // The partitioner switches partitions when a batch is full, so it has to be told the sizes of the records.
-        partitioner.announce(client, topic, 1, value_bytes(first));
-        self.produce(ANY_PARTITION, first, copy_flag, &mut rejected);
-        if !rest.is_empty() {
-            let partition = partitioner.partition_for_rest(client, topic, rest.len(), value_bytes(rest));
-            self.produce(partition, rest, copy_flag, &mut rejected);
-        }
     }
 
     /// Rejects the records that are too large, and converts the others to librdkafka's messages. Blocks until the
@@ -364,53 +254,11 @@ impl BulkProducer {
         }
     }
 
-    /// A handle to the records that are not acknowledged yet.
-    pub fn backlog(&self) -> Backlog {
-        Backlog::of(&self.inner)
-    }
-
-    /// Waits until every record has completed.
-    pub fn flush(&self) {
-        const STEP_MS: i32 = 1000;
-        while self.inner.in_flight_count() > 0 {
-            // SAFETY: the client is alive. An error only means that this step timed out. The event thread polls.
-            unsafe { rdkafka_sys::rd_kafka_flush(self.inner.client().native_ptr(), STEP_MS) };
-        }
-        self.sinks.buffer.wait_until_empty();
-    }
-
-    /// Waits for librdkafka's next statistics and returns the totals, which then cover everything completed before the
-    /// call. Empty unless [`BulkOptions::statistics`] is set.
-    pub fn statistics(&self) -> Statistics {
-        if !self.has_statistics {
-            return Statistics::default();
-        }
-
-        self.sinks
-            .next_statistics(2 * Duration::from_millis(MAX_STATISTICS_INTERVAL_MS as u64))
-    }
-
     /// # Errors
     /// The coordinator refuses the transactional id, or has fenced this producer.
-    pub fn init_transactions(&self) -> Result<(), ApiError> {
+    fn init_transactions(&self) -> Result<(), ApiError> {
         self.inner
             .init_transactions(self.rules().transaction_timeout())
-            .map_err(|e| to_api_error(&e))
-    }
-
-    /// # Errors
-    /// A transaction is already open, or the producer is fenced.
-    pub fn begin_transaction(&self) -> Result<(), ApiError> {
-        self.inner.begin_transaction().map_err(|e| to_api_error(&e))
-    }
-
-    /// # Errors
-    /// The transaction did not commit.
-    pub fn commit_transaction(&self) -> Result<(), ApiError> {
-        // Flush first: rdkafka's commit would swallow the delivery reports of records still in flight.
-        self.flush();
-        self.inner
-            .commit_transaction(self.rules().transaction_timeout())
             .map_err(|e| to_api_error(&e))
     }
 }
@@ -439,15 +287,24 @@ impl BurstProducer for BulkProducer {
     }
 
     fn flush(&self) {
-        Self::flush(self);
+        const STEP_MS: i32 = 1000;
+        while self.inner.in_flight_count() > 0 {
+            // SAFETY: the client is alive. An error only means that this step timed out. The event thread polls.
+            unsafe { rdkafka_sys::rd_kafka_flush(self.inner.client().native_ptr(), STEP_MS) };
+        }
+        self.sinks.buffer.wait_until_empty();
     }
 
     fn begin_transaction(&self) -> Result<(), ApiError> {
-        Self::begin_transaction(self)
+        self.inner.begin_transaction().map_err(|e| to_api_error(&e))
     }
 
     fn commit_transaction(&self) -> Result<(), ApiError> {
-        Self::commit_transaction(self)
+        // Flush first: rdkafka's commit would swallow the delivery reports of records still in flight.
+        self.flush();
+        self.inner
+            .commit_transaction(self.rules().transaction_timeout())
+            .map_err(|e| to_api_error(&e))
     }
 
     fn withdraw_unsent(&self) {
@@ -460,13 +317,15 @@ impl BurstProducer for BulkProducer {
     }
 
     fn statistics(&self) -> Statistics {
-        let mut statistics = Self::statistics(self);
+        // The next report covers everything that has completed by now.
+        let limit = 2 * Duration::from_millis(MAX_STATISTICS_INTERVAL_MS as u64);
+        let mut statistics = self.sinks.next_statistics(limit);
         statistics.buffer_bytes = self.sinks.buffer.max_bytes as u64;
         statistics
     }
 
     fn backlog(&self) -> Backlog {
-        Self::backlog(self)
+        Backlog::of(&self.inner)
     }
 }
 

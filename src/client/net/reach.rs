@@ -8,8 +8,6 @@
 //!
 //! The observer also collects the diagnostics of its clients, such as what a slow call is waiting for.
 
-mod process_wide;
-
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -28,8 +26,6 @@ use crate::net::metadata::Prefetch;
 use crate::net::probe::{FailedProbe, Refusal, Servers};
 use crate::net::route::Route;
 use crate::too_old::MissingFeatures;
-
-pub use process_wide::{is_awaited, listen, process_wide, reached};
 
 /// With TLS and SCRAM, the first response on a new connection takes up to this many round trips.
 pub(crate) const ROUND_TRIPS_TO_CONNECT: u32 = 10;
@@ -82,21 +78,6 @@ pub(crate) struct ObserverState {
 }
 
 impl Observer {
-    /// Picks a client's observer. In order of preference: the given observer if it has a listener, the process-wide
-    /// observer if it has a listener, the given observer, or a new observer.
-    pub(crate) fn choose(given: Option<&Self>) -> Self {
-        if let Some(observer) = given
-            && observer.has_listener()
-        {
-            return observer.clone();
-        }
-        if let Some(observer) = process_wide::if_listened_to() {
-            return observer;
-        }
-
-        given.cloned().unwrap_or_default()
-    }
-
     /// Receives the reports from now on. Returns `None` if there is a listener already.
     pub fn listen(&self) -> Option<mpsc::UnboundedReceiver<Report>> {
         let (sender, reports) = mpsc::unbounded_channel();

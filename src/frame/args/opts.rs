@@ -182,8 +182,6 @@ pub const PROPERTY: &Opt = &Opt::value("command-property", "KEY=VALUE")
     .help("Set a client property. It overrides the context and --command-config. Repeatable.");
 /// These are not abbreviated, so that `--ma` stays `--max-messages`.
 pub const ROUTE: [&Opt; 2] = [VIA, MAP];
-/// These yield to a released option with the same start, so that `--key-f` stays `--key-format`.
-const LATER_NAMES: [&str; 3] = ["from-beginning", "header", "key-field"];
 pub const JQ: &Opt = &Opt::value("jq", "EXPRESSION")
     .extension()
     .help("Pass the JSON output through an expression in jq's language. Strings are printed without quotes.");
@@ -380,15 +378,9 @@ fn lookup(opts: &'static [Opt], dialect: Dialect, word: &str, name: &str) -> Res
         return Ok(o);
     }
     if dialect.has_extensions() && name.len() > 1 {
-        let mut candidates: Vec<_> = visible()
+        let candidates: Vec<_> = visible()
             .filter(|o| o.name.starts_with(name) && !ROUTE.contains(o))
             .collect();
-        // In Kafka's console consumer, `--from-beginning` came first.
-        let is_later = |o: &Opt| LATER_NAMES.contains(&o.name) && (o.name != "from-beginning" || o.extension);
-        if candidates.iter().filter(|o| !is_later(o)).count() == 1 {
-            candidates.retain(|o| !is_later(o));
-        }
-
         match candidates.as_slice() {
             [one] => return Ok(one),
             [] => {}

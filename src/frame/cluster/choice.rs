@@ -55,37 +55,13 @@ impl fmt::Display for Source {
     }
 }
 
-/// Where a cluster and its properties are looked for. `kt` derives this from its dialect, but the released
-/// [`Choice::with_context`] takes any combination.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Lookup {
-    /// How properties files are read.
-    pub files: Dialect,
-    /// Whether properties may have librdkafka's names.
-    pub takes_kcat_names: bool,
-    /// Whether contexts and `KT_CLIENT_CONFIG` apply.
-    pub knows_contexts: bool,
-    /// Whether `KT_BOOTSTRAP_SERVER` and `localhost:9092` stand in for missing servers.
-    pub has_default_cluster: bool,
-}
-
-impl Lookup {
-    fn of(dialect: Dialect) -> Self {
-        Self {
-            files: dialect,
-            takes_kcat_names: dialect.has_extensions(),
-            knows_contexts: dialect.has_extensions(),
-            has_default_cluster: dialect.has_extensions(),
-        }
+/// Under `kt`, a file may have librdkafka's names for its properties.
+fn read_properties(dialect: Dialect, path: &str) -> Result<Properties, ApiError> {
+    let mut props = properties_file::read(dialect, path)?;
+    if dialect.has_extensions() {
+        kcat::rename_in_file(&mut props);
     }
-
-    fn read_file(self, path: &str) -> Result<Properties, ApiError> {
-        let mut props = properties_file::read(self.files, path)?;
-        if self.takes_kcat_names {
-            kcat::rename_in_file(&mut props);
-        }
-        Ok(props)
-    }
+    Ok(props)
 }
 
 /// The default cluster and properties in the environment.
@@ -98,7 +74,7 @@ struct Inherited {
 
 impl Inherited {
     /// `given` is the cluster that the command line names.
-    fn read(lookup: Lookup, reads_file: bool, given: Option<&Bootstrap>) -> CliResult<Self> {
+    fn read(dialect: Dialect, reads_file: bool, given: Option<&Bootstrap>) -> CliResult<Self> {
         let mut servers = variable(BOOTSTRAP_VARIABLE);
         let default_file = if reads_file { variable(CONFIG_VARIABLE) } else { None };
         let Some(mut file) = default_file else {
@@ -136,7 +112,7 @@ impl Inherited {
         }
 
         let unreadable = |e: ApiError| CliError::failed(format!("{CONFIG_VARIABLE}: cannot read {}", e.text()));
-        let defaults = properties_file::effective(lookup.read_file(&file).map_err(unreadable)?);
+        let defaults = properties_file::effective(read_properties(dialect, &file).map_err(unreadable)?);
 
         // The test broker has set both variables, so a file with other servers is a later choice.
         if let Some(broker) = &broker
@@ -266,16 +242,12 @@ impl Choice {
     }
 
     /// Like [`Choice::new`], with the value of `--context`. It knows neither batches nor ZooKeeper.
-    pub fn find(dialect: Dialect, context: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        Self::look_up(Lookup::of(dialect), context, given)
-    }
-
-    pub(crate) fn look_up(lookup: Lookup, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        let load = |file: &str| lookup.read_file(file);
+    pub fn find(dialect: Dialect, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
+        let load = |file: &str| read_properties(dialect, file);
         let file_props = given.config_file.map(load).transpose()?;
         let mut given_props = file_props.clone().unwrap_or_default();
         let mut typed = given.overrides;
-        if lookup.takes_kcat_names {
+        if dialect.has_extensions() {
             kcat::rename_typed(&mut typed);
         }
         given_props.override_with(&typed);
@@ -286,7 +258,7 @@ impl Choice {
         };
         let mut warnings = Vec::new();
         if let (Some(servers), Some(unused)) = (given.servers, typed.get(SERVERS))
-            && lookup.takes_kcat_names
+            && dialect.has_extensions()
             && servers != unused
         {
             warnings.push(format!(
@@ -294,7 +266,7 @@ impl Choice {
             ));
         }
 
-        if by_option.is_none() && !lookup.has_default_cluster {
+        if by_option.is_none() && !dialect.has_extensions() {
             let text = format!("Missing required configuration \"{SERVERS}\" which has no default value.");
             return Err(CliError::Exception(ApiError::config(text)));
         }
@@ -302,14 +274,14 @@ impl Choice {
 
         let mut found = by_option.map(|bootstrap| (bootstrap, Source::CommandLine));
         let has_file = given.config_file.is_some();
-        let reads_default_file = lookup.knows_contexts && !has_file && name.is_none();
-        let inherited = Inherited::read(lookup, reads_default_file, found.as_ref().map(|(chosen, _)| chosen))?;
+        let reads_default_file = dialect.has_extensions() && !has_file && name.is_none();
+        let inherited = Inherited::read(dialect, reads_default_file, found.as_ref().map(|(chosen, _)| chosen))?;
 
         let by_variable = inherited
             .servers
             .map(|list| (Bootstrap::Servers(list), Source::Variable(BOOTSTRAP_VARIABLE)));
         let is_chosen = found.is_some() || by_variable.is_some() || has_file || inherited.defaults.is_some();
-        let context = match lookup.knows_contexts && (name.is_some() || !is_chosen) {
+        let context = match dialect.has_extensions() && (name.is_some() || !is_chosen) {
             true => Contexts::load()?.pick(name)?,
             false => None,
         };
@@ -362,7 +334,7 @@ impl Choice {
         }
         props.override_with(&given_props);
         let mut unused_keys = Vec::new();
-        if lookup.takes_kcat_names {
+        if dialect.has_extensions() {
             kcat::combine(&mut props, &typed)?;
             unused_keys = kcat::unused(&props, &typed);
         }
@@ -616,7 +588,7 @@ pub(super) fn variable(name: &str) -> Option<String> {
 
 /// The servers or controllers that a command line names in its properties file, or with `-X`.
 pub(super) fn servers_in_properties(given: &ConnectionOptions<'_>) -> CliResult<Option<String>> {
-    let file = given.config_file.map(|file| Lookup::of(Dialect::Kt).read_file(file));
+    let file = given.config_file.map(|file| read_properties(Dialect::Kt, file));
     let mut props = file.transpose()?.unwrap_or_default();
 
     let mut typed = given.overrides.clone();

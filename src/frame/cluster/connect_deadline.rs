@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::props::Properties;
-use kt_client::reach::{self, Observer};
+use kt_client::reach::Observer;
 pub use kt_ops::connect_deadline::MAX_LIMIT;
 use kt_ops::connect_deadline::{GaveUp, Watch};
 use tokio::sync::{Notify, oneshot};
@@ -84,11 +84,6 @@ pub(crate) fn start(observer: &Observer, limit: Duration, after: AfterGivingUp) 
         .name("connect-deadline".to_owned())
         .spawn(run);
     started.ok().map(|_| Watching { _stop: stop })
-}
-
-/// Watches all clients of the process that have no [`Observer`].
-pub fn watch(limit: Duration) {
-    std::mem::forget(start(reach::process_wide(), limit, AfterGivingUp::Exit));
 }
 
 fn print_lines(lines: &[String]) {

@@ -37,9 +37,6 @@ impl Session {
         for extension in ["json", "log", "log.env"] {
             let _ = std::fs::remove_file(file.with_extension(extension));
         }
-
-        // The test kits of earlier releases keep their journal and contexts here.
-        let _ = std::fs::remove_dir_all(file.with_extension("log.state"));
     }
 }
 
