@@ -8,8 +8,8 @@ use kt_client::fetch::replica::{ReplicaBatches, ReplicaFetchLimits, ReplicaPosit
 use kt_formats::TopicPartition;
 use tokio::time::Instant;
 
-use crate::partition::Fetched;
-use crate::{Difference, Partition, Replicas};
+use super::partition::Fetched;
+use super::{Difference, Partition, Replicas};
 
 #[derive(Clone, Copy, Debug)]
 pub struct Options {

@@ -3,6 +3,14 @@
 //!
 //! Runs until it is interrupted, and reports the largest lag from time to time. As `kt replica-verification`, it can also
 //! check everything up to the current end of the partitions and exit.
+//!
+//! `start` finds the partitions and their offsets, `verification` fetches from every replica in rounds, and `partition`
+//! compares what they return.
+
+mod error;
+mod partition;
+mod start;
+mod verification;
 
 use std::time::Duration;
 
@@ -16,10 +24,13 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_java::regex::JavaRegex;
-use kt_replica_verification::{Difference, Error, Options, Partition, Replicas, Start, Verification};
 use serde_json::json;
 use tokio::time::Instant;
 
+use self::error::Error;
+use self::partition::{Difference, Partition};
+use self::start::{Replicas, Start};
+use self::verification::{Options, Verification};
 use crate::console_producer::script::options::validate_bootstrap;
 use kt_ops::topics::TopicFilter;
 

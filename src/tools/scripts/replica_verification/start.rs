@@ -7,7 +7,7 @@ use kt_client::fetch::replica::ReplicaPosition;
 use kt_formats::TopicPartition;
 use kt_java::hash::hash_map_order;
 
-use crate::{Error, Partition};
+use super::{Error, Partition};
 
 /// Where the comparison starts.
 #[derive(Clone, Copy, Debug)]
