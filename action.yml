@@ -49,7 +49,7 @@ runs:
 
         version=$(sed -n 's/^version = "\(.*\)".*/\1/p' "$source/Cargo.toml" | head -1)
         export KT_DOWNLOAD_URL=${DOWNLOAD_URL:-$RELEASES/download/v$version}
-        sh "$source/src/dist/install.sh"
+        sh "$source/src/support/dist/install.sh"
         PATH=$KT_INSTALL_DIR:$PATH
         kt install-links --force "$KT_INSTALL_DIR"
         echo "$path_entry" >> "$GITHUB_PATH"

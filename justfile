@@ -6,13 +6,13 @@ build:
 
 # Build the packages in target/dist, then install and run them. All ten BUILDS take hours; x86_64-linux alone is enough.
 dist *BUILDS:
-    src/dist/release.sh package {{BUILDS}}
-    python3 src/dist/test_dist.py
+    src/support/dist/release.sh package {{BUILDS}}
+    python3 src/support/dist/test_dist.py
 
 # Write target/dist/kt-image.tar, a container image of a static kt binary. Needs Debian's busybox-static and bash-static.
 image BINARY:
-    python3 src/dist/licenses.py target/dist
-    src/image/build {{BINARY}}
+    python3 src/support/dist/licenses.py target/dist
+    src/support/image/build {{BINARY}}
 
 # Build the manual as a site with search, in target/manual/book. Needs mdBook.
 docs:

@@ -71,5 +71,5 @@ jobs:
         with:
           node-version: 20
       - run: .ci/install busybox-static bash-static
-      - run: python3 src/dist/binaries.py x86_64-linux
-      - run: KT_BINARY=target/binaries/x86_64-linux/kt target/dist-tools/bin/python src/dist/test_release.py
+      - run: python3 src/support/dist/binaries.py x86_64-linux
+      - run: KT_BINARY=target/binaries/x86_64-linux/kt target/dist-tools/bin/python src/support/dist/test_release.py

@@ -19,7 +19,7 @@ jobs:
       contents: read
     steps:
       - uses: actions/checkout@v5
-      - run: src/dist/release.sh check-tag
+      - run: src/support/dist/release.sh check-tag
 
   binaries:
     needs: tag
@@ -39,7 +39,7 @@ jobs:
           shared-key: ${{ matrix.platform }}${{ matrix.variant }}
           cache-on-failure: true
       - run: .ci/install g++-mingw-w64-x86-64
-      - run: python3 src/dist/binaries.py ${{ matrix.platform }}${{ matrix.variant }}
+      - run: python3 src/support/dist/binaries.py ${{ matrix.platform }}${{ matrix.variant }}
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.platform }}${{ matrix.variant }}
@@ -97,14 +97,14 @@ jobs:
       - uses: actions/download-artifact@v8
         with:
           path: target/binaries
-      - run: src/dist/release.sh package-artifacts
-      - run: python3 src/dist/test_dist.py Packages Jobs
+      - run: src/support/dist/release.sh package-artifacts
+      - run: python3 src/support/dist/test_dist.py Packages Jobs
       - id: kits
-        run: python3 src/dist/test_dist.py Kits
-      - run: KT_BINARY=target/binaries/x86_64-linux/kt python3 src/dist/test_installers.py
-      - run: src/dist/release.sh test-image
-      - run: src/dist/release.sh publish-files
-      - run: src/dist/release.sh push-image
+        run: python3 src/support/dist/test_dist.py Kits
+      - run: KT_BINARY=target/binaries/x86_64-linux/kt python3 src/support/dist/test_installers.py
+      - run: src/support/dist/release.sh test-image
+      - run: src/support/dist/release.sh publish-files
+      - run: src/support/dist/release.sh push-image
 
   # GitHub can refuse this push if the workflows have changed since the tag, so no other job depends on it.
   major-tag:
@@ -114,7 +114,7 @@ jobs:
       contents: write
     steps:
       - uses: actions/checkout@v5
-      - run: src/dist/release.sh move-major-tag
+      - run: src/support/dist/release.sh move-major-tag
 
   pypi:
     needs: packages
@@ -149,7 +149,7 @@ jobs:
         with:
           node-version: 24
       - run: gh release download "$GITHUB_REF_NAME" --pattern 'npm-*.tgz' --dir target/npm
-      - run: src/dist/publish-npm.sh target/npm "${GITHUB_REF_NAME#v}"
+      - run: src/support/dist/publish-npm.sh target/npm "${GITHUB_REF_NAME#v}"
 
   # On machines that have never seen kt.
   try:
@@ -184,4 +184,4 @@ jobs:
           repository: ${{ vars.HOMEBREW_TAP }}
           token: ${{ secrets.HOMEBREW_TAP_TOKEN }}
           path: tap
-      - run: src/dist/release.sh update-tap tap
+      - run: src/support/dist/release.sh update-tap tap

@@ -28,7 +28,7 @@ use crate::librdkafka::partitioner::{METADATA_TIMEOUT, Partitioner, Strategy};
 use crate::librdkafka::produce::{Destination, ProducerCallbacks, SendRules, to_api_error};
 use crate::librdkafka::statistics::{self, Statistics};
 use crate::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
-use crate::librdkafka::{self, DataConfig, own_defaults, record_size};
+use crate::librdkafka::{DataConfig, own_defaults, record_size};
 use crate::producer::burst::{Burst, BurstProducer, Label, Payloads, Record, Reports, Run};
 use crate::producer::statistics::Obstacles;
 use crate::props::Properties;

@@ -190,7 +190,7 @@ function binary() {
   const suffix = process.platform === "win32" ? ".exe" : "";
   const own = [`kt-${process.platform}-${process.arch}${suffix}`, `kt${suffix}`].map((name) => join(__dirname, "bin", name)).find(existsSync);
   const onPath = () => process.env.PATH.split(delimiter).map((dir) => join(dir, `kt${suffix}`)).find(existsSync);
-  // Only the packages of src/dist have this file. It finds the binary in the package for this platform.
+  // Only the packages of src/support/dist have this file. It finds the binary in the package for this platform.
   const locator = join(__dirname, "bin", "locate.cjs");
   const packaged = () => existsSync(locator) && require(locator).packagedBinary();
   const found = process.env.KT_BINARY || packaged() || own || onPath();

@@ -1,5 +1,5 @@
 //! `kt container-config FILE`: writes the properties file of a container's server (Kafka: `KafkaDockerWrapper`). The
-//! scripts of the image, in `src/image`, call it.
+//! scripts of the image, in `src/support/image`, call it.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

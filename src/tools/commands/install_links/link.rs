@@ -21,7 +21,7 @@ const ENDINGS: &[&str] = if cfg!(windows) {
 /// A file that begins so may be replaced.
 const HEADER: &str = "#!/bin/sh\n# Written by 'kt install-links'.\n";
 
-const CUB: &str = include_str!("../../../image/root/usr/bin/cub");
+const CUB: &str = include_str!("../../../support/image/root/usr/bin/cub");
 
 pub(super) struct Link {
     pub path: PathBuf,

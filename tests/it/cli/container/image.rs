@@ -50,7 +50,7 @@ fn the_image_starts_and_passes_health_checks() {
     // The debug information of a test's binary is several times as large as the rest.
     let stripped = Command::new("strip").arg("-o").arg(&binary).arg(kt()).status();
     assert!(stripped.is_ok_and(|status| status.success()), "strip fails");
-    let built = Command::new(root().join("src/image/build"))
+    let built = Command::new(root().join("src/support/image/build"))
         .args([&binary, &archive])
         .output();
     let built = built.expect("the script runs");
@@ -122,6 +122,10 @@ fn the_image_starts_and_passes_health_checks() {
         "--list",
     ]);
     assert_eq!(exec(&["id", "-un"]), "appuser\n");
-    exec(&["bash", "-c", include_str!("../../../../src/image/test-zookeeper")]);
+    exec(&[
+        "bash",
+        "-c",
+        include_str!("../../../../src/support/image/test-zookeeper"),
+    ]);
     podman.run(&["stop", "broker"]);
 }

@@ -13,7 +13,7 @@ use std::process::{Child, Command, Stdio};
 use crate::support::process::run_kt;
 use crate::support::{free_ports, kt};
 
-/// A broker started as the scripts in `src/image` start it. Killed when dropped.
+/// A broker started as the scripts in `src/support/image` start it. Killed when dropped.
 struct Container {
     child: Child,
     log: Vec<String>,

@@ -10,7 +10,7 @@ use crate::support::running::Running;
 use crate::support::user::{LIMIT, User};
 use crate::support::{root, wait_until};
 
-/// Starts a server as the scripts in `src/image` do. `variables` are words of the form `NAME=VALUE`.
+/// Starts a server as the scripts in `src/support/image` do. `variables` are words of the form `NAME=VALUE`.
 fn start(user: &User, name: &str, variables: &str) -> Running {
     let pairs = variables.split_whitespace().filter_map(|word| word.split_once('='));
     let variables: Vec<_> = pairs.map(|(k, v)| (k.to_owned(), v.to_owned())).collect();
@@ -92,7 +92,7 @@ fn the_variables_of_confluents_images_start_a_registry_a_worker_and_a_proxy() {
     let shell = |line: &str| {
         user.succeed(&format!(
             "PATH={}:$PATH; {line}",
-            root().join("src/image/root/usr/bin").display()
+            root().join("src/support/image/root/usr/bin").display()
         ))
     };
     shell(&format!("cub connect-ready 127.0.0.1 {port} 60"));

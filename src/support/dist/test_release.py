@@ -1,7 +1,7 @@
 """Rehearses release.yml in a copy of the checkout, and then runs the manual's CI jobs with the release that it made.
 
-    python3 src/dist/binaries.py    # installs the tools
-    target/dist-tools/bin/python src/dist/test_release.py
+    python3 src/support/dist/binaries.py    # installs the tools
+    target/dist-tools/bin/python src/support/dist/test_release.py
 
 The steps and variables come from the workflow. A local server stands for GitHub, and scripts for `gh` and `docker`.
 Other people's actions are skipped. KT_BINARY names a static binary to package. Without it, the packages have a script
@@ -228,7 +228,7 @@ class Release(unittest.TestCase):
         self.assertEqual(git(f"{self.checkout}.git", "tag").strip(), TAG.split(".")[0])
 
     def test_the_later_jobs_find_their_files_also_after_a_second_attempt(self):
-        output("src/dist/release.sh", "publish-files", cwd=self.checkout, env=self.env)
+        output("src/support/dist/release.sh", "publish-files", cwd=self.checkout, env=self.env)
 
         make_repository(self.checkout / "tap")
         for name in ["try", "pypi", "homebrew", "homebrew"]:

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # release.sh STEP: the steps of .github/workflows/release.yml. test_release.py rehearses them.
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 
 target=${CARGO_TARGET_DIR:-target}
 version=$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -1)
@@ -22,8 +22,8 @@ check_tag() {
 }
 
 package() { # BUILD[=PATH]...
-  python3 src/dist/dist.py "$@"
-  src/image/build "$target/binaries/x86_64-linux/kt" "$target/dist/kt-image.tar"
+  python3 src/support/dist/dist.py "$@"
+  src/support/image/build "$target/binaries/x86_64-linux/kt" "$target/dist/kt-image.tar"
   (cd "$target/dist" && sha256sum kt-image.tar >> SHA256SUMS)
 }
 

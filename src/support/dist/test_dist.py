@@ -265,7 +265,7 @@ class Jobs(unittest.TestCase):
 
     def test_the_github_action_gives_a_job_a_broker(self):
         url = package("install.sh").parent.as_uri()
-        sources = ["action.yml", "Cargo.toml", "src/dist/install.sh"]
+        sources = ["action.yml", "Cargo.toml", "src/support/dist/install.sh"]
         files = {path: (ROOT / path).read_text() for path in sources}
         files[".github/workflows/test.yml"] = f"""
 on: push

@@ -122,7 +122,7 @@ class Npm(unittest.TestCase):
 
     @classmethod
     def publish(cls) -> None:
-        output(ROOT / "src/dist/publish-npm.sh", cls.out, VERSION)
+        output(ROOT / "src/support/dist/publish-npm.sh", cls.out, VERSION)
 
     def setUp(self) -> None:
         self.project = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -210,7 +210,7 @@ class ActionOnWindows(unittest.TestCase):
         digest = hashlib.sha256(self.archive.read_bytes()).hexdigest()
         (release / "SHA256SUMS").write_text(f"{digest}  {self.archive.name}\n")
 
-        shutil.copytree(ROOT / "src/dist", self.drive / "action/src/dist")
+        shutil.copytree(ROOT / "src/support/dist", self.drive / "action/src/support/dist")
         (self.drive / "action/Cargo.toml").write_text((ROOT / "Cargo.toml").read_text(), newline="\r\n")
 
         programs = {
