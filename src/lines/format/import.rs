@@ -80,13 +80,13 @@ impl Importer {
             .into_iter()
             .find(|dialect| label.format.as_deref() == Some(format_name(SchemaType::Avro, *dialect)));
         if dialect == Some(Dialect::Readable)
-            && matches!(&target.schema, Schema::Avro(schema) if schema.has_unions_of_scalars())
+            && matches!(&target.schema, Schema::Avro(schema) if schema.has_ambiguous_union())
         {
-            serializer.warn_once("readable unions", || {
-                "warning: a readable export does not name the branch of a union, so a long may become an int; one with \
-                 '--avro-json standard' does"
-                    .to_owned()
-            });
+            serializer.add_harm(Harm::new(
+                HarmId::AMBIGUOUS_UNION,
+                "the export does not name the branches of its unions, so a long may become an int, or bytes a string",
+                "export the records again with '--avro-json standard'",
+            ));
         }
 
         if label.id.is_none() && label.primitive().is_none() && target.id.is_some() && !serializer.has_chosen_framing {

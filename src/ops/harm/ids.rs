@@ -33,6 +33,8 @@ harms! {
         "writing text where consumers expect a schema, or where the schema has an encryption rule";
     WRONG_SCHEMA_ID = "wrong-schema-id":
         "importing records with a schema id that may not be theirs in this registry";
+    AMBIGUOUS_UNION = "ambiguous-union":
+        "importing a readable Avro export that does not say which branch of a union a value has";
     WRONG_FORMAT = "wrong-format":
         "reading an input as the options say, although it looks like another format";
     MISSPELLED_NAME = "misspelled-name":

@@ -14,6 +14,7 @@ mod recorded;
 #[cfg(test)]
 mod tests;
 
+use std::collections::HashSet;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -21,7 +22,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use crate::identity::Identity;
-use crate::plan::{Edit, undo};
+use crate::plan::{Edit, Resource, undo};
 pub use attempts::Attempt;
 pub use draft::Draft;
 pub(crate) use draft::Unwritten;
@@ -92,6 +93,7 @@ pub enum Status {
     Done,
     /// The command got no response to its last step, or is still waiting for it.
     Unconfirmed,
+    /// `kt undo` has reverted it, or it is a reassignment that was stopped before any partition had moved.
     Undone,
     /// `kt undo` has found nothing in the entry that can be restored.
     Final,
@@ -299,6 +301,16 @@ fn append(file: &mut File, line: &Line) -> io::Result<()> {
     file.write_all(&bytes)
 }
 
+/// The first change of each partition's replicas.
+fn started_moves(edits: &[Edit]) -> Vec<Edit> {
+    let mut moved = HashSet::new();
+    let moves = edits
+        .iter()
+        .filter(|edit| matches!(edit.thing, Resource::Replicas { .. }) && edit.is_change());
+
+    moves.filter(|edit| moved.insert(&edit.thing)).cloned().collect()
+}
+
 /// Parses the file of an entry. Returns `None` if the entry has no edits.
 fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
     let mut identity: Option<Identity> = None;
@@ -344,7 +356,7 @@ fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
         }
     }
 
-    let status = match marked_status {
+    let mut status = match marked_status {
         Some(status) => status,
         None if pending.is_empty() => Status::Done,
         None => Status::Unconfirmed,
@@ -352,7 +364,14 @@ fn parse(id: u64, bytes: &[u8]) -> Result<Option<Recorded>, String> {
     edits.extend(pending);
 
     // Several edits of one resource become one, from its first state to its last.
-    let edits = undo::net(edits);
+    let started_moves = started_moves(&edits);
+    let mut edits = undo::net(edits);
+
+    // A cancelled reassignment has left no change, but it has loaded the cluster while it ran.
+    if edits.is_empty() {
+        edits = started_moves;
+        status = Status::Undone;
+    }
 
     // The file has no `Start` if its command has only just created it, or was killed right then.
     let Some((time_ms, origin, user)) = start else {

@@ -153,17 +153,34 @@ impl Schema {
 
     /// Whether a union has branches that readable JSON may not tell apart, such as `int` and `long`.
     #[doc(hidden)]
-    pub fn has_unions_of_scalars(&self) -> bool {
-        let is_scalar = |id: &&TypeId| {
-            !matches!(
-                self.types[**id].shape,
-                Shape::Null | Shape::Boolean | Shape::Record(_) | Shape::Map(_) | Shape::Array(_)
-            )
-        };
+    pub fn has_ambiguous_union(&self) -> bool {
+        self.types.iter().any(|one| {
+            let Shape::Union(branches) = &one.shape else {
+                return false;
+            };
+            let numbers = branches.iter().filter(|id| self.reads_as_number(**id));
+            let strings = branches.iter().filter(|id| self.reads_as_string(**id));
 
-        self.types
-            .iter()
-            .any(|one| matches!(&one.shape, Shape::Union(branches) if branches.iter().filter(is_scalar).count() > 1))
+            numbers.count() > 1 || strings.count() > 1
+        })
+    }
+
+    /// Whether readable JSON may have a value of this type as a number.
+    fn reads_as_number(&self, id: TypeId) -> bool {
+        let is_decimal = self.logical[id].is_some_and(Logical::is_decimal);
+
+        is_decimal
+            || matches!(
+                self.types[id].shape,
+                Shape::Int | Shape::Long | Shape::Float | Shape::Double
+            )
+    }
+
+    /// Whether readable JSON usually has a value of this type as a string, as it does a date.
+    fn reads_as_string(&self, id: TypeId) -> bool {
+        let shape = &self.types[id].shape;
+
+        self.logical[id].is_some() || matches!(shape, Shape::String | Shape::Bytes | Shape::Fixed(_) | Shape::Enum(_))
     }
 
     /// Whether a whole record is of the type `bytes`.

@@ -60,6 +60,16 @@ pub const ROWS: &[Row] = &[
         healthy: "kt produce t --input-format jsonl --file export --avsc n.avsc",
     },
     Row {
+        id: "ambiguous-union",
+        broker: "--topic t:1",
+        setup: r#"echo '["null","int","long"]' > twins.avsc; echo '["null","long","string"]' > distinct.avsc
+                  echo '{"value":5,"value_format":"avro-readable"}' > export"#,
+        harmful: "kt produce t --input-format jsonl --file export --avsc twins.avsc",
+        has_dry_run: false,
+        state: END_OFFSETS,
+        healthy: "kt produce t --input-format jsonl --file export --avsc distinct.avsc",
+    },
+    Row {
         id: "wrong-format",
         broker: "--topic t:1",
         setup: "echo v | kt produce t; kt consume t -o jsonl > export",

@@ -90,6 +90,11 @@ impl Resolved {
             Scenario::Latest => To::Latest,
             Scenario::Current => To::Current(scope.committed),
             Scenario::Offset(offset) => To::Offset(*offset),
+            // In Kafka's tool, a sum that overflows is negative, and so resets the group to the first record.
+            Scenario::ShiftBy(by) if request.checks_first => {
+                let highest = scope.committed.values().copied().fold(0, i64::max);
+                To::Shifted(scope.committed, (*by).min(i64::MAX - highest))
+            }
             Scenario::ShiftBy(by) => To::Shifted(scope.committed, *by),
             Scenario::ShiftPositionsBy { by, starts_at_earliest } => {
                 positions = consumer_positions(admin, scope, *starts_at_earliest).await?;

@@ -267,8 +267,8 @@ pub async fn grown_since(admin: &Admin, edits: &[Edit], agreed: &[Loss]) -> Vec<
     differences(agreed, &of(admin, edits).await)
 }
 
-/// Describes where more is at stake `now` than the user agreed to `then`: an empty topic has got records, or a topic
-/// has a new consumer group.
+/// Describes where more is at stake `now` than the user agreed to `then`: an empty topic has got records, a topic
+/// would lose far more records, or a topic has a new consumer group.
 pub fn differences(then: &[Loss], now: &[Loss]) -> Vec<String> {
     let agreed: BTreeMap<&str, &Loss> = then.iter().map(|loss| (loss.topic.as_str(), loss)).collect();
     let mut differences = Vec::new();
@@ -281,6 +281,12 @@ pub fn differences(then: &[Loss], now: &[Loss]) -> Vec<String> {
         if then.records == Some(0) && now.records != Some(0) {
             let has = if now.records.is_some() { "has" } else { "may have" };
             differences.push(format!("topic {topic} was empty, but {has} records now"));
+        } else if let (Some(agreed), Some(records)) = (then.records, now.records)
+            && is_far_more(records, agreed)
+        {
+            differences.push(format!(
+                "topic {topic} would now lose {records} records instead of {agreed}"
+            ));
         }
 
         let new_readers: Vec<_> = now
@@ -293,4 +299,11 @@ pub fn differences(then: &[Loss], now: &[Loss]) -> Vec<String> {
         }
     }
     differences
+}
+
+/// A topic that is in use gains records while a plan is reviewed, so a loss has to more than double to be another one.
+fn is_far_more(records: i64, agreed: i64) -> bool {
+    const TOLERATED_RECORDS: i64 = 10;
+
+    records - agreed > agreed.max(TOLERATED_RECORDS)
 }
