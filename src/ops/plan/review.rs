@@ -36,6 +36,23 @@ impl Reviewer {
     }
 }
 
+impl Reviewer {
+    /// Reviews losses that were asked for, and that no [`Edit`] describes, such as the files that pruning deletes.
+    pub fn confirm_losses(&self, losses: &[String]) -> Result<(), Error> {
+        let Some(ask) = &self.ask else {
+            if let Some(tell) = self.tell {
+                losses.iter().for_each(|loss| tell(&format!("warning: {loss}")));
+            }
+            return Ok(());
+        };
+
+        if losses.is_empty() || ask(&format!("{}\nThis cannot be undone. Continue?", losses.join("\n"))) {
+            return Ok(());
+        }
+        Err(Error::Declined)
+    }
+}
+
 impl std::fmt::Debug for Reviewer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Reviewer").finish_non_exhaustive()
