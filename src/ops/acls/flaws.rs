@@ -54,7 +54,7 @@ impl Flaw {
     }
 }
 
-pub(super) async fn check(admin: &Admin, rules: &Rules, consent: Consent) -> Result<(), Refused> {
+pub(crate) async fn check(admin: &Admin, rules: &Rules, consent: Consent) -> Result<(), Refused> {
     if !consent.checks(HarmId::USELESS_ACL) {
         return Ok(());
     }

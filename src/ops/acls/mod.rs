@@ -1,7 +1,7 @@
 //! Adds and removes ACLs.
 
 pub mod changes;
-mod flaws;
+pub(crate) mod flaws;
 mod revocation;
 pub mod rules;
 mod wording;

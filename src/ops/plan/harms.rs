@@ -79,6 +79,14 @@ fn unnamed_retention(edits: &[Edit], losses: &[Loss], occasion: Occasion) -> Opt
         effect += &format!(", and so would {}", list("topic", &names));
     }
 
+    if occasion == Occasion::Declared {
+        let safe_way = format!(
+            "to keep the records, add the topic's present configs to its file. To delete them, write {}: {} there",
+            cleanup.key, cleanup.value
+        );
+        return Some(Harm::new(HarmId::UNNAMED_RETENTION, effect, safe_way));
+    }
+
     let alike = others.iter().filter(|(_, other)| *other == cleanup);
     let topics: Vec<_> = [loss]
         .into_iter()

@@ -68,6 +68,14 @@ pub enum Occasion {
     Listed,
     /// An undo has shown its plan. It always asks, and names no retention.
     Undo,
+    /// Files declare the result, and the command has shown its plan. It asks only if records are lost.
+    Declared,
+}
+
+impl Occasion {
+    fn has_shown_losses(self) -> bool {
+        matches!(self, Self::Undo | Self::Declared)
+    }
 }
 
 /// Whether a person has agreed, and so may have taken a long time.
@@ -154,14 +162,15 @@ impl Gate {
         losses.retain(|loss| loss.cause != Cause::MovedKeys);
 
         let Some(ask) = &reviewer.ask else {
-            if let Some(tell) = reviewer.tell.filter(|_| occasion != Occasion::Undo) {
+            if let Some(tell) = reviewer.tell.filter(|_| !occasion.has_shown_losses()) {
                 losses.iter().for_each(|loss| tell(&format!("warning: {loss}")));
             }
             return Ok(Passed::Unasked);
         };
 
         let loses_records = losses.iter().any(|loss| loss.records != Some(0));
-        if !loses_records && occasion == Occasion::Named && reviewer.protection.is_none() {
+        let asks_only_for_losses = matches!(occasion, Occasion::Named | Occasion::Declared);
+        if !loses_records && asks_only_for_losses && reviewer.protection.is_none() {
             return Ok(Passed::Unasked);
         }
 
@@ -211,7 +220,7 @@ fn question(edits: &[Edit], losses: &[Loss], occasion: Occasion, is_final: bool,
             .filter(|edit| !matches!(edit.thing, Resource::Records { partition: None, .. }));
         lines.extend(listed.map(wording::line));
     }
-    if occasion != Occasion::Undo {
+    if !occasion.has_shown_losses() {
         lines.extend(losses.iter().map(Loss::to_string));
     }
 

@@ -93,6 +93,7 @@ impl<'a> Risk<'a> {
             | "broker"
             | "compatibility"
             | "controller"
+            | "dead letters"
             | "feature"
             | "group"
             | "leader"
