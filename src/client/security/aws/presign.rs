@@ -55,7 +55,7 @@ impl Presigned {
             "GET\n/\n{}\nhost:{host}\n\nhost\n{EMPTY_STRING_SHA256}",
             request.query()
         );
-        let hash = hex(digest::digest(&digest::SHA256, canonical.as_bytes()).as_ref());
+        let hash = hex::encode(digest::digest(&digest::SHA256, canonical.as_bytes()));
         let to_sign = format!("{ALGORITHM}\n{time}\n{}\n{hash}", scope.join("/"));
 
         // The signing key is derived from the secret key, by signing each part of the scope in turn.
@@ -66,7 +66,7 @@ impl Presigned {
 
         request
             .parameters
-            .push(("X-Amz-Signature", hex(&hmac_sha256(&key, &to_sign))));
+            .push(("X-Amz-Signature", hex::encode(hmac_sha256(&key, &to_sign))));
         request
     }
 
@@ -79,8 +79,4 @@ impl Presigned {
 fn hmac_sha256(key: &[u8], text: &str) -> Vec<u8> {
     let key = hmac::Key::new(hmac::HMAC_SHA256, key);
     hmac::sign(&key, text.as_bytes()).as_ref().to_vec()
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -39,9 +39,7 @@ impl Sessions {
 
     fn path(&self, cookie: &str) -> PathBuf {
         let hash = digest(&SHA256, format!("{} {cookie}", self.realm).as_bytes());
-        self.dir.join(String::from_iter(
-            hash.as_ref().iter().map(|byte| format!("{byte:02x}")),
-        ))
+        self.dir.join(hex::encode(hash))
     }
 
     /// Returns its cookie. Removes the sessions that have ended.
