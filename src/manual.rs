@@ -67,6 +67,7 @@ pub const PAGES: &[(&str, &str)] = pages![
     "reference/configuration",
     "reference/differences",
     "reference/limits",
+    "reference/methods",
     "services/connect-plugins",
     "services/connect-worker",
     "services/connectors",
