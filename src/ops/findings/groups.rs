@@ -1,7 +1,8 @@
 //! Applies the rules of [`super::group`] to all groups, and lists those with the same trouble together.
 //!
 //! Only a group with running consumers can fail a check of the cluster. A crashed application looks the same as a group
-//! that was left behind after debugging, so a group without consumers is only a risk.
+//! that was left behind after debugging, so a group without consumers is only a risk for the cluster. `kt lag` judges
+//! the group itself, and gives the same finding the verdict `Stop`.
 //!
 //! The rules return [`Cause`]s for one group. Each cause maps to the [`Id`] of a finding, and all groups with the same
 //! id share one [`Finding`], such as "3 groups stuck".
@@ -78,7 +79,7 @@ fn finding_keys(causes: &[Cause], evidence: &Evidence<'_>, status: &Status) -> V
 }
 
 /// The id under which a cause is reported. `None` for a cause that affects no running consumer.
-fn id_of(cause: &Cause, evidence: &Evidence<'_>) -> Option<Id> {
+pub(super) fn id_of(cause: &Cause, evidence: &Evidence<'_>) -> Option<Id> {
     let progress = cause.partition().and_then(|partition| evidence.progress_in(partition));
     let has_consumer = progress.is_none_or(|progress| evidence.expects_progress_in(progress));
     if has_consumer {
@@ -107,6 +108,22 @@ fn is_old_transaction(cause: &Cause, evidence: &Evidence<'_>) -> bool {
     age_ms.is_none_or(|age_ms| age_ms > HANGING_MS)
 }
 
+/// What is wrong with a group that has this finding. The text names no topic, and follows the word "group".
+pub(crate) fn state_of_group(id: Id) -> &'static str {
+    match id {
+        Id::Rebalancing => "rebalancing again and again without progress",
+        Id::OpenTransaction => "stuck at an open transaction",
+        Id::LongTransaction => "waiting for a transaction that has been open for less than 10 minutes",
+        Id::LostRecords => "lost records, which were deleted before they were read",
+        Id::OffsetOutOfRange => "with an offset beyond the end of its partition",
+        Id::MissingTopic => "subscribed only to topics that do not exist",
+        Id::UnassignedPartition => "with unread records in a partition that no member has",
+        Id::StarvedPartition => "with a partition that has waited for over 10 minutes behind a backlog",
+        Id::IdleGroup => "without consumers, and with unread or deleted records",
+        _ => "stuck",
+    }
+}
+
 fn finding(id: Id, groups: &[&Group]) -> Finding {
     let first = groups[0];
     let option = argument("group", &first.name);
@@ -117,56 +134,44 @@ fn finding(id: Id, groups: &[&Group]) -> Finding {
     );
     let explain = format!("groups explain {option}");
 
-    let (state, advice, command) = match id {
+    let (advice, command) = match id {
         Id::Rebalancing => (
-            "rebalancing again and again without progress",
             "A consumer crashes, or exceeds max.poll.interval.ms. This tells which:",
             explain,
         ),
         Id::OpenTransaction => (
-            "stuck at an open transaction",
             "Let its producer finish, or abort it. This names the transaction:",
             explain,
         ),
         Id::LongTransaction => (
-            "waiting for a transaction that has been open for less than 10 minutes",
             "Check that its producer is running. This names the transaction:",
             explain,
         ),
         Id::LostRecords => (
-            "lost records, which were deleted before they were read",
             "Raise the topic's retention, or make the consumers faster. This shows the partitions:",
             lag,
         ),
         Id::OffsetOutOfRange => (
-            "with an offset beyond the end of its partition",
             "Stop the consumers, and reset the offset. This names the partition:",
             explain,
         ),
-        Id::MissingTopic => (
-            "subscribed only to topics that do not exist",
-            "Create the topic, or correct the subscription. This names it:",
-            explain,
-        ),
+        Id::MissingTopic => ("Create the topic, or correct the subscription. This names it:", explain),
         Id::UnassignedPartition => (
-            "with unread records in a partition that no member has",
             "The members may have missed a new partition, or share their group id with another application. This tells which:",
             explain,
         ),
         Id::StarvedPartition => (
-            "with a partition that has waited for over 10 minutes behind a backlog",
             "Add consumers, and check that none has paused a partition. This shows the partitions:",
             lag,
         ),
         Id::IdleGroup => (
-            "without consumers, and with old or deleted records unread",
             "Start the application, or delete a group that is no longer needed. This shows what it has left:",
             lag,
         ),
-        _ => ("stuck", "This finds the cause:", explain),
+        _ => ("This finds the cause:", explain),
     };
 
-    let what = format!("{} {state}", count(groups.len(), "group"));
+    let what = format!("{} {}", count(groups.len(), "group"), state_of_group(id));
     let names = groups.iter().map(|group| group.name.clone()).collect();
     Finding::new(id, what, Subjects::Groups(names))
         .with_advice(advice)

@@ -22,7 +22,7 @@ use std::collections::BTreeSet;
 
 use group::Cause;
 pub use group::{Sampling, revise_verdicts};
-pub(crate) use groups::may_be_stuck;
+pub(crate) use groups::{may_be_stuck, state_of_group};
 pub use id::{Id, UnknownId};
 use kt_client::wording::brief;
 use kt_formats::{TopicPartition, printable};

@@ -10,6 +10,7 @@ use std::fmt;
 use kt_formats::TopicPartition;
 
 use super::Verdict;
+use crate::findings::Id;
 use crate::time::short_duration;
 
 /// What is known about a [`Group`](super::Group) in addition to the fields of its stable API.
@@ -23,6 +24,12 @@ pub struct Findings {
     pub has_no_markers: bool,
     /// The cause that applies to the group as a whole.
     pub of_group: Option<Cause>,
+    /// The finding for which the group fails `kt status`. It puts the group in error.
+    pub problem: Option<Id>,
+    /// Whether its commits are only samples of its offsets, because `__consumer_offsets` has not supplied them.
+    pub is_sampled: bool,
+    /// Whether a consumer commits for the group without being a member, as one that uses `assign()` does.
+    pub has_standalone_consumer: bool,
     /// The causes that apply to single partitions.
     pub causes: BTreeMap<TopicPartition, Cause>,
     /// How many offsets were deleted before the group had read them.

@@ -13,6 +13,7 @@ use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 
 use super::{Cause, Commit, Findings, Verdict, Visibility};
+use crate::findings::{Id, state_of_group};
 
 /// Stands for the offset where there is none, as in Kafka's protocol.
 pub(super) const NOT_COMMITTED: i64 = -1;
@@ -199,12 +200,12 @@ impl Topic {
 }
 
 impl Group {
-    /// The verdict of the whole group. It follows from its rows, unless the total lag is above the user's limit, or the
-    /// offsets are not visible.
+    /// The verdict of the whole group. It follows from its rows, unless the group has a problem as a whole, its total
+    /// lag is above the user's limit, or its offsets are not visible.
     pub fn verdict(&self) -> Verdict {
         let is_over_limit = matches!(self.findings.of_group, Some(Cause::TooMany { .. }));
 
-        if is_over_limit {
+        if is_over_limit || self.findings.problem.is_some() {
             Verdict::Err
         } else if self.has_visible_offsets() {
             Verdict::of_all(self.partitions.iter().map(|row| row.verdict))
@@ -326,13 +327,20 @@ impl Group {
     pub fn reason(&self) -> Option<String> {
         let worst = self.worst();
 
+        // A partition in error says more precisely what is wrong, except in a rebalance loop, which causes that error.
+        let has_partition_error = worst.is_some_and(|row| row.verdict >= Verdict::Err);
+        if let Some(problem) = self.findings.problem
+            && (problem == Id::Rebalancing || !has_partition_error)
+        {
+            return Some(reason_of(problem));
+        }
+
         if let Some(cause) = &self.findings.of_group {
             if matches!(cause, Cause::NotDescribed(_)) {
                 return Some(cause.to_string());
             }
 
             // An error in a partition is more urgent than a cause that applies to the whole group.
-            let has_partition_error = worst.is_some_and(|row| row.verdict >= Verdict::Err);
             if !has_partition_error {
                 return Some(format!("{}: {cause}", self.verdict().name()));
             }
@@ -350,7 +358,8 @@ impl Group {
             return Some(format!("{}: {cause} in {}", cause.label(row.verdict), row.partition));
         }
         let what = match row.verdict {
-            Verdict::Ok | Verdict::Err => return None,
+            Verdict::Ok => return None,
+            Verdict::Err => return self.findings.problem.map(reason_of),
             Verdict::Warn => "the lag does not fall",
             Verdict::Unknown => "the end is not known",
             Verdict::Stop => "commits have stopped",
@@ -364,6 +373,10 @@ impl Group {
     pub fn worst(&self) -> Option<&PartitionLag> {
         self.partitions.iter().max_by_key(|row| (row.verdict, row.lag))
     }
+}
+
+fn reason_of(problem: Id) -> String {
+    format!("{}: {}", Verdict::Err.name(), state_of_group(problem))
 }
 
 impl PartitionLag {

@@ -1,5 +1,6 @@
 //! Why a group is stuck, as `kt groups explain` reports it.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Instant;
 
 use kt_formats::TopicPartition;
@@ -51,6 +52,31 @@ async fn observe(cluster: &Opened, group: &str) -> Result<Observation, Failure> 
     })
 }
 
+impl Observation {
+    /// Whether the group has since got past a record that the observation blames.
+    fn is_outdated(&self, group: &Group) -> bool {
+        let mut blamed = self.explanation.causes.iter().filter_map(Cause::record);
+
+        blamed.any(|(partition, offset)| {
+            let row = group.partitions.iter().find(|row| row.partition == *partition);
+            row.is_some_and(|row| row.offset > offset)
+        })
+    }
+}
+
+/// Only a reset changes the offsets of a group without consumers. They are a part of its key, so that an observation
+/// which began before the reset is not shown after it.
+fn cache_key(group: &Group) -> String {
+    let mut offsets = DefaultHasher::new();
+
+    if group.members.is_empty() && !group.findings.has_standalone_consumer {
+        for row in &group.partitions {
+            row.offset.hash(&mut offsets);
+        }
+    }
+    format!("{:x} {}", offsets.finish(), group.name)
+}
+
 pub async fn section(visit: &Visit, group: &Group) -> Markup {
     let has_caught_up =
         group.lag() == Some(0) && group.lost() == Some(0) && matches!(group.state, Some("Stable" | "Empty"));
@@ -58,13 +84,21 @@ pub async fn section(visit: &Visit, group: &Group) -> Markup {
     let body = if has_caught_up {
         parts::note("The group has caught up.")
     } else {
-        match visit.cluster.observations.peek(visit, &group.name, observe).as_deref() {
-            None => html! {
+        let name = group.name.clone();
+        let load = async move |cluster: &Opened, _: &str| observe(cluster, &name).await;
+
+        match visit
+            .cluster
+            .observations
+            .peek(visit, &cache_key(group), load)
+            .as_deref()
+        {
+            Some(Ok(observation)) if !observation.is_outdated(group) => findings(visit, &group.name, observation).await,
+            Some(Err(failure)) => html! { (by_commits(group)) (parts::note(format!("Unavailable: {}", failure.text))) },
+            Some(Ok(_)) | None => html! {
                 (by_commits(group))
                 p.note.waiting { "Watching the group for " (DEFAULT_OBSERVATION.as_secs()) " seconds" }
             },
-            Some(Err(failure)) => html! { (by_commits(group)) (parts::note(format!("Unavailable: {}", failure.text))) },
-            Some(Ok(observation)) => findings(visit, &group.name, observation).await,
         }
     };
     parts::section("Diagnosis", body)

@@ -190,9 +190,13 @@ fn offsets(visit: &Visit, report: &Report, group: &Group) -> Markup {
 fn members(group: &Group) -> Markup {
     if group.members.is_empty() {
         return match group.state {
+            Some(_) if group.findings.has_standalone_consumer => parts::empty(
+                "No members",
+                "A consumer commits offsets without joining the group, as one that uses assign() does.",
+            ),
             Some(_) => parts::empty(
                 "No members",
-                "Nobody consumes in this group now, so its offsets can be reset.",
+                "No consumer has joined the group. One that uses assign() would not be listed here.",
             ),
             None => parts::empty("Unknown", "Its coordinator did not respond."),
         };

@@ -42,6 +42,7 @@ pub fn section(visit: &Visit, status: &Status, report: Option<&Report>) -> Marku
     let mut found = findings::find(snapshot, &Ignored::default());
     found.retain(|finding| is_shown(visit, finding));
     let (problems, risks): (Vec<_>, Vec<_>) = found.iter().partition(|finding| finding.is_problem());
+    let has_stopped_group = risks.iter().any(|finding| finding.id == Id::IdleGroup);
 
     html! {
         section.health.sick[!problems.is_empty()] aria-label="Health" {
@@ -53,6 +54,8 @@ pub fn section(visit: &Visit, status: &Status, report: Option<&Report>) -> Marku
                 p { "The groups have not been read yet." }
             } @else if !unchecked.is_empty() {
                 p.title { "No problems found, but some checks could not run" }
+            } @else if has_stopped_group {
+                p.title { "The cluster is well, but not every group is consuming" }
             } @else if sees_everything(visit) {
                 p.title { "All is well" }
                 p { "Every partition has a leader and takes writes, every replica is in sync, and no group is stuck." }
@@ -68,7 +71,7 @@ pub fn section(visit: &Visit, status: &Status, report: Option<&Report>) -> Marku
                 }
             }
             @if !risks.is_empty() {
-                details.fold {
+                details.fold open[has_stopped_group] {
                     summary { (count(risks.len(), "risk")) }
                     ul { @for finding in &risks { (item(visit, finding)) } }
                 }

@@ -176,8 +176,15 @@ impl<'a> Evidence<'a> {
         self.has_advanced() || (only_stores_offsets && self.partitions.iter().any(is_committed))
     }
 
+    /// Whether the group has no members, and yet some partition is committed at the pace of a consumer.
+    pub(super) fn is_committed_by_standalone_consumer(&self) -> bool {
+        let mut partitions = self.partitions.iter();
+
+        !self.has_had_members() && partitions.any(|progress| self.has_pace_of_consumer(progress))
+    }
+
     /// Whether the commits since the last member has left are a consumer's, and not those of a tool.
-    fn has_pace_of_consumer(&self, progress: &Progress<'_>) -> bool {
+    pub(super) fn has_pace_of_consumer(&self, progress: &Progress<'_>) -> bool {
         let last_rebalance = self.group.findings.generations.last();
         let since_ms = last_rebalance.map_or(i64::MIN, |generation| generation.time_ms);
 

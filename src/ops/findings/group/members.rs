@@ -10,7 +10,7 @@ use super::progress::LONGEST_COMMIT_INTERVAL_MS;
 use super::rebalances::{MIN_REBALANCES, RESTART_ALLOWANCE_MS, do_members_leave_early, rebalance_loop};
 use super::{Cause, Evidence, Next, Progress, eviction};
 use crate::findings::Ignored;
-use crate::lag;
+use crate::lag::{self, Verdict};
 
 /// Members that have committed this often were an application, and not someone taking a quick look at a topic.
 const STEADY_COMMITS: usize = 10;
@@ -61,7 +61,7 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
     let has_never_committed = group.findings.of_group == Some(lag::Cause::NeverCommitted);
     let has_waiting_records = evidence
         .unignored_partitions()
-        .any(|progress| needs_a_consumer(group, progress));
+        .any(|progress| needs_a_consumer(evidence, progress));
     if !has_never_committed && !has_waiting_records {
         return None;
     }
@@ -77,15 +77,47 @@ fn no_members(evidence: &Evidence<'_>) -> Option<Cause> {
 }
 
 /// Whether a partition's unread records justify reporting that the group has no members.
-fn needs_a_consumer(group: &lag::Group, progress: &Progress<'_>) -> bool {
+fn needs_a_consumer(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
     if !progress.was_observed() {
-        return has_waited_too_long(group, progress);
+        return progress.row.verdict == Verdict::Stop
+            || has_stopped(evidence, progress)
+            || has_waited_too_long(evidence.group, progress);
     }
     if progress.stands_still() {
         // If the lookup of the next record has failed, the lag may be only a transaction marker.
         return progress.next.is_some();
     }
     progress.has_lag()
+}
+
+/// Whether the history of commits shows that a partition has unread records, and no consumer any more.
+pub(super) fn has_stopped(evidence: &Evidence<'_>, progress: &Progress<'_>) -> bool {
+    let group = evidence.group;
+
+    let may_be_consumed =
+        evidence.has_had_members() || evidence.schedule.is_some() || evidence.has_pace_of_consumer(progress);
+    if may_be_consumed || group.findings.is_sampled || !progress.has_lag() {
+        return false;
+    }
+
+    is_last_commit_of_tool(group, progress) || has_waited_too_long(group, progress)
+}
+
+/// Whether the last commit, which does not have the pace of a consumer, was made while the group had no members.
+fn is_last_commit_of_tool(group: &lag::Group, progress: &Progress<'_>) -> bool {
+    let Some(last) = progress.row.commits.last() else {
+        return false;
+    };
+
+    // A standalone consumer of a quiet topic commits at no regular pace either, but it leaves no record unread.
+    let only_stores_offsets = group.protocol_type.is_empty();
+    if only_stores_offsets {
+        let silence_ms = progress.now_ms - last.time_ms;
+        return progress.row.lag_ms.is_none_or(|age_ms| age_ms > silence_ms);
+    }
+
+    let last_rebalance = group.findings.generations.last();
+    last_rebalance.is_some_and(|emptied| emptied.members == 0 && last.time_ms > emptied.time_ms)
 }
 
 /// Whether the history of commits shows that a partition's records have been waiting for longer than a consumer pauses.

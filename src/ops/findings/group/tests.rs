@@ -527,3 +527,53 @@ fn two_samples_show_a_stall_only_at_the_users_interval() {
         assert_eq!(revised(case, true, sampling), expected);
     }
 }
+
+/// The verdict and the reason of `kt lag` at second 100, and the findings of `kt status`, for a group that Burrow's
+/// rules accept.
+fn judged(mut case: Case) -> (String, Vec<Id>) {
+    case.group.partitions[0].verdict = crate::lag::Verdict::Ok;
+    let mut report = crate::lag::Report {
+        time_ms: 100_000,
+        groups: vec![case.group],
+        ..Default::default()
+    };
+
+    let status = Status::default();
+    let found = crate::findings::groups::find(Snapshot::of(&status).with_groups(&report), &case.ignored);
+    revise_verdicts(&mut report, &Default::default(), Sampling::MayMissCommits);
+
+    let reason = report.groups[0].reason().unwrap_or_else(|| "OK".to_owned());
+    (reason, found.iter().map(|finding| finding.id).collect())
+}
+
+#[test]
+fn the_commit_of_a_tool_is_no_progress() {
+    let stopped = ("STOP: commits have stopped in t-0".to_owned(), vec![Id::IdleGroup]);
+    let running = ("OK".to_owned(), Vec::new());
+    let regular = [(6, 75), (7, 80), (8, 85), (9, 90), (10, 95)];
+
+    for (protocol, runs, commits, expected) in [
+        ("consumer", &[50, 61][..], &[(9, 60), (10, 99)][..], &stopped),
+        ("consumer", &[50, 96], &regular, &running),
+        ("consumer", &[50, 61], &regular, &running),
+        ("", &[], &[(9, 60), (10, 99)], &stopped),
+        ("", &[], &[(6, 45), (7, 50), (8, 55), (9, 60), (10, 99)], &stopped),
+        ("", &[], &regular, &running),
+    ] {
+        let mut case = observed(&[[50, 0, 0]]).without_members();
+        case.group.protocol_type = protocol.to_owned();
+        let case = case.with_commits(commits).with_runs(runs, 300_000);
+
+        assert_eq!(&judged(case), expected, "{protocol} {runs:?} {commits:?}");
+    }
+}
+
+#[test]
+fn a_group_in_a_crash_loop_is_in_error() {
+    let case = observed(&[[50, 0, 0]])
+        .with_commits(&[(5, -900), (10, 60)])
+        .with_runs(&[70, 72, 74, 76, 78, 80, 82, 84, 99], 300_000);
+
+    let reason = "ERR: rebalancing again and again without progress";
+    assert_eq!(judged(case), (reason.to_owned(), vec![Id::Rebalancing]));
+}

@@ -1,9 +1,9 @@
-//! Revises the verdicts of a lag report with the rules of this folder, so that `kt lag` and `kt status` agree on
-//! whether a running consumer is stuck.
+//! Derives the verdicts of a lag report from the rules of this folder, so that `kt lag`, `kt status` and the console
+//! agree on a group.
 //!
 //! A report comes with a verdict for each partition, by the rules of the lag monitor Burrow, which see one partition at
 //! a time. The rules here also see the rest of the group, so they can excuse a stall, or find one that Burrow's rules
-//! miss.
+//! miss. A group then is in error if `kt status` would report a problem for it.
 //!
 //! A partition "stands still" if its verdict is `Stall` (the same offset is committed again and again) or `Stop`
 //! (commits have ended). `Evidence` describes a whole group, and `Progress` one of its partitions.
@@ -12,9 +12,10 @@
 //! commits.
 
 use super::progress::MISSED_COMMITS;
-use super::{Cause, Evidence, Progress, partition};
-use crate::findings::{Ignored, Snapshot};
-use crate::lag::{self, PartitionLag, Policy, Report, Verdict};
+use super::{Cause, Evidence, Progress, diagnose, members, partition};
+use crate::findings::groups::id_of;
+use crate::findings::{Id, Ignored, Severity, Snapshot};
+use crate::lag::{self, Group, PartitionLag, Policy, Report, Verdict};
 use crate::status::Status;
 
 /// The default `commit.interval.ms` of Kafka Streams.
@@ -41,6 +42,10 @@ impl Revision {
         verdict: Verdict::Ok,
         cause: None,
     };
+    const STOP: Self = Self {
+        verdict: Verdict::Stop,
+        cause: None,
+    };
 }
 
 /// Replaces the verdicts in `report` where the rules of this folder disagree. `policy` has the user's limits on lag.
@@ -52,27 +57,76 @@ pub fn revise_verdicts(report: &mut Report, policy: &Policy, sampling: Sampling)
     // The groups are taken out of the report, so that they can be changed while the rules borrow the rest of it.
     let mut groups = std::mem::take(&mut report.groups);
 
+    let snapshot = Snapshot::of(&status).with_groups(report);
+
     for group in groups.iter_mut().filter(|group| !group.is_share()) {
-        let evidence = Evidence::new(Snapshot::of(&status).with_groups(report), group, &Ignored::default());
-        let revisions: Vec<_> = evidence
-            .partitions
-            .iter()
-            .map(|progress| revise(&evidence, progress, policy, may_miss_commits))
-            .collect();
+        revise_partitions(snapshot, group, policy, may_miss_commits);
 
-        for (row, revision) in group.partitions.iter_mut().zip(revisions) {
-            let Some(Revision { verdict, cause }) = revision else {
-                continue;
-            };
-
-            row.verdict = verdict;
-            match cause {
-                Some(cause) => group.findings.causes.insert(row.partition.clone(), cause),
-                None => group.findings.causes.remove(&row.partition),
-            };
+        // This sees the revised partitions, as does every caller that lists the findings of the report.
+        if let Some(problem) = problem_of(snapshot, group, policy) {
+            set_problem(group, problem, policy);
         }
     }
     report.groups = groups;
+}
+
+fn revise_partitions(snapshot: Snapshot<'_>, group: &mut Group, policy: &Policy, may_miss_commits: bool) {
+    let evidence = Evidence::new(snapshot, group, &Ignored::default());
+    let revisions: Vec<_> = evidence
+        .partitions
+        .iter()
+        .map(|progress| revise(&evidence, progress, policy, may_miss_commits))
+        .collect();
+    group.findings.has_standalone_consumer = evidence.is_committed_by_standalone_consumer();
+
+    for (row, revision) in group.partitions.iter_mut().zip(revisions) {
+        let Some(Revision { verdict, cause }) = revision else {
+            continue;
+        };
+
+        row.verdict = verdict;
+        match cause {
+            Some(cause) => group.findings.causes.insert(row.partition.clone(), cause),
+            None => group.findings.causes.remove(&row.partition),
+        };
+    }
+}
+
+/// The first finding about a group that fails `kt status`, unless the user allows all of the group's lag.
+fn problem_of(snapshot: Snapshot<'_>, group: &Group, policy: &Policy) -> Option<Id> {
+    let name = &group.name;
+    let has_allowance = policy.allowed_lag.of(name).is_some() || policy.allowed_lag_ms.of(name).is_some();
+    let is_behind = group.partitions.iter().any(|row| !is_lag_allowed(policy, name, row));
+    if has_allowance && !is_behind && group.lag().is_some() && !group.partitions.is_empty() {
+        return None;
+    }
+
+    let nothing_ignored = Ignored::default();
+    let evidence = Evidence::new(snapshot, group, &nothing_ignored);
+    let causes = diagnose(&evidence, &nothing_ignored).causes;
+
+    let mut ids = causes.iter().filter_map(|cause| id_of(cause, &evidence));
+    ids.find(|id| id.severity() > Severity::Risk)
+}
+
+fn set_problem(group: &mut Group, problem: Id, policy: &Policy) {
+    group.findings.problem = Some(problem);
+
+    // A rebalance loop holds up every partition with unread records, however harmless its commits look.
+    if problem != Id::Rebalancing {
+        return;
+    }
+    for row in &mut group.partitions {
+        if row.verdict >= Verdict::Err || is_lag_allowed(policy, &group.name, row) {
+            continue;
+        }
+
+        let cause = group.findings.causes.get(&row.partition);
+        if !matches!(cause, Some(lag::Cause::Lost(_) | lag::Cause::LeftTopic)) {
+            row.verdict = Verdict::Err;
+            group.findings.causes.remove(&row.partition);
+        }
+    }
 }
 
 /// The new verdict of a partition, or `None` if its verdict stands.
@@ -91,9 +145,14 @@ fn revise(
     let is_between_runs = evidence.schedule.is_some() && !has_age_limit;
     match group.findings.causes.get(&row.partition) {
         Some(lag::Cause::Abandoned) if is_between_runs => return Some(Revision::OK),
+        Some(lag::Cause::Abandoned) | None => {}
         // Lost records and the user's thresholds count whatever the consumer does.
         Some(_) => return None,
-        None => {}
+    }
+
+    // Burrow's rules take the commit of a tool for progress, and wait for as long as the known commits span.
+    if members::has_stopped(evidence, progress) && !is_lag_allowed(policy, &group.name, row) {
+        return Some(Revision::STOP);
     }
 
     if matches!(row.verdict, Verdict::Stall | Verdict::Stop) {
@@ -159,10 +218,7 @@ fn milder_verdict(evidence: &Evidence<'_>, progress: &Progress<'_>, may_miss_com
 
     // Burrow's rules take the repeated commits of a tool for a consumer that makes no progress.
     let has_only_tools = progress.repeats_its_commit() && !is_running && !evidence.has_had_members();
-    has_only_tools.then_some(Revision {
-        verdict: Verdict::Stop,
-        cause: None,
-    })
+    has_only_tools.then_some(Revision::STOP)
 }
 
 /// The verdict for a partition that stands still although its consumer runs and shows no sign of being stuck.

@@ -273,6 +273,7 @@ impl Tracker {
         });
 
         group.commits = state.commits;
+        group.findings.is_sampled = is_sampled;
         group.findings.generations.clone_from(&state.generations.latest);
         if group.findings.subscribed.is_empty() {
             group.findings.last_subscribed.clone_from(&state.generations.topics);
