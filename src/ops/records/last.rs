@@ -23,7 +23,7 @@ use super::partitions::Partitions;
 use super::reader::{Event, Range, Reader, Span};
 use super::selection::{Selection, SelectionError};
 use super::{Cause, Filter, Gap};
-use super::{OwnedRecord, Record};
+use super::{OwnedRecord, Record, Times};
 
 /// How many offsets the first step may read of all partitions together. It saves small searches a second step.
 const FIRST_STEP_OFFSETS: usize = 10_000;
@@ -122,7 +122,7 @@ impl Wanted {
 pub async fn find(mut partitions: Partitions, count: usize, selection: &Selection) -> Result<Last, ApiError> {
     let (spans, gaps) = Range::ALL.spans(&mut partitions).await?;
 
-    let mut last = find_in(partitions, spans, Wanted::InTotal(count), selection).await?;
+    let mut last = find_in(partitions, spans, Wanted::InTotal(count), Times::ALL, selection).await?;
     last.gaps.splice(..0, gaps);
 
     if let Err(e) = Filter::ensure_judged(&selection.filters) {
@@ -132,13 +132,14 @@ pub async fn find(mut partitions: Partitions, count: usize, selection: &Selectio
     Ok(last)
 }
 
-/// Like [`find`], within the spans that [`Range::spans`] has returned for these partitions. It is left to the caller
-/// to [`Filter::ensure_judged`], after it has applied the selection to the records.
+/// Like [`find`], within `times` and the spans that [`Range::spans`] has returned for these partitions. It is left to
+/// the caller to [`Filter::ensure_judged`], after it has applied the selection to the records.
 #[boxed]
 pub async fn find_in(
     partitions: Partitions,
     spans: Vec<Span>,
     wanted: Wanted,
+    times: Times,
     selection: &Selection,
 ) -> Result<Last, ApiError> {
     let count = wanted.per_partition();
@@ -169,7 +170,7 @@ pub async fn find_in(
 
         let has_end = true;
         let reader = Reader::of_spans(partitions.clone(), spans, has_end)?;
-        gaps.extend(read_step(reader, &partitions.included, &mut tails, wanted, selection).await?);
+        gaps.extend(read_step(reader, &partitions.included, &mut tails, wanted, times, selection).await?);
         keep_newest(&partitions.included, &mut tails, wanted.total());
         step = step.saturating_mul(4);
     }
@@ -285,6 +286,7 @@ async fn read_step(
     order: &[TopicPartition],
     tails: &mut Tails,
     wanted: Wanted,
+    times: Times,
     selection: &Selection,
 ) -> Result<Vec<Gap>, ApiError> {
     let mut gaps = Vec::new();
@@ -293,10 +295,11 @@ async fn read_step(
 
     loop {
         match reader.next().await? {
-            Event::Records(chunk) => {
+            Event::Records(mut chunk) => {
                 let Some(tail) = tails.get_mut(chunk.partition()) else {
                     continue;
                 };
+                chunk.keep_times(times);
 
                 let mut failure = None;
                 chunk.visit(

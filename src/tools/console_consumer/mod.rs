@@ -83,8 +83,12 @@ pub(crate) enum Extent {
     Range { range: Range, until_offset: Option<i64> },
     /// In a group, up to the ends that the partitions have now.
     Backlog,
-    /// The newest records of all partitions together, without a group.
-    Last { count: usize, follows: bool },
+    /// The newest records within these times, of all partitions together, without a group.
+    Last {
+        count: usize,
+        times: kt_ops::records::Times,
+        follows: bool,
+    },
 }
 
 /// Where to start in the partitions.

@@ -45,7 +45,7 @@ pub(crate) struct PositionArgs {
     count: Option<i64>,
     /// Print the newest N records of all partitions together, or those of the last 10m.
     #[arg(short, long, value_name = "N|DURATION", value_parser = values::last)]
-    #[arg(conflicts_with_all = ["offset", "from_time", "until_time"])]
+    #[arg(conflicts_with = "offset")]
     last: Option<usize>,
     /// With --last N, print the newest N records of each partition.
     #[arg(long)]
@@ -127,7 +127,7 @@ impl PositionArgs {
 
         let start = match self.offset {
             Some(Offset::From(start)) => start,
-            Some(Offset::BeforeEnd(count)) => return self.newest_by_offset(count, self.follow),
+            Some(Offset::BeforeEnd(count)) => return self.newest_by_offset(count, times, self.follow),
             None if self.from_beginning => Start::Earliest,
             None => defaults.start(),
         };
@@ -135,6 +135,7 @@ impl PositionArgs {
         if let Some(count) = self.last {
             return Ok(Extent::Last {
                 count,
+                times,
                 follows: self.follow,
             });
         }
@@ -145,11 +146,13 @@ impl PositionArgs {
             (Some(_), _) => Ok(Extent::Live(start)),
             (None, Defaults::NewRecords) if !self.has_end() && self.from_time.is_none() => Ok(Extent::Live(start)),
             (None, Defaults::NewRecords) if self.offset == Some(Offset::From(Start::Latest)) && self.has_end() => {
-                self.newest_by_offset(0, false)
+                self.newest_by_offset(0, times, false)
             }
             // Starting at the end would print nothing, so a range without an offset begins at the oldest record.
             (None, Defaults::NewRecords) => self.range(start.offset(), times, self.has_end()),
-            (None, Defaults::ExistingRecords) if start == Start::Latest => self.newest_by_offset(0, !self.stop_at_end),
+            (None, Defaults::ExistingRecords) if start == Start::Latest => {
+                self.newest_by_offset(0, times, !self.stop_at_end)
+            }
             (None, Defaults::ExistingRecords) => self.range(start.offset(), times, !self.follow),
         }
     }
@@ -159,7 +162,7 @@ impl PositionArgs {
     }
 
     /// The extent for an `--offset` that counts back from the end.
-    fn newest_by_offset(&self, count: usize, follows: bool) -> CliResult<Extent> {
+    fn newest_by_offset(&self, count: usize, times: Times, follows: bool) -> CliResult<Extent> {
         if self.until_offset.is_some() {
             return Err(CliError::usage(
                 "--until-offset needs an --offset that counts from the start",
@@ -169,7 +172,7 @@ impl PositionArgs {
             return Err(CliError::usage("--offset cannot be used with --until-time"));
         }
 
-        Ok(Extent::Last { count, follows })
+        Ok(Extent::Last { count, times, follows })
     }
 
     /// Without an `offset`, the range starts at the oldest record.

@@ -262,7 +262,7 @@ impl<'a> Session<'a> {
             Extent::Live(start) => self.open_live(&topics, start).await,
             Extent::Range { range, until_offset } => self.open_range(&topics, range, until_offset).await,
             Extent::Backlog => self.open_backlog(&topics).await,
-            Extent::Last { count, follows } => self.print_last(&topics, count, follows).await,
+            Extent::Last { count, times, follows } => self.print_last(&topics, count, times, follows).await,
         }
     }
 
@@ -405,8 +405,14 @@ impl<'a> Session<'a> {
     }
 
     /// Returns a consumer for the records after the last ones, or the end if none are wanted.
-    async fn print_last(&mut self, topics: &[Topics], count: usize, follows: bool) -> Result<Consumer, End> {
-        let (partitions, mut spans) = self.find_spans(topics, Range::ALL).await?;
+    async fn print_last(
+        &mut self,
+        topics: &[Topics],
+        count: usize,
+        times: Times,
+        follows: bool,
+    ) -> Result<Consumer, End> {
+        let (partitions, mut spans) = self.find_spans(topics, Range { times, ..Range::ALL }).await?;
         if follows || count == 0 {
             self.note(partitions.open_transactions())?;
         } else {
@@ -418,7 +424,7 @@ impl<'a> Session<'a> {
         } else {
             Wanted::InTotal(count)
         };
-        let search = last::find_in(partitions, spans, wanted, &self.printer.selection);
+        let search = last::find_in(partitions, spans, wanted, times, &self.printer.selection);
         let found = self
             .ui
             .waiting("looking for the last records", search)
@@ -490,7 +496,8 @@ impl<'a> Session<'a> {
         let mut last = Instant::now();
         let times = match self.source.reading.extent {
             Extent::Range { range, .. } => range.times,
-            Extent::Live(_) | Extent::Backlog | Extent::Last { .. } => Times::ALL,
+            Extent::Last { times, .. } => times,
+            Extent::Live(_) | Extent::Backlog => Times::ALL,
         };
 
         while !self.is_complete() {

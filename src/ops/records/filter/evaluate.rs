@@ -95,6 +95,11 @@ impl Condition {
 
     /// Evaluates the condition without its negation.
     fn matches(&self, record: &Received<'_>) -> Outcome {
+        // A binary key often looks like one with a schema id, which must not make every outcome unknown.
+        if self.includes_key && self.test.on_nullable(record.key) == Truth::Yes {
+            return Truth::Yes;
+        }
+
         let part = match &self.field {
             Field::Whole(part) | Field::Inside(part, _) => *part,
             Field::Header(name) => return self.test.on_headers(record, name),

@@ -61,6 +61,8 @@ struct Condition {
     name: String,
     test: Test,
     is_negated: bool,
+    /// Whether a match in the key is enough, as in `key|value~a`. The field is then the value.
+    includes_key: bool,
 }
 
 /// The round of filtering. Some records are filtered twice: first to preselect them, and again when they are shown. A

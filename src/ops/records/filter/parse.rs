@@ -19,6 +19,9 @@ const OPERATORS: &[u8] = b"=~<>";
 /// Characters that show that a field is jq code, not a plain path.
 const JQ_OPERATORS: [char; 9] = ['|', '(', '+', '*', '/', '%', ',', '?', ':'];
 
+/// The field of a condition that either part of a record may meet.
+const KEY_OR_VALUE: &str = "key|value";
+
 /// Finds the start of another condition, such as ` and value=` in `key=a and value=b`.
 static SECOND_CONDITION: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?i)(\s(and|or)\s|&&|\|\|)\s*(key|value|header)\b\S*\s*!?[=~<>]";
@@ -59,6 +62,7 @@ pub(super) fn condition(text: &str) -> Result<Condition, String> {
         name: name.to_owned(),
         test,
         is_negated,
+        includes_key: name == KEY_OR_VALUE,
     })
 }
 
@@ -78,7 +82,7 @@ fn find_operator(text: &str, is_path: bool) -> Option<usize> {
 fn field(name: &str, is_path: bool) -> Result<Field, String> {
     match (name, name.strip_prefix("header.")) {
         ("key", _) => Ok(Field::Whole(Part::Key)),
-        ("value", _) => Ok(Field::Whole(Part::Value)),
+        ("value" | KEY_OR_VALUE, _) => Ok(Field::Whole(Part::Value)),
         (_, Some(header)) if !header.is_empty() => Ok(Field::Header(header.to_owned())),
         _ if is_path => json_field(name),
         _ => Err(format!("expected key, value or header.NAME, not '{name}'")),
@@ -129,6 +133,7 @@ fn jq_condition(text: &str) -> Result<Condition, String> {
         name: name.to_owned(),
         test: Test::Jq(comparisons::compile(text)?),
         is_negated: false,
+        includes_key: false,
     })
 }
 
