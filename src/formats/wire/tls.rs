@@ -55,6 +55,8 @@ pub use tlv::{Der, dotted};
 pub use transcript::Transcript;
 use verifier::JavaCompatibleVerifier;
 
+use super::system_properties::SystemProperties;
+
 /// An invalid TLS configuration.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{0}")]
@@ -140,7 +142,28 @@ fn certified_key(identity: Identity) -> Result<CertifiedKey, TlsError> {
     Ok(CertifiedKey::new(identity.chain, key))
 }
 
+/// Java's switch for checking a peer's certificate against revocation lists or OCSP. kt has no such check, and must
+/// not trust a certificate that Java would have refused.
+fn refuse_revocation_checks() -> Result<(), TlsError> {
+    const SWITCH: &str = "com.sun.net.ssl.checkRevocation";
+
+    let system = SystemProperties::from_env();
+    if !system
+        .get(SWITCH)
+        .is_some_and(|value| value.eq_ignore_ascii_case("true"))
+    {
+        return Ok(());
+    }
+
+    Err(TlsError(format!(
+        "-D{SWITCH}=true asks for a check for revoked certificates, which kt cannot make; to do without it, append \
+         -D{SWITCH}=false to KAFKA_OPTS"
+    )))
+}
+
 fn client_config(material: &TlsMaterial) -> Result<Arc<ClientConfig>, TlsError> {
+    refuse_revocation_checks()?;
+
     let verifier = match &material.trusted {
         Some(trusted) => server_verifier(trusted, material.verify_hostname)?,
         None => default_server_verifier(material.verify_hostname)?,
@@ -219,6 +242,8 @@ fn client_verifier(
     trusted: &[CertificateDer<'static>],
     is_required: bool,
 ) -> Result<Arc<JavaCompatibleClientVerifier>, TlsError> {
+    refuse_revocation_checks()?;
+
     let subjects = trusted.iter().filter_map(|t| subject(t));
     Ok(Arc::new(JavaCompatibleClientVerifier {
         issuers: issuers(trusted)?,

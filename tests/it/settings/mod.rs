@@ -5,6 +5,7 @@ mod files;
 mod meaning;
 mod old_names;
 mod partitioner;
+mod revocation;
 
 use std::process::Command;
 use std::time::Duration;
