@@ -17,7 +17,7 @@ use kt_frame::server::{Started, StopCondition, advice, environment, log};
 use kt_frame::{CliError, CliResult, Ui};
 
 use super::env_file::{self, DetachedBroker};
-use super::lifetime::{self, Earlier, Ending, Lifetime};
+use super::lifetime::{self, Ending, Lifetime};
 use super::{Args, DEFAULT_METRICS_PORT, DEFAULT_PORT, RunArgs, background};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
@@ -30,19 +30,11 @@ pub fn start(ui: &mut Ui, file: &Path, lifetime: &Lifetime) -> CliResult {
     lifetime.check()?;
     let _claim = env_file::Claim::of(file)?;
 
-    if let Some(earlier) = env_file::read(file)?.filter(DetachedBroker::is_running) {
-        match lifetime::of_earlier(&earlier.scratch_dir) {
-            // The broker of a job that was killed a moment ago still has the file and the ports.
-            Earlier::Ending => wait_until_stopped(&earlier)?,
-            Earlier::Unowned if !earlier.is_edited => {
-                ui.warn(&format!(
-                    "warning: stopping the broker that an earlier job has left in {}",
-                    file.display()
-                ))?;
-                terminate(&earlier)?;
-            }
-            Earlier::Unowned | Earlier::InUse => {}
-        }
+    // The broker of a job that was killed a moment ago still has the file and the ports.
+    if let Some(earlier) = env_file::read(file)?.filter(DetachedBroker::is_running)
+        && lifetime::has_lost_owner(&earlier.scratch_dir)
+    {
+        wait_until_stopped(&earlier)?;
     }
     check_unused(file)?;
 

@@ -11,7 +11,7 @@ use kt_frame::{CliError, CliResult};
 /// Only a parent can wait for a process on every system.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// In the broker's temporary directory. It has the owner's process id, or is empty if there is only a time limit.
+/// In the broker's temporary directory. It has the owner's process id.
 const OWNER_FILE: &str = "owner";
 
 #[derive(Debug, Default, clap::Args)]
@@ -40,10 +40,9 @@ impl Lifetime {
     }
 
     pub fn record(&self, dir: &Path) -> io::Result<()> {
-        match (self.owner, self.time_limit) {
-            (Some(pid), _) => std::fs::write(dir.join(OWNER_FILE), pid.to_string()),
-            (None, Some(_)) => std::fs::write(dir.join(OWNER_FILE), ""),
-            (None, None) => Ok(()),
+        match self.owner {
+            Some(pid) => std::fs::write(dir.join(OWNER_FILE), pid.to_string()),
+            None => Ok(()),
         }
     }
 
@@ -70,20 +69,9 @@ impl Lifetime {
     }
 }
 
-/// A running broker whose file a new one asks for.
-pub enum Earlier {
-    InUse,
-    /// Its owner has ended, so it is about to stop by itself.
-    Ending,
-    /// It has only a time limit. Its job has ended if another one has got the same directory.
-    Unowned,
-}
+/// Whether the broker with this temporary directory is about to stop, because its owner has ended.
+pub fn has_lost_owner(dir: &Path) -> bool {
+    let owner = std::fs::read_to_string(dir.join(OWNER_FILE)).unwrap_or_default();
 
-/// `dir` is that broker's temporary directory.
-pub fn of_earlier(dir: &Path) -> Earlier {
-    match std::fs::read_to_string(dir.join(OWNER_FILE)).as_deref() {
-        Ok("") => Earlier::Unowned,
-        Ok(pid) if pid.parse().is_ok_and(|pid| !system::is_running(pid)) => Earlier::Ending,
-        _ => Earlier::InUse,
-    }
+    owner.parse().is_ok_and(|pid| !system::is_running(pid))
 }

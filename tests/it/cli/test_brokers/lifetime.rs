@@ -44,14 +44,12 @@ fn an_owner_that_does_not_exist_is_refused() {
 }
 
 #[test]
-fn the_next_job_replaces_a_broker_that_has_only_a_time_limit() {
+fn a_second_start_does_not_stop_a_live_broker() {
     let script = r#"start a.env --time-limit 1h --topic old
-        earlier=$KT_BROKER_DIR
-        start a.env --time-limit 1h --topic new:1:retention.ms=14d
-        test ! -e "$earlier"
+        kt broker --detach --port 0 --dotenv a.env --time-limit 1h 2>&1 | grep -o 'still running'
         kt topics list"#;
 
-    assert_eq!(job(&User::of(""), script), "new\n");
+    assert_eq!(job(&User::of(""), script), "still running\nold\n");
 }
 
 #[test]
