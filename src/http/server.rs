@@ -103,6 +103,14 @@ impl Server {
     /// the future closes all connections at once.
     pub async fn serve(self, router: Router, shutdown: impl Future<Output = ()>) {
         let (listener, rules) = (self.listener, Arc::new(self.rules));
+
+        // A server's URL has an address that clients can connect to, which does not show this.
+        if let Ok(address) = listener.local_addr()
+            && address.ip().is_unspecified()
+        {
+            tracing::info!("listening for HTTP on all interfaces ({address})");
+        }
+
         // Builds the routes once, and not for each request.
         let router = router.with_state(());
         let (stop, stopping) = watch::channel(());

@@ -105,9 +105,17 @@ fn has_value(config: TopicConfig<'_>, name: &str, text: &str) -> bool {
 
 /// Apache Kafka refuses to advertise 0.0.0.0. This broker advertises localhost instead.
 pub fn log_wildcard_host(args: &Args) {
+    // The addresses that are printed are those for clients, and do not show this.
+    if args.listens_everywhere() {
+        tracing::warn!(
+            "note: the broker and its services listen on all interfaces ({})",
+            args.host()
+        );
+    }
+
     if args.lacks_advertised_host() {
         tracing::warn!(
-            "warning: the broker listens on all interfaces but advertises localhost, so a client in a container or on \
+            "warning: the broker advertises localhost, so a client in a container or on \
              another machine will connect to itself; give the name that it uses with --advertise HOST"
         );
     }

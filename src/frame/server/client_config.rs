@@ -17,6 +17,8 @@ use crate::{CliError, CliResult};
 pub struct ClientConfigFile<'a> {
     pub path: Option<&'a Path>,
     pub(crate) security: Security,
+    /// The name of `--advertise`, if the services listen on all interfaces.
+    pub(crate) advertised_host: Option<String>,
 }
 
 impl std::fmt::Debug for ClientConfigFile<'_> {
@@ -32,11 +34,20 @@ impl ClientConfigFile<'_> {
     /// The contents of the file, for this cluster.
     pub fn text(&self, cluster: &Cluster) -> String {
         let servers = properties::line("bootstrap.servers", cluster.bootstrap_servers());
-        let registry = schema_registry_url(cluster).map(|url| properties::line("schema.registry.url", url));
+        let registry =
+            schema_registry_url(cluster).map(|url| properties::line("schema.registry.url", &self.advertised(url)));
         let lines = std::iter::once(&servers)
             .chain(&registry)
             .chain(&self.security.client_lines);
         lines.map(|line| format!("{line}\n")).collect()
+    }
+
+    /// The URL under which clients reach a service. `url` has a port, and no path.
+    fn advertised(&self, url: &str) -> String {
+        match (&self.advertised_host, url.split_once("://"), url.rsplit_once(':')) {
+            (Some(host), Some((scheme, _)), Some((_, port))) => format!("{scheme}://{host}:{port}"),
+            _ => url.to_owned(),
+        }
     }
 
     /// Writes the file to the requested path, or else next to the certificates, if any. Returns its path.
@@ -57,8 +68,9 @@ impl ClientConfigFile<'_> {
             client_config: self.write(cluster)?.as_deref().map(text),
             tls_dir: self.security.certificates_dir().map(text),
             control: control.map(|address| address.to_string()),
-            rest_proxy: services.url(Kind::RestProxy),
-            connect: services.url(Kind::Connect),
+            schema_registry: schema_registry_url(cluster).map(|url| self.advertised(url)),
+            rest_proxy: services.url(Kind::RestProxy).map(|url| self.advertised(&url)),
+            connect: services.url(Kind::Connect).map(|url| self.advertised(&url)),
             ui: services.url(Kind::Console),
             ..Started::of(cluster)
         })

@@ -61,6 +61,10 @@ impl Args {
         self.host.as_deref().unwrap_or("127.0.0.1")
     }
 
+    pub(super) fn listens_everywhere(&self) -> bool {
+        is_wildcard(self.host())
+    }
+
     /// Whether the brokers listen on all interfaces, and nothing says under which name clients reach them.
     pub(super) fn lacks_advertised_host(&self) -> bool {
         let is_advertised = self
@@ -68,7 +72,7 @@ impl Args {
             .props()
             .is_ok_and(|props| props.contains_key("advertised.listeners"));
 
-        is_wildcard(self.host()) && self.advertise.is_none() && !is_advertised
+        self.listens_everywhere() && self.advertise.is_none() && !is_advertised
     }
 
     /// The values of `--topic`.
@@ -165,7 +169,12 @@ impl Args {
             builder = builder.schema_registry_with(security.schema_registry(host, port.unwrap_or(default))?);
         }
         let path = self.client_config.as_deref();
-        Ok((builder, ClientConfigFile { path, security }))
+        let config = ClientConfigFile {
+            path,
+            security,
+            advertised_host: self.advertise.as_deref().filter(|_| is_wildcard(host)).map(in_brackets),
+        };
+        Ok((builder, config))
     }
 }
 

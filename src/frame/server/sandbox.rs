@@ -58,6 +58,7 @@ impl Sandbox {
             config: ClientConfigFile {
                 path: None,
                 security: config.security,
+                advertised_host: config.advertised_host,
             },
             environment,
         })

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use kt_client::net::route;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ClientConfig, ConnectConfig};
 use kt_formats::wire::tls::{ClientAuth, TlsMaterial, server_config};
@@ -74,13 +75,20 @@ impl RegistryOptions {
             return Ok(self.host.clone());
         }
         let config = ClientConfig::for_admin(&self.connect)?;
-        let server = config
+
+        // The server's name may resolve only through `kt.map`, or at the far end of a tunnel.
+        let destination = config
             .bootstrap
             .first()
-            .map(|server| (server.host.as_str(), server.port));
+            .map(|server| route::destination(&self.connect.props, server));
+        let server = match &destination {
+            Some((None, server)) => Some((server.host.as_str(), server.port)),
+            Some((Some(_), _)) | None => None,
+        };
+
         let socket = UdpSocket::bind((self.host.as_str(), 0)).await?;
         // This sends nothing, and only chooses a route.
-        socket.connect(server.unwrap_or(("127.0.0.1", 9))).await?;
+        socket.connect(server.unwrap_or(("localhost", 9))).await?;
         Ok(socket.local_addr()?.ip().to_string())
     }
 }
