@@ -3,7 +3,7 @@
 //! ```no_run
 //! # async fn demo(stop: impl Future<Output = ()>) -> Result<(), kt_client::ApiError> {
 //! let props = kt_client::props::Properties::load("connect-distributed.properties")?;
-//! let worker = kt_connect::Worker::start(&props, kt_connect::Mode::Distributed).await?;
+//! let worker = kt_connect::Worker::start(&props, kt_connect::Mode::Distributed, Default::default()).await?;
 //! println!("{}", worker.url());
 //! worker.run_until(stop).await
 //! # }
@@ -35,6 +35,7 @@ mod worker;
 use std::fmt;
 use std::sync::{Arc, Weak};
 
+pub use rest::Access;
 pub use settings::internal_topics;
 pub use worker::Worker;
 

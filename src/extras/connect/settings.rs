@@ -12,7 +12,7 @@ use kt_connect_plugins::{Config, ConfigDef, Error, Props};
 use kt_ops::storage::Topic;
 
 use crate::Mode;
-use crate::connectors::USE_KAFKAS;
+use crate::connectors::{self, Connector, USE_KAFKAS};
 use crate::validation::overrides::Policy;
 
 type Result<T> = std::result::Result<T, ApiError>;
@@ -36,6 +36,8 @@ pub(crate) struct Settings {
     pub tracks_topics: bool,
     pub resets_topics: bool,
     pub policy: Policy,
+    /// Whether the file connectors are available. They let every user of the REST API read and write the worker's files.
+    pub offers_files: bool,
 }
 
 /// Where a worker keeps its state.
@@ -205,6 +207,7 @@ impl Settings {
             tracks_topics: config.flag("topic.tracking.enable"),
             resets_topics: config.flag("topic.tracking.allow.reset"),
             policy: Policy::new(&props)?,
+            offers_files: true,
             props,
         })
     }
@@ -214,6 +217,24 @@ impl Settings {
             Home::Cluster(cluster) => Some(cluster),
             Home::File(_) => None,
         }
+    }
+
+    pub fn offers(&self, connector: &Connector) -> bool {
+        self.offers_files || !connector.uses_files()
+    }
+
+    /// The connector that a config names, if this worker may run it.
+    pub fn connector(&self, config: &Props) -> kt_connect_plugins::Result<&'static Connector> {
+        let connector = connectors::of(config)?;
+        if self.offers(connector) {
+            return Ok(connector);
+        }
+
+        Err(Error::connect(format!(
+            "{} is not available, because it would let other machines read and write this worker's files without \
+             authentication. Listen on 127.0.0.1, require authentication, or add connect-file.jar to plugin.path.",
+            connector.class
+        )))
     }
 
     /// The properties of the worker's own clients.

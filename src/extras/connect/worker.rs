@@ -7,7 +7,6 @@ use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_formats::boxed;
-use kt_http::User;
 use kt_ops::storage::Topic;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
@@ -16,14 +15,14 @@ use tracing::Dispatch;
 
 use crate::group::Group;
 use crate::herder::Herder;
-use crate::rest::{self, Api, Listener, Loggers};
+use crate::rest::{self, Access, Api, Listener, Loggers};
 use crate::settings::{Cluster, Home, Settings};
 use crate::stalls::{Owner, Stalls, WatchedClient};
 use crate::storage::configs::Configs;
 use crate::storage::log::Log;
 use crate::storage::offsets::Store;
 use crate::storage::status::Statuses;
-use crate::{Mode, Shared, log, output};
+use crate::{Mode, Shared, log, output, plugin_path};
 
 type Result<T = ()> = std::result::Result<T, ApiError>;
 
@@ -72,6 +71,7 @@ impl Drop for Runtime {
 pub struct Worker {
     runtime: Arc<Runtime>,
     url: String,
+    bound_urls: Vec<String>,
     api: Arc<Api>,
     stop: oneshot::Sender<()>,
     ended: JoinHandle<Result>,
@@ -87,26 +87,22 @@ impl Worker {
     /// # Errors
     /// A property is wrong, the port is taken, the cluster does not answer, or the group has other members.
     #[boxed]
-    pub async fn start(props: &Properties, mode: Mode) -> Result<Self> {
-        Self::start_with_users(props, mode, Vec::new()).await
-    }
-
-    /// Like [`Self::start`]. If there are `users`, the REST API admits only them, whatever the properties say.
-    ///
-    /// # Errors
-    /// See [`Self::start`].
-    #[boxed]
-    pub async fn start_with_users(props: &Properties, mode: Mode, users: Vec<User>) -> Result<Self> {
+    pub async fn start(props: &Properties, mode: Mode, access: Access) -> Result<Self> {
         let settings = Settings::new(props, mode)?;
         let loggers = Arc::<Loggers>::default();
         let runtime = Arc::new(Runtime::new(log::filtered(loggers.clone()))?);
         let (stop, stopped) = oneshot::channel();
         let opened = runtime
             .handle()
-            .spawn(Parts::open(settings, users, loggers, Arc::downgrade(&runtime)));
+            .spawn(Parts::open(settings, access, loggers, Arc::downgrade(&runtime)));
         let parts = opened.await.map_err(broken)??;
         Ok(Self {
             url: parts.listeners[0].url.clone(),
+            bound_urls: parts
+                .listeners
+                .iter()
+                .map(|listener| listener.bound_url.clone())
+                .collect(),
             api: parts.api.clone(),
             stop,
             ended: runtime.handle().spawn(parts.serve(stopped)),
@@ -117,6 +113,11 @@ impl Worker {
     /// Where its REST API answers, such as `http://127.0.0.1:8083`.
     pub fn url(&self) -> &str {
         &self.url
+    }
+
+    /// The addresses that it listens on, such as `http://0.0.0.0:8083`.
+    pub fn bound_urls(&self) -> &[String] {
+        &self.bound_urls
     }
 
     /// Creates a connector from the text of a file: properties, or JSON as `POST /connectors` or
@@ -201,8 +202,17 @@ async fn open_topics(cluster: &Cluster, admin: &Admin, client: &Properties) -> R
 }
 
 impl Parts {
-    async fn open(settings: Settings, users: Vec<User>, loggers: Arc<Loggers>, runtime: Weak<Runtime>) -> Result<Self> {
-        let listeners = Listener::bind_all(&settings.props, users).await?;
+    async fn open(
+        mut settings: Settings,
+        access: Access,
+        loggers: Arc<Loggers>,
+        runtime: Weak<Runtime>,
+    ) -> Result<Self> {
+        let listeners = Listener::bind_all(&settings.props, access).await?;
+        if listeners.iter().any(|listener| listener.is_general && listener.is_open) {
+            settings.offers_files = plugin_path::has_file_connectors(&settings.props);
+        }
+
         let worker_id = listeners[0].worker_id.clone();
         let mut client = settings.own_client();
         let watched = WatchedClient::new(Owner::Worker, "admin", &mut client, false);

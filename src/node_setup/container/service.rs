@@ -291,8 +291,14 @@ fn worker(mut own: Settings) -> Service {
         port.as_deref().unwrap_or("8083")
     );
     own.entry("listeners".to_owned()).or_insert(listener);
-    // It names directories of jars in Confluent's image.
-    own.remove("plugin.path");
+
+    // For kt's worker, a listener without a host is on loopback, where nothing outside the container reaches it.
+    for key in ["listeners", "admin.listeners"] {
+        if let Some(urls) = own.get_mut(key) {
+            *urls = urls.replace("://:", "://0.0.0.0:");
+        }
+    }
+
     for (key, value) in own {
         if let Some(value) = without_monitoring(&key, value, &mut service.ignored) {
             service.add_for_client(&key, value);
@@ -331,6 +337,15 @@ mod tests {
         );
         assert_eq!(command(&format!("{both} KAFKA_PROCESS_ROLES=broker")), None);
         assert_eq!(command("SCHEMA_REGISTRY_URL=http://r:1 CONNECT_TIMEOUT=5"), None);
+    }
+
+    #[test]
+    fn a_worker_listens_on_all_interfaces_of_its_container() {
+        for variable in ["", "CONNECT_LISTENERS=http://:8083"] {
+            let worker = service(&format!("CONNECT_BOOTSTRAP_SERVERS=b:1 {variable}"));
+
+            assert_eq!(worker.unwrap().unwrap().settings["listeners"], "http://0.0.0.0:8083");
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! The Connect worker, through its scripts and its REST API.
 
 mod crashes;
+mod exposure;
 mod java;
 mod mirror;
 mod progress;

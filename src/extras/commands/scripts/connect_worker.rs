@@ -1,7 +1,7 @@
 //! `connect-distributed.sh` and `connect-standalone.sh` (Kafka: `ConnectDistributed`, `ConnectStandalone`): run a worker.
 
 use kt_client::props::Properties;
-use kt_connect::{Mode, Worker};
+use kt_connect::{Access, Mode, Worker};
 use kt_formats::text;
 use kt_frame::args::help;
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
@@ -21,7 +21,7 @@ pub static DISTRIBUTED: Tool = Tool {
     purpose: Purpose::Records,
     examples: &[(
         "kt connect-distributed FILE",
-        "Serve Connect's REST API, on port 8083 by default",
+        "Serve Connect's REST API, on 127.0.0.1:8083 by default",
     )],
     ..Tool::DEFAULT
 };
@@ -107,8 +107,12 @@ async fn run(ui: &mut Ui, line: Line, mode: Mode, usage: &str) -> CliResult {
         .collect::<CliResult<Vec<_>>>()?;
     LogArgs::default().install()?;
     let mut signal = ShutdownSignal::listen()?;
+    let access = Access {
+        defaults_to_all_interfaces: !ui.dialect().has_safeguards(),
+        ..Access::default()
+    };
     let worker = tokio::select! {
-        started = Worker::start(&props, mode) => started.map_err(|e| failed(file, e.text(), WORKER_EXIT))?,
+        started = Worker::start(&props, mode, access) => started.map_err(|e| failed(file, e.text(), WORKER_EXIT))?,
         interrupted = signal.requested() => return Err(interrupted),
     };
     for (file, (text, props)) in connector_files.iter().zip(connectors) {
@@ -118,7 +122,7 @@ async fn run(ui: &mut Ui, line: Line, mode: Mode, usage: &str) -> CliResult {
             return Err(failed(file, e.text(), CONNECTOR_EXIT));
         }
     }
-    tracing::info!("Kafka Connect started at {}", worker.url());
+    tracing::info!("Kafka Connect started at {}", worker.bound_urls().join(", "));
     let end = worker.run_until(async { drop(signal.requested().await) }).await;
     end.map_err(|e| CliError::failed(e.text()))
 }

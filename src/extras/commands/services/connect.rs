@@ -3,7 +3,7 @@
 use futures_util::future::LocalBoxFuture;
 use kt_client::config::Address;
 use kt_client::props::Properties;
-use kt_connect::{Mode, Worker};
+use kt_connect::{Access, Mode, Worker};
 use kt_frame::CliResult;
 use kt_frame::server::services::{Kind, Launch, RunningService, Service};
 
@@ -33,7 +33,12 @@ pub(super) const SERVICE: Service = Service {
 async fn start(launch: Launch<'_>) -> CliResult<Box<dyn RunningService>> {
     let props = worker_props(&launch);
 
-    let started = Worker::start_with_users(&props, Mode::Distributed, launch.security.http_users()).await;
+    let access = Access {
+        users: launch.security.http_users(),
+        ..Access::default()
+    };
+
+    let started = Worker::start(&props, Mode::Distributed, access).await;
     let worker = started.map_err(|e| failed_start(Kind::Connect, &e))?;
     Ok(Box::new(RunningWorker(worker)))
 }

@@ -130,6 +130,10 @@ impl Connector {
         matches!(self.kind, Kind::Sink(_))
     }
 
+    pub fn uses_files(&self) -> bool {
+        [file_sink::CONNECTOR.class, file_source::CONNECTOR.class].contains(&self.class)
+    }
+
     /// Its `type` in the REST API.
     pub fn type_name(&self) -> &'static str {
         if self.is_sink() { "sink" } else { "source" }

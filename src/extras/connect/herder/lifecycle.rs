@@ -82,7 +82,7 @@ impl Herder {
     async fn configure(&self, inner: &mut Inner, name: &str, stored: &Stored) -> Result<()> {
         let settings = &self.shared.settings;
         let config = self.resolve(stored)?;
-        let plugin = connectors::of(&config)?;
+        let plugin = settings.connector(&config)?;
         let parsed = definition::parse(plugin, &config)?;
         if !plugin.is_sink() {
             Groups::new(&config, settings)?;
@@ -255,7 +255,7 @@ impl Herder {
         for (number, own) in stored.tasks.iter().enumerate() {
             let start = || {
                 let (config, mut own) = (config.clone()?, own.clone());
-                let plugin = connectors::of(&config)?;
+                let plugin = shared.settings.connector(&config)?;
                 // The names in a share are no variables, whatever they look like.
                 let list = match plugin.division {
                     Division::Found(finder) => own.remove(finder.key),

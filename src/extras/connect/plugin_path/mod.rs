@@ -55,6 +55,22 @@ fn is_archive(path: &Path) -> bool {
         .is_some_and(|ending| ending.eq_ignore_ascii_case("jar") || ending.eq_ignore_ascii_case("zip"))
 }
 
+/// Whether Kafka's worker would find the file connectors in the `plugin.path` of these properties. They are built in,
+/// so the jar that an entry names need not exist.
+pub(crate) fn has_file_connectors(props: &kt_connect_plugins::Props) -> bool {
+    // The names of Kafka's jar, and of the directory in Confluent's packages.
+    let is_theirs = |path: &Path| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        name.starts_with("connect-file") || name == "filestream-connectors"
+    };
+    let entries = props.get("plugin.path").into_iter().flat_map(|list| list.split(','));
+
+    entries.map(|entry| Path::new(entry.trim())).any(|entry| {
+        let children = locations(entry).unwrap_or_default();
+        is_theirs(entry) || children.iter().any(|child| is_theirs(child))
+    })
+}
+
 /// The locations in one entry of a `plugin.path`: a jar, or the jars and directories in a directory.
 ///
 /// # Errors

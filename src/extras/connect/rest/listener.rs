@@ -19,10 +19,24 @@ type Result<T> = std::result::Result<T, ApiError>;
 const BASIC_AUTH: &str = "org.apache.kafka.connect.rest.basic.auth.extension.BasicAuthSecurityRestExtension";
 const PASSWORD_FILE: &str = "org.apache.kafka.connect.rest.basic.auth.extension.PropertyFileLoginModule";
 
+/// Who can use the REST API, beyond what the worker's properties say.
+#[derive(Debug, Default)]
+pub struct Access {
+    /// If there are any, the API admits only them.
+    pub users: Vec<User>,
+    /// Whether a listener without a host is on all interfaces, as in Kafka, or only on loopback.
+    pub defaults_to_all_interfaces: bool,
+}
+
 #[derive(Debug)]
 pub(crate) struct Listener {
     pub server: Server,
+    /// The URL for clients on this machine.
     pub url: String,
+    /// The same with the address that it listens on, which may be a wildcard.
+    pub bound_url: String,
+    /// Whether other machines can use it without authentication.
+    pub is_open: bool,
     /// The address that the worker calls its own.
     pub worker_id: String,
     /// Whether it answers for connectors, and for `/admin`.
@@ -43,22 +57,25 @@ fn list<'a>(props: &'a Props, key: &str) -> Option<Vec<&'a str>> {
 
 impl Listener {
     /// There is at least one, and the first is general.
-    pub async fn bind_all(props: &Props, given: Vec<User>) -> Result<Vec<Self>> {
+    pub async fn bind_all(props: &Props, mut access: Access) -> Result<Vec<Self>> {
         let general = list(props, "listeners")
             .filter(|all| !all.is_empty())
             .unwrap_or(vec!["http://:8083"]);
         let admin = list(props, "admin.listeners");
-        let users = if given.is_empty() { users(props)? } else { given };
+        if access.users.is_empty() {
+            access.users = users(props)?;
+        }
+
         let mut all = Vec::new();
         for url in general {
-            let listener = Self::bind("listeners", url, props, &users).await?;
+            let listener = Self::bind("listeners", url, props, &access).await?;
             all.push(Self {
                 is_admin: admin.is_none(),
                 ..listener
             });
         }
         for url in admin.into_iter().flatten() {
-            let listener = Self::bind("admin.listeners", url, props, &users).await?;
+            let listener = Self::bind("admin.listeners", url, props, &access).await?;
             all.push(Self {
                 is_general: false,
                 ..listener
@@ -67,7 +84,7 @@ impl Listener {
         Ok(all)
     }
 
-    async fn bind(key: &str, url: &str, props: &Props, users: &[User]) -> Result<Self> {
+    async fn bind(key: &str, url: &str, props: &Props, access: &Access) -> Result<Self> {
         let parts = url.split_once("://").and_then(|(scheme, address)| {
             let (host, port) = address.rsplit_once(':')?;
             let scheme = ["http", "https"]
@@ -78,11 +95,27 @@ impl Listener {
         let (scheme, host, port) =
             parts.ok_or_else(|| config_def::invalid(key, url, "write it as http://HOST:PORT"))?;
         let failed = |e| ApiError::kafka(format!("cannot listen on {url}: {e}; choose another port with {key}"));
-        let tcp = TcpListener::bind((if host.is_empty() { "0.0.0.0" } else { host }, port))
-            .await
-            .map_err(failed)?;
+
+        let bound_host = match host {
+            "" if access.defaults_to_all_interfaces => "0.0.0.0",
+            "" => "127.0.0.1",
+            host => host,
+        };
+        let tcp = TcpListener::bind((bound_host, port)).await.map_err(failed)?;
         let bound = tcp.local_addr().map_err(failed)?;
-        let host = if bound.ip().is_unspecified() { "127.0.0.1" } else { host };
+        let url_with = |host: &str| {
+            let address = Address {
+                host: host.to_owned(),
+                port: bound.port(),
+            };
+            format!("{scheme}://{address}")
+        };
+
+        let host = if bound.ip().is_unspecified() {
+            "127.0.0.1"
+        } else {
+            bound_host
+        };
         let advertised = |key| props.get(key).filter(|value| !value.is_empty());
         let worker_id = Address {
             host: advertised("rest.advertised.host.name")
@@ -94,19 +127,19 @@ impl Listener {
         };
         let mut server = Server::new(tcp, host)
             .map_err(failed)?
-            .logins("connect", users.to_vec());
+            .logins("connect", access.users.clone());
+        let mut authenticates = !access.users.is_empty();
         if scheme == "https" {
-            server = secure(server, key, props)?;
+            let needs_certificate;
+            (server, needs_certificate) = secure(server, key, props)?;
+            authenticates |= needs_certificate;
         }
+
         Ok(Self {
             server,
-            url: format!(
-                "{scheme}://{}",
-                Address {
-                    host: host.to_owned(),
-                    port: bound.port()
-                }
-            ),
+            url: url_with(host),
+            bound_url: url_with(bound_host),
+            is_open: !authenticates && !bound.ip().to_canonical().is_loopback(),
             worker_id: worker_id.to_string(),
             is_general: true,
             is_admin: true,
@@ -114,8 +147,9 @@ impl Listener {
     }
 }
 
-/// As in Kafka, the worker's `ssl.*` keys apply only if there are none for the listener.
-fn secure(server: Server, key: &str, props: &Props) -> Result<Server> {
+/// As in Kafka, the worker's `ssl.*` keys apply only if there are none for the listener. Also returns whether clients
+/// need a certificate.
+fn secure(server: Server, key: &str, props: &Props) -> Result<(Server, bool)> {
     let own = with_prefix(props, &format!("{key}.https."));
     let props = if own.is_empty() { props } else { &own };
     let TlsMaterial { trusted, identity, .. } = TlsMaterial::read(&|name| props.get(name).map(String::as_str))?;
@@ -133,7 +167,8 @@ fn secure(server: Server, key: &str, props: &Props) -> Result<Server> {
             ));
         }
     };
-    Ok(server.tls(Some(server_config(identity, &client_auth)?)))
+    let server = server.tls(Some(server_config(identity, &client_auth)?));
+    Ok((server, matches!(client_auth, ClientAuth::Required(_))))
 }
 
 /// Those in the file that the section `KafkaConnect` of the JAAS file names. Nobody has to log in if there are none.

@@ -26,6 +26,7 @@ use crate::error::{Answer, Refused};
 use crate::herder::Herder;
 use crate::storage::configs::Target;
 pub(crate) use body::no_body;
+pub use listener::Access;
 pub(crate) use listener::Listener;
 pub(crate) use loggers::Loggers;
 
@@ -274,7 +275,9 @@ impl Api {
             ("GET", "connectors/*/tasks") => self.tasks(name)?,
             (_, "connectors/*/tasks/#/status") => self.task_status(call)?,
             (_, "connectors/*/tasks/#/restart") => return herder.restart_task(name, call.number).await.map(empty(204)),
-            (_, "connector-plugins") => plugins::list(call.flag("connectorsOnly").unwrap_or(true)),
+            (_, "connector-plugins") => {
+                plugins::list(call.flag("connectorsOnly").unwrap_or(true), &herder.shared.settings)
+            }
             (_, "connector-plugins/*/config") => plugins::definition(name, call.value("version"))?,
             (_, "connector-plugins/*/config/validate") => plugins::validate(name, &call.body, &herder.shared.settings)?,
             (_, "admin/loggers") => self.loggers.all(),

@@ -11,9 +11,10 @@ use crate::settings::Settings;
 use crate::validation::rules::{self, BadVersion};
 use crate::validation::{self, Verdict, definition};
 
-pub(super) fn list(is_only_connectors: bool) -> Json {
+pub(super) fn list(is_only_connectors: bool, settings: &Settings) -> Json {
     let connectors = connectors::ALL
         .iter()
+        .filter(|connector| settings.offers(connector))
         .map(|connector| (connector.class, connector.type_name()));
     let roles = [
         Role::Transformation,

@@ -208,7 +208,7 @@ pub(crate) fn validate(given: &Given, settings: &Settings) -> Answer<Report> {
             printed(given)
         )));
     }
-    let connector = connectors::of(&config).map_err(|e| Refused {
+    let connector = settings.connector(&config).map_err(|e| Refused {
         status: 400,
         message: e.message,
     })?;
