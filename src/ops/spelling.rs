@@ -36,10 +36,37 @@ pub fn slip_of<'a>(name: &str, existing: impl IntoIterator<Item = &'a str>) -> O
     if existing.contains(&name) {
         return None;
     }
-    existing.into_iter().filter(|known| is_slip(name, known)).min()
+    existing
+        .into_iter()
+        .filter(|known| differs_by(name, known, is_mistyped_word))
+        .min()
 }
 
-fn is_slip(typed: &str, known: &str) -> bool {
+/// The existing name that a guard, such as a check or an exclusion, was probably meant to have.
+///
+/// A mistyped guard protects nothing, so the rule is wider than [`slip_of`]: a short name counts, and so does an added
+/// letter, or a replaced one in a long word. Digits still never count.
+pub fn near_miss_of<'a>(name: &str, existing: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let existing = Vec::from_iter(existing);
+    if existing.contains(&name) {
+        return None;
+    }
+
+    let is_near = |known: &&str| differs_by(name, known, is_near_word);
+    existing.into_iter().filter(is_near).min()
+}
+
+fn is_near_word(typed: &str, known: &str) -> bool {
+    // Shorter words are often one letter apart, as `loans` and `loads` are.
+    const SHORTEST_WITH_REPLACED_LETTER: usize = 6;
+
+    let has_replaced_letter = known.len() >= SHORTEST_WITH_REPLACED_LETTER && strsim::hamming(typed, known) == Ok(1);
+
+    has_replaced_letter || is_mistyped_word(typed, known) || is_mistyped_word(known, typed)
+}
+
+/// Whether two names differ only in case and separators, or in one word for which `is_typo` holds.
+fn differs_by(typed: &str, known: &str, is_typo: fn(&str, &str) -> bool) -> bool {
     let numbers = |name| words(name, |c| !c.is_ascii_digit());
     if numbers(typed) != numbers(known) {
         return false;
@@ -56,7 +83,7 @@ fn is_slip(typed: &str, known: &str) -> bool {
 
     let pairs = typed_words.iter().zip(&known_words);
     match Vec::from_iter(pairs.filter(|(typed, known)| typed != known))[..] {
-        [(typed, known)] => is_mistyped_word(typed, known),
+        [(typed, known)] => is_typo(typed, known),
         _ => false,
     }
 }
@@ -129,6 +156,18 @@ mod tests {
             "orders-1",
         ] {
             assert_eq!(slip_of(new, names), None, "{new}");
+        }
+    }
+
+    #[test]
+    fn a_guard_may_also_have_an_added_or_a_replaced_letter() {
+        let names = ["status", "total", "order_id", "id", "line1", "users-eu", "loans"];
+
+        for miss in ["stauts", "statuss", "statis", "totl", "orderId", "ID"] {
+            assert!(near_miss_of(miss, names).is_some(), "{miss}");
+        }
+        for new in ["status", "ip", "line2", "users-us", "loads", "error"] {
+            assert_eq!(near_miss_of(new, names), None, "{new}");
         }
     }
 

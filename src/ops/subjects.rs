@@ -4,6 +4,9 @@ use kt_schemas::client::{Client, ClientError, Rule, Setting, Version};
 use kt_schemas::framing::SchemaId;
 use kt_schemas::record::{Dialect, Encoder};
 
+use crate::harm::{Harm, HarmId};
+use crate::spelling::near_miss_of;
+
 /// The latest version of each subject.
 ///
 /// # Errors
@@ -11,6 +14,35 @@ use kt_schemas::record::{Dialect, Encoder};
 pub fn list(registry: &Client) -> Result<Vec<Version>, ClientError> {
     let includes_deleted = false;
     registry.latest(includes_deleted)
+}
+
+/// The harm of a check or a compatibility level for a subject that does not exist, if its name looks like a mistake for
+/// another's. Any other name is that of a new subject.
+///
+/// # Errors
+/// The registry does not respond.
+pub fn misspelled(registry: &Client, subject: &str) -> Result<Option<Harm>, ClientError> {
+    if ClientError::if_found(registry.version(subject, "latest"))?.is_some() {
+        return Ok(None);
+    }
+
+    let existing = list(registry)?;
+    let names = || existing.iter().map(|version| version.subject.as_str());
+
+    // The most common mistake is the name of the topic.
+    let readings = ["", "-value", "-key"].map(|suffix| format!("{subject}{suffix}"));
+    let meant = readings.iter().find_map(|reading| {
+        let exact = names().find(|name| name == reading);
+        exact.or_else(|| near_miss_of(reading, names()))
+    });
+
+    Ok(meant.map(|meant| {
+        Harm::new(
+            HarmId::UNMATCHED_GUARD,
+            format!("there is no subject {subject}, so this would not protect the schemas of {meant}"),
+            format!("did you mean {meant}?"),
+        )
+    }))
 }
 
 /// One version of a subject, with the subject's other version numbers and its compatibility level.

@@ -24,6 +24,8 @@ pub enum Error {
     Storage(#[from] kt_ops::storage::Error),
     #[error(transparent)]
     Write(#[from] kt_client::producer::Error),
+    #[error(transparent)]
+    Harm(#[from] kt_ops::harm::Refused),
     /// Records cannot be read, decoded or filtered.
     #[error("{0}")]
     Unread(String),

@@ -71,10 +71,7 @@ fn a_schema_with_references_is_normalized_and_checked() {
     let references = "--reference 'A=A:1' --reference 'B=B:1'";
     user.fail(&format!("{check} both.avsc --subject one"), references);
     user.succeed(&format!("{check} both.avsc --subject one {references}"));
-    user.warn(
-        &format!("{check} a.avsc --subject thre"),
-        "no subject thre, so any valid schema passes; did you mean three?",
-    );
+    user.fail(&format!("{check} a.avsc --subject thre"), "Did you mean three?");
 }
 
 #[test]

@@ -144,7 +144,6 @@ impl Args {
         let ignored = self.ignore.iter().map(|field| field.parse()).collect::<Result<_, _>>();
         Ok(Expectation {
             amount,
-            like: None,
             is_any_order: self.any_order,
             is_strict: self.strict,
             ignored: ignored.map_err(|why| CliError::usage(format!("--ignore: {why}")))?,
@@ -152,6 +151,7 @@ impl Args {
             have_unique_keys: self.unique_keys,
             are_kept: self.update,
             have_several_topics: topic_count > 1,
+            ..Expectation::default()
         })
     }
 }

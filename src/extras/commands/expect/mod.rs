@@ -86,6 +86,7 @@ impl Verb for Args {
     async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
         // The file is read only now, because an earlier line of a batch may write it.
         request.expectation.like = request.compared_file.as_deref().map(args::read_expected).transpose()?;
+        request.expectation.consent = ui.consent();
 
         let choice = session.choose(ui)?;
 

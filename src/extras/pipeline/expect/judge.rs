@@ -3,10 +3,12 @@
 use std::collections::HashMap;
 
 use kt_formats::check::Truth;
+use kt_ops::harm::Consent;
 use kt_ops::records::path::Part;
 use kt_ops::records::{Filter, Fit, Received, Record, Selection, SelectionError, Unevaluable};
 use kt_ops::words::count;
 
+use super::fields::FieldNames;
 use super::like::Like;
 use super::nearest::Nearest;
 use super::{Evidence, Expected, Finding, Ignored, document};
@@ -34,6 +36,7 @@ pub struct Expectation {
     /// For [`Judge::as_file`].
     pub are_kept: bool,
     pub have_several_topics: bool,
+    pub consent: Consent,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,6 +82,7 @@ impl Offenders {
 struct Tally {
     wanted: Expectation,
     filters: Vec<Filter>,
+    field_names: FieldNames,
     like: Option<Like>,
     matched: usize,
     nearest: Nearest,
@@ -109,6 +113,7 @@ impl Judge {
             decoding,
             tally: Tally {
                 wanted,
+                field_names: FieldNames::of(&filters),
                 filters,
                 like,
                 ..Tally::default()
@@ -219,6 +224,13 @@ impl Judge {
         all
     }
 
+    pub(super) fn check_field_names(&self) -> Result {
+        match self.tally.field_names.misspelled() {
+            Some(harm) => Ok(self.tally.wanted.consent.permit(harm)?),
+            None => Ok(()),
+        }
+    }
+
     /// What may explain a result, in a sentence each.
     pub fn notes(&self) -> Vec<String> {
         let warnings = self
@@ -257,6 +269,8 @@ impl Tally {
     }
 
     fn take(&mut self, raw: &Record<'_>, r: &Received<'_>, misfit: Option<&str>) -> Result {
+        self.field_names.observe(r);
+
         match Filter::evaluate_all(&self.filters, r) {
             Truth::Yes => {}
             Truth::No => {

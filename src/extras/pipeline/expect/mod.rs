@@ -5,6 +5,7 @@
 
 pub mod delivery;
 mod document;
+mod fields;
 mod file;
 mod group;
 mod judge;
@@ -84,7 +85,7 @@ pub struct Timing {
 /// The groups come first, because what they write while they catch up is to be judged, too.
 ///
 /// # Errors
-/// Not all records could be judged.
+/// Not all records could be judged, or the expectation holds only because a filter is mistyped.
 pub async fn run(watch: &mut Watch, judge: &mut Judge, groups: &[String], timing: Timing) -> Result<Vec<Finding>> {
     let deadline = Instant::now() + timing.within;
 
@@ -129,6 +130,10 @@ pub async fn run(watch: &mut Watch, judge: &mut Judge, groups: &[String], timing
             State::Waiting | State::HoldsForGood => {}
         }
         findings.extend(judge.findings());
+
+        if findings.iter().all(|finding| finding.holds == Truth::Yes) {
+            judge.check_field_names()?;
+        }
     }
     Ok(findings)
 }

@@ -4,6 +4,7 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::schemas::registration;
 use kt_ops::journal::Origin;
 use kt_ops::plan::{Edit, Resource, State};
+use kt_ops::subjects;
 use kt_schemas::client::{Client, ClientError, SchemaText, Setting};
 
 /// In a dry run, the answer is the default.
@@ -87,6 +88,13 @@ pub fn set(
         Setting::Compatibility => "compatibility",
         Setting::Mode => "mode",
     };
+    if matches!(setting, Setting::Compatibility)
+        && let Some(subject) = subject.filter(|_| value.is_some())
+        && let Some(harm) = known(ui, subjects::misspelled(registry, subject))?.flatten()
+    {
+        ui.consent().permit(harm)?;
+    }
+
     let before = known(ui, registry.setting(setting, subject))?.map(|old| State::Is(old.into()));
     let edit = Edit::new(
         Resource::other(what, subject.unwrap_or("of all subjects")),

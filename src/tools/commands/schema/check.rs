@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use kt_frame::args::spelling::closest;
 use kt_frame::records::registry::RegistryArgs;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::terminal::shell_word;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::proto::{self, Imports};
 use kt_lines::format::{SchemaFile, schema_file};
+use kt_ops::subjects;
 use kt_schemas::client::{Client, Setting};
 use kt_schemas::protobuf::{Sources, is_descriptor};
 use kt_schemas::registry::Level;
@@ -85,15 +85,11 @@ fn explain(ui: &mut Ui, registry: &Client, subject: &str, args: &Args, found: &[
 
     match registry.version(subject, "latest") {
         Err(e) if e.is_not_found() && found.is_empty() => {
-            let all = registry.latest(false).unwrap_or_default();
-            let names = || all.iter().map(|other| other.subject.as_str());
-            let similar = closest(subject, names()).or_else(|| closest(&format!("{subject}-value"), names()));
-
-            let hint = similar
-                .map(|name| format!("; did you mean {name}?"))
-                .unwrap_or_default();
+            if let Some(harm) = subjects::misspelled(registry, subject)? {
+                ui.consent().permit(harm)?;
+            }
             ui.warn(&format!(
-                "warning: there is no subject {subject}, so any valid schema passes{hint}"
+                "note: there is no subject {subject} yet, so any valid schema passes"
             ))
         }
         Ok(latest) if may_lack_references && !latest.schema.references.is_empty() => {
@@ -215,10 +211,17 @@ fn against_files(args: &Args) -> CliResult<Vec<(String, String)>> {
         true => 0,
         false => args.against.len().saturating_sub(1),
     };
+
+    // A missing file is an error even if the level would not compare it, because it may be a word in the wrong place.
+    let files = args
+        .against
+        .iter()
+        .map(SchemaFile::read)
+        .collect::<Result<Vec<_>, _>>()?;
+
     let mut found = Vec::new();
-    for path in args.against.iter().skip(skipped) {
-        let file = SchemaFile::read(path)?;
-        let old = schema_file::parse(&file, kind_of(path, &file.text), &imports, &args.schema.directories())?;
+    for (path, file) in args.against.iter().zip(&files).skip(skipped) {
+        let old = schema_file::parse(file, kind_of(path, &file.text), &imports, &args.schema.directories())?;
         let name = path.display().to_string();
         let (forward, backward) = level.faults(&new, &old);
         found.extend(forward.into_iter().chain(backward).map(|fault| (name.clone(), fault)));
