@@ -40,7 +40,7 @@ fn newer_values_stay_and_only_real_tombstones_are_sent() {
         json!([[2, "superseded"], [2, "waiting"], [1, "no-copy"]])
     );
 
-    user.fail("kt dead-letters resend dlq", "--overwrite-newer");
+    user.fail("kt dead-letters resend dlq", "--accept overwritten-values");
     user.succeed("kt dead-letters resend dlq --overwrite-newer --filter key=a --filter value=old");
     assert_eq!(
         user.succeed("kt consume t -p 0 -O 5 --jq .value"),
@@ -64,7 +64,9 @@ fn a_forbidden_origin_blocks_no_other_and_a_large_record_is_compressed() {
         "--topic closed --topic dlq --override super.users=User:nobody --override allow.everyone.if.no.acl.found=true",
     );
     user.succeed("kt topics create small --config max.message.bytes=2000");
-    user.succeed("kt acls add --topic closed --allow-principal User:ANONYMOUS --operation Describe");
+    user.succeed(
+        "kt acls add --topic closed --allow-principal User:ANONYMOUS --operation Describe --operation DescribeConfigs",
+    );
     fail(&user, "closed", 0, "k:v");
     fail(&user, "small", 0, &format!("k:{}", "x".repeat(9000)));
 

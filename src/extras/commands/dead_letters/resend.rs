@@ -14,6 +14,7 @@ use kt_pipeline::dead_letters::{Sent, Survey};
 use serde_json::json;
 
 use super::survey::{self, Query, SurveyArgs};
+use crate::errors::failed;
 
 pub(super) static COMMAND: Command = Command {
     name: "dead-letters resend",
@@ -104,9 +105,9 @@ async fn resend(ui: &mut Ui, survey: Survey, is_dry_run: bool) -> CliResult<Vec<
     if total == 0 {
         ui.print_err("no dead letters are pending")?;
     } else if !is_dry_run {
-        if !ui.has_yes() && !ui.confirm("Send them?")? {
-            return Err(CliError::failed("nothing was sent"));
-        }
+        ui.flush()?;
+        survey.review().await.map_err(failed)?;
+
         sent = Some(send(ui, survey, total).await?);
     }
 

@@ -9,6 +9,7 @@ use kt_frame::records::reading::{self, Clients, FilterArgs, RangeArgs, Scope};
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Formats;
+use kt_ops::harm::HarmId;
 use kt_ops::records::Selection;
 use kt_pipeline::dead_letters::{self, Custom, DEFAULT_MAX_ATTEMPTS, Group, Survey};
 
@@ -40,8 +41,8 @@ pub(super) struct SurveyArgs {
     /// Replay to this topic in place of the origin, such as one group's retry topic.
     #[arg(long, value_name = "TOPIC", value_parser = names::parse)]
     to: Option<String>,
-    /// Replay to a compacted topic even if the key has a newer value there.
-    #[arg(long)]
+    /// The same as --accept overwritten-values.
+    #[arg(long, hide = true)]
     overwrite_newer: bool,
     /// Maximum number of replays per record.
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = values::whole_number::<u32>)]
@@ -106,6 +107,7 @@ impl Query {
     pub async fn run(mut self, ui: &mut Ui, session: &Session, access: Access) -> CliResult<Survey> {
         let choice = session.choose(ui)?;
         self.letters.selection.decoders = reading::selection(ui, &self.formats, choice.props())?.decoders;
+        self.letters.overwrites_newer |= !ui.consent().checks(HarmId::OVERWRITTEN_VALUES);
 
         let clients = Clients::open(ui, choice, access).await?;
         let source = pass::source(ui, &clients, &self.topic, self.scope).await?;

@@ -73,11 +73,14 @@ struct Lookup {
 
 #[derive(Debug, Default)]
 pub struct Evidence {
+    /// The topics that are compacted, or may be.
     pub compacted: BTreeSet<String>,
+    /// Those of them whose configs the user is not allowed to read.
+    pub without_configs: BTreeSet<String>,
     partitions: BTreeMap<TopicPartition, Lookup>,
     /// By topic.
     newest: BTreeMap<String, NewestByKey>,
-    /// The topics that the user is not allowed to examine.
+    /// The topics that the user is not allowed to read.
     pub forbidden: BTreeSet<String>,
     /// The topics that cannot be read at the moment.
     pub unavailable: BTreeMap<String, storage::Error>,
@@ -115,7 +118,8 @@ impl Evidence {
             .await
         {
             if configs.as_ref().is_err_and(kt_client::ApiError::is_authorization) {
-                evidence.forbidden.insert(topic.name);
+                evidence.compacted.insert(topic.name.clone());
+                evidence.without_configs.insert(topic.name);
                 continue;
             }
 

@@ -14,8 +14,9 @@ use kt_client::producer::{self, Identity, Options, Producer, ProducerId, Sequenc
 use kt_formats::TopicPartition;
 use kt_formats::record::Compression;
 use kt_formats::wire::ErrorCode;
+use kt_ops::plan::{Edit, Gate, Occasion, Resource, State};
 use kt_ops::records::{Span, Times};
-use kt_ops::storage;
+use kt_ops::{operations, storage};
 
 use super::Survey;
 use super::headers::SOURCE;
@@ -48,6 +49,25 @@ struct Run<'a> {
 }
 
 impl Survey {
+    /// Lets the client's gate ask whether to send the letters that are due.
+    ///
+    /// # Errors
+    /// The user declines.
+    pub async fn review(&self) -> Result<(), operations::Error> {
+        let edit = |(topic, letters): (&str, usize)| {
+            let replayed = State::Is(format!("{letters} replayed to {topic}").into());
+
+            Edit::new(
+                Resource::other("dead letters", &self.source.topic),
+                Some(State::Absent),
+                replayed,
+            )
+        };
+        let edits: Vec<_> = self.due().into_iter().map(edit).collect();
+
+        Gate::review(&self.source.admin, &edits, Occasion::Listed).await
+    }
+
     /// Sends the letters that were waiting when this was taken, and no later ones. `progress` gets the size of each batch.
     ///
     /// # Errors
@@ -67,7 +87,13 @@ impl Survey {
 
         // Only the topics that the plan has shown as unavailable may be skipped.
         let unavailable = std::mem::take(&mut sorter.evidence.unavailable);
+        let forbidden = sorter.evidence.forbidden.clone();
         sorter.evidence.read(&source).await?;
+        if let Some(topic) = sorter.evidence.forbidden.difference(&forbidden).next() {
+            return Err(Error::Changed(format!(
+                "you are no longer allowed to read topic {topic}"
+            )));
+        }
         if let Some((_, error)) = sorter.evidence.unavailable.pop_first() {
             return Err(error.into());
         }

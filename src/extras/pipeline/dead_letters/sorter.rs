@@ -51,6 +51,8 @@ pub enum Fate {
     Superseded,
     /// Its compacted topic cannot be searched for a newer value at the moment.
     Unchecked,
+    /// The user lacks the permissions to tell whether it would replace a newer value.
+    Forbidden,
 }
 
 impl Fate {
@@ -66,7 +68,7 @@ impl Fate {
             Self::Exhausted => "exhausted",
             Self::Duplicate => "duplicate",
             Self::Superseded => "superseded",
-            Self::Unchecked => "unchecked",
+            Self::Unchecked | Self::Forbidden => "unchecked",
         }
     }
 
@@ -75,7 +77,12 @@ impl Fate {
         Some(match self {
             Self::Waiting | Self::Unconfirmed | Self::Resent | Self::Unknown | Self::Duplicate => return None,
             Self::Superseded => {
-                "the compacted topic has a newer value for the key, or has deleted it; --overwrite-newer replays it anyway"
+                "the compacted topic has a newer value for the key, or has deleted it; --accept overwritten-values \
+                 replays it anyway"
+            }
+            Self::Forbidden => {
+                "it may replace a newer value if its topic is compacted, and checking that needs Read and \
+                 DescribeConfigs on the topic; --accept overwritten-values replays it anyway"
             }
             Self::Unchecked => "the compacted topic cannot be checked for newer values now; try again later",
             Self::NoOrigin => "no header names the origin; if one does, name it with --topic-header, or else use --to",
@@ -224,20 +231,36 @@ impl Sorter {
         if to.attempt > self.choice.max_attempts {
             return Err(Fate::Exhausted);
         }
-        if self
-            .evidence
-            .is_superseded(&to.partition, self.offset_in(&to.partition, told), r)
-        {
-            return Err(Fate::Superseded);
-        }
-
-        let topic = &*to.partition.topic;
-        if self.evidence.unavailable.contains_key(topic) && self.evidence.compacted.contains(topic) {
-            return Err(Fate::Unchecked);
+        if !self.choice.overwrites_newer {
+            self.check_newer_values(r, told, &to.partition)?;
         }
 
         self.claimed.extend(to.original);
         Ok(to)
+    }
+
+    /// In a compacted topic, a replay replaces the value of its key.
+    fn check_newer_values(&self, r: &Received<'_>, told: &Told, to: &TopicPartition) -> Result<(), Fate> {
+        let evidence = &self.evidence;
+        let topic = &*to.topic;
+        if r.key.is_none() || !evidence.compacted.contains(topic) {
+            return Ok(());
+        }
+
+        if evidence.forbidden.contains(topic) {
+            return Err(Fate::Forbidden);
+        }
+        if evidence.unavailable.contains_key(topic) {
+            return Err(Fate::Unchecked);
+        }
+        if !evidence.is_superseded(to, self.offset_in(to, told), r) {
+            return Ok(());
+        }
+
+        if evidence.without_configs.contains(topic) {
+            return Err(Fate::Forbidden);
+        }
+        Err(Fate::Superseded)
     }
 
     /// Notes what has to be read before the fate of a letter is known.

@@ -220,24 +220,8 @@ impl Survey {
         let selection = &self.sorter.choice.selection;
         let warnings = selection.decoders.iter().filter_map(|decoder| decoder.take_warning());
 
-        let evidence = &self.sorter.evidence;
-        let mut unchecked = Vec::new();
-        for topic in &evidence.forbidden {
-            unchecked.push(format!(
-                "warning: if topic {topic} is compacted, a replay may replace newer values; checking that needs Read \
-                 and DescribeConfigs"
-            ));
-        }
-        for (topic, error) in &evidence.unavailable {
-            unchecked.push(format!("warning: cannot read topic {topic}: {error}"));
-        }
-        if self.sorter.choice.overwrites_newer {
-            for topic in &evidence.compacted {
-                unchecked.push(format!(
-                    "warning: a replay replaces any newer values in the compacted topic {topic}"
-                ));
-            }
-        }
+        let unavailable = self.sorter.evidence.unavailable.iter();
+        let unchecked = unavailable.map(|(topic, error)| format!("warning: cannot read topic {topic}: {error}"));
 
         warnings
             .chain(self.filter_notes.iter().cloned())
