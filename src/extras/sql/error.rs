@@ -8,6 +8,7 @@ use datafusion::error::DataFusionError;
 use datafusion::sql::sqlparser::parser::ParserError;
 use kt_client::{ApiError, producer};
 use kt_formats::wire::ErrorCode;
+use kt_ops::harm::Refused;
 use kt_ops::storage;
 use kt_schemas::client::ClientError;
 
@@ -80,6 +81,12 @@ impl From<storage::Error> for Error {
             e if e.is_retriable() => Self::Passing(e.to_string()),
             e => Self::Other(e.to_string()),
         }
+    }
+}
+
+impl From<Refused> for Error {
+    fn from(refused: Refused) -> Self {
+        Self::Other(refused.to_string())
     }
 }
 

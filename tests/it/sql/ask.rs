@@ -5,6 +5,7 @@ use rand::{RngExt, SeedableRng};
 use serde_json::json;
 
 use super::support::{START_MS, with_registry};
+use crate::interop::librdkafka_transactions::open_transaction;
 use crate::support::user::User;
 
 #[test]
@@ -522,4 +523,20 @@ fn set_operations_that_count_rows_are_refused() {
         let query = format!("select count(*) from (select 1 {operator} select 1)");
         User::of("127.0.0.1:1").sql_fails("", &query, &format!("{operator} is not supported"));
     }
+}
+
+#[kt_needs::time]
+#[test]
+fn an_open_transaction_fails_a_query_only_if_it_hides_committed_records() {
+    let (user, _broker) = User::with_broker("--topic t");
+    user.succeed("echo before | kt produce t");
+    let _producer = open_transaction(&user.servers, "t");
+    assert_eq!(user.sql("", "select count(*) from t"), ["1"]);
+
+    user.succeed("echo behind | kt produce t");
+    assert_eq!(user.sql("", "select count(*) from t where _offset < 1"), ["1"]);
+    user.sql_fails("", "select count(*) from t", "holds back committed records");
+
+    let advice = "SET 'isolation.level' = 'read_uncommitted'; select count(*) from t";
+    assert_eq!(user.sql("", advice), ["3"]);
 }

@@ -29,11 +29,12 @@ fn a_join_waits_for_the_jobs_that_fill_its_table() {
     });
     assert_eq!(user.sql("", "select count(*) from named"), ["50"]);
 
-    user.warn(
+    user.fail(
         "kt sql --stop-at-end 'CREATE STREAM early AS SELECT p.name FROM purchases b JOIN latest(people) p ON b.u = p.u;
          INSERT INTO people SELECT u, name FROM signups WHERE u = 1 PARTITION BY u'",
-        "job early has joined people without waiting",
+        "the statement in line 2 fills people only later",
     );
+    assert!(!user.succeed("kt topics list").contains("early"));
 }
 
 #[test]
@@ -257,4 +258,20 @@ fn a_join_stops_if_its_table_is_created_again_and_loses_nothing() {
 
     user.succeed("kt sql --stop-at-end -f jobs.sql");
     assert_eq!(user.sql("", "select count(*) from named"), ["2"]);
+}
+
+#[test]
+fn a_join_stops_when_its_table_is_recreated() {
+    let (user, _broker) = User::with_broker("--topic people --topic purchases");
+    user.send("people", [json!({"key": "a", "value": {"u": 1}})]);
+    user.send("purchases", [json!({"value": {"u": 1}})]);
+
+    let mut job =
+        user.start("kt sql 'CREATE STREAM named AS SELECT p.u FROM purchases b JOIN latest(people) p ON b.u = p.u'");
+    user.succeed("kt expect named --within 60s && kt topics delete people && kt topics create people");
+    user.send("purchases", [json!({"value": {"u": 1}})]);
+
+    let (exit, log) = job.finish();
+    assert!(exit == 1 && log.contains("--accept unfilled-table"), "{log}");
+    assert_eq!(user.succeed("kt groups describe kt-sql-named --jq '.[].lag'"), "1\n");
 }

@@ -52,8 +52,11 @@ async fn run_script(ui: &mut Ui, args: &Args, script: &str) -> CliResult {
     }
     let has_several = statements.len() > 1;
     let mut end = Ok(());
-    for (number, statement) in (1..).zip(statements) {
+    for (index, statement) in statements.iter().cloned().enumerate() {
+        let number = index + 1;
         let line = statement.line;
+        shell.session.look_ahead(&statements[index..]);
+
         end = shell.run(ui, statement, signal.requested()).await.map_err(|e| match e {
             CliError::Failed { message, .. } if has_several => {
                 CliError::failed(format!("statement {number}, in line {line}: {message}"))
@@ -96,6 +99,8 @@ impl Shell {
             sample: args.sample.map(usize::from),
             skips_bad: args.skip_bad,
             stops_at_end: args.stop_at_end,
+            // A job's question would compete with the prompt, and with the questions of other jobs.
+            consent: ui.consent().asking(None),
             ..Options::new(props.clone(), progress::tell)
         };
         Ok(Self {

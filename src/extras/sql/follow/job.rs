@@ -18,7 +18,7 @@ use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::records::{Chunk, Span};
-use kt_ops::write_target::{Finding, Tally};
+use kt_ops::write_target::{self, Retention};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -37,7 +37,8 @@ pub struct Job {
     pub following: Following,
     pub sink: Sink,
     /// A job counts only the timestamps of its records: a topic with a size limit is meant to drop its old ones.
-    pub target_check: tokio::sync::Mutex<kt_ops::write_target::Target>,
+    /// `None` if the target keeps all that the source keeps, or has the retention that the statement names.
+    pub target_check: Option<tokio::sync::Mutex<write_target::Target>>,
     pub has_aggregates: bool,
     /// False only if a job without aggregates cannot have one, for example for lack of permissions.
     pub has_state_topic: bool,
@@ -359,19 +360,18 @@ impl Job {
         };
 
         let mut work = BTreeMap::<i32, Transaction>::new();
-        let mut tally = Tally::default();
+        let mut retention = self.retention().await;
         for records in shift
             .pipeline
             .step(chunks, &shift.feed, |rows| self.sink.encode(rows))?
         {
             let transaction = self.transaction_for(records.source_partition(), &mut work, producer);
-            transaction.written += self.sink.add(&records, &target, &mut transaction.outbox, &mut tally)?;
+            transaction.written += self
+                .sink
+                .add(&records, &target, &mut transaction.outbox, retention.as_mut())?;
         }
-        for finding in self.target_check.lock().await.check(&tally).await {
-            self.following.run.tell(&finding.line());
-            if matches!(finding, Finding::TooOld { .. }) && !self.following.starts_at_end {
-                self.warn("to write all rows again, give the job a new target with RETENTION_MS=-1");
-            }
+        if let Some(retention) = &mut retention {
+            self.check_age(retention).await?;
         }
 
         let positions = shift.feed.positions();
@@ -394,6 +394,24 @@ impl Job {
         self.has_begun.send_replace(true);
         shift.committed = positions;
         shift.target = shift.topics().after(written).target;
+        Ok(())
+    }
+
+    /// An empty model of the target's retention, if that is worth checking.
+    async fn retention(&self) -> Option<Retention> {
+        let mut target = self.target_check.as_ref()?.lock().await;
+        let facts = target.facts().await?;
+
+        Some(target.retention(facts))
+    }
+
+    /// Stops the job before it writes rows that Kafka would delete at once. Its offsets then stay in front of them.
+    async fn check_age(&self, retention: &mut Retention) -> Result {
+        if let Some(target) = &self.target_check
+            && let Some(harm) = target.lock().await.check_age(retention).await
+        {
+            self.following.consent.permit(harm)?;
+        }
         Ok(())
     }
 

@@ -1,5 +1,6 @@
 //! The jobs of a session.
 
+use std::collections::HashSet;
 use std::sync::{Arc, OnceLock};
 
 use futures_util::future::select_all;
@@ -36,6 +37,8 @@ pub struct Jobs {
     running: Vec<Running>,
     /// Each topic that a job of the session has joined, with the id of that job.
     joined: Vec<(String, String)>,
+    /// The targets of all its jobs, including those that have ended.
+    written: HashSet<String>,
 }
 
 impl Jobs {
@@ -59,8 +62,13 @@ impl Jobs {
         writers.map(|job| job.about.clone()).collect()
     }
 
+    pub fn has_written(&self, topic: &str) -> bool {
+        self.written.contains(topic)
+    }
+
     pub fn start(&mut self, job: Job) {
         self.note_joins(&job);
+        self.written.insert(job.sink.topic.to_string());
 
         let source = job.following.source.layout.topic.clone();
         let about = Arc::new(Feeder {
@@ -90,6 +98,7 @@ impl Jobs {
         });
     }
 
+    /// At the prompt, a join cannot know the statements that will follow it.
     fn note_joins(&mut self, job: &Job) {
         self.joined.retain(|(_, reader)| *reader != job.id);
 

@@ -12,6 +12,7 @@ use datafusion::logical_expr::{ExprSchemable, Join, JoinType, LogicalPlan};
 use datafusion::physical_plan::execute_stream;
 use futures_util::TryStreamExt;
 use kt_client::net::metadata::is_other_topic;
+use kt_ops::harm::{Consent, Harm, HarmId};
 
 use super::feed::{Fed, Feed};
 use super::feeders::Feeder;
@@ -36,6 +37,7 @@ pub struct Lookup {
     changes: Option<(Pipeline, Option<Feed>)>,
     /// The jobs that fill the tables of the query.
     feeders: Vec<Arc<Feeder>>,
+    consent: Consent,
 }
 
 struct Table {
@@ -181,6 +183,7 @@ impl Lookup {
             table,
             changes,
             feeders: of.feeders.clone(),
+            consent: of.consent.clone(),
         })
     }
 
@@ -225,9 +228,11 @@ impl Lookup {
                     }
                 }
                 Some(Fed::Recreated(change)) => {
-                    run.tell(&format!(
-                        "warning: {change}; until it is filled again, the join finds no rows in it"
-                    ));
+                    self.consent.permit(Harm::new(
+                        HarmId::UNFILLED_TABLE,
+                        format!("{change}, and the join would find no rows in it until it is filled again"),
+                        "fill the table, and then run the statement again",
+                    ))?;
                     self.table.clear();
                     return Ok(false);
                 }

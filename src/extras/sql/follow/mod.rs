@@ -25,8 +25,9 @@ use self::mapping::{From, Mapping};
 use datafusion::common::tree_node::{TreeNode, TreeNodeRecursion};
 use datafusion::datasource::source_as_provider;
 use datafusion::execution::SessionState;
-use datafusion::logical_expr::{Expr, LogicalPlan, TableScan, Volatility};
+use datafusion::logical_expr::{Expr, JoinType, LogicalPlan, TableScan, Volatility};
 use datafusion::optimizer::Optimizer;
+use kt_ops::harm::Consent;
 
 use self::feeders::Feeder;
 use self::pipeline::Pipeline;
@@ -73,6 +74,7 @@ pub struct Following {
     pub emits_each_update: bool,
     /// The running jobs that write the tables of its joins.
     pub feeders: Vec<Arc<Feeder>>,
+    consent: Consent,
     is_final: bool,
     memory_bytes: usize,
     stops_at_end: bool,
@@ -112,6 +114,7 @@ impl Following {
             interval: 1,
             emits_each_update: false,
             feeders: Vec::new(),
+            consent: options.consent.clone(),
             is_final,
             memory_bytes: options.memory_bytes,
             stops_at_end: options.stops_at_end,
@@ -124,8 +127,17 @@ impl Following {
 
     /// The topics in which its joins look rows up.
     pub fn tables(&self) -> Vec<String> {
+        self.tables_of(|_| true)
+    }
+
+    /// Those of its tables in which a record must find a row, or else is dropped.
+    pub fn inner_tables(&self) -> Vec<String> {
+        self.tables_of(|kind| kind == JoinType::Inner)
+    }
+
+    fn tables_of(&self, is_meant: fn(JoinType) -> bool) -> Vec<String> {
         let joined = spine(&self.plan).into_iter().filter_map(|node| match node {
-            LogicalPlan::Join(join) => source(&join.right).ok(),
+            LogicalPlan::Join(join) if is_meant(join.join_type) => source(&join.right).ok(),
             _ => None,
         });
 

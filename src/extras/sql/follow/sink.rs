@@ -4,7 +4,7 @@ use datafusion::arrow::array::{Array, ArrayRef, AsArray, RecordBatch, new_null_a
 use datafusion::arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMillisecondType};
 use kt_client::producer::{Destination, Outbox, Outgoing};
 use kt_ops::subjects;
-use kt_ops::write_target::Tally;
+use kt_ops::write_target::{Outline, Retention};
 use kt_schemas::SchemaType;
 use kt_schemas::client::{ClientError, SchemaText};
 use kt_schemas::kind::Kind;
@@ -271,8 +271,14 @@ impl Sink {
         }
     }
 
-    /// Returns how many records it has added, and counts them in `tally`.
-    pub fn add(&self, records: &Records, to: &Destination, outbox: &mut Outbox, tally: &mut Tally) -> Result<usize> {
+    /// Returns how many records it has added, and also adds them to the model of the `retention`.
+    pub fn add(
+        &self,
+        records: &Records,
+        to: &Destination,
+        outbox: &mut Outbox,
+        mut retention: Option<&mut Retention>,
+    ) -> Result<usize> {
         for key in &records.deleted {
             outbox.add(to, &Outgoing::new(key.as_deref(), None))?;
         }
@@ -301,7 +307,15 @@ impl Sink {
                 headers: &headers,
                 ..Outgoing::new(key, value)
             };
-            tally.add_timestamp(record.timestamp);
+            if let Some(retention) = &mut retention {
+                retention.add([Outline {
+                    partition: record.partition,
+                    key,
+                    value: value.unwrap_or_default(),
+                    timestamp: record.timestamp,
+                    ..Outline::default()
+                }]);
+            }
             outbox.add(to, &record)?;
         }
         Ok(records.deleted.len() + count)

@@ -42,7 +42,7 @@ impl Session {
                 done = Some(format!("created topic {name}"));
             }
         } else if may_create {
-            self.warn_of_other_retention(&name, with).await;
+            self.check_retention(&name, with).await?;
         }
 
         let mut planner = Planner::new(self);

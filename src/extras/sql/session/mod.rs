@@ -3,6 +3,7 @@
 mod ask;
 mod copy;
 mod define;
+mod joins;
 mod settings;
 mod show;
 mod topics;
@@ -20,6 +21,7 @@ use datafusion::prelude::{SessionConfig, SessionContext};
 use indexmap::IndexMap;
 use kt_client::props::Properties;
 use kt_formats::boxed;
+use kt_ops::harm::Consent;
 use kt_ops::records::Decoder;
 
 use crate::cluster::Cluster;
@@ -52,6 +54,8 @@ pub struct Options {
     pub uses_files: bool,
     /// Gets each record first, to hide what nobody may see.
     pub mask: Option<Arc<dyn Decoder>>,
+    /// Jobs ask it on their own threads, at any time.
+    pub consent: Consent,
     /// Takes warnings, and the news of jobs.
     pub tell: Arc<dyn Fn(&str) + Send + Sync>,
 }
@@ -68,6 +72,7 @@ impl Options {
             stops_at_end: false,
             uses_files: true,
             mask: None,
+            consent: Consent::default(),
             tell: Arc::new(tell),
         }
     }
@@ -100,6 +105,8 @@ pub struct Session {
     /// The tables whose definitions have been printed for Flink.
     pub(crate) in_flink: BTreeSet<String>,
     jobs: Jobs,
+    /// The statements of the script that come after the one that runs.
+    later: Vec<Statement>,
     /// Whether aggregates emit a row for each record, and not for each batch.
     emits_each_update: bool,
     progress: Progress,
@@ -138,6 +145,7 @@ impl Session {
             copies: Vec::new(),
             in_flink: BTreeSet::new(),
             jobs: Jobs::default(),
+            later: Vec::new(),
             emits_each_update: false,
             progress: Progress::default(),
         })
@@ -146,6 +154,15 @@ impl Session {
     /// Hides topics for good.
     pub fn restrict(&self, access: Arc<dyn crate::Access>) {
         self.cluster.access.get_or_init(|| access);
+    }
+
+    /// Takes the rest of a script, beginning with the statement that runs next. A job's join can then see whether a
+    /// later statement fills its table.
+    pub fn look_ahead(&mut self, rest: &[Statement]) {
+        self.later = match rest {
+            [next, later @ ..] if next.starts_job() => later.to_vec(),
+            _ => Vec::new(),
+        };
     }
 
     /// That of the statement that runs, or whose rows are being read.

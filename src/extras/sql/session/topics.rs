@@ -1,7 +1,10 @@
 //! The topics that statements create.
 
 use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions, ResourceType};
+use kt_ops::harm::{Harm, HarmId};
+use kt_ops::operations::Command;
 use kt_ops::storage::{Topic, describe_new};
+use kt_ops::write_target::{Limits, Target};
 
 use super::{Session, Writing};
 use crate::error::{Error, Result, refuse};
@@ -79,6 +82,13 @@ pub fn set_retention(topic: &mut Topic, with: &With, is_table: bool, is_windowed
     Ok(())
 }
 
+/// Whether the rows have the times in a field of the source, and not its timestamps.
+fn has_event_times(writing: &Writing, source: &str) -> bool {
+    let mut tables = writing.planned.topics.values();
+
+    tables.any(|table| table.layout.topic == source && table.layout.time_field.is_some())
+}
+
 impl Session {
     async fn configs(&self, topic: &str) -> Result<Configs> {
         let resources = [ConfigResource::new(ResourceType::Topic, topic)];
@@ -106,21 +116,67 @@ impl Session {
             ));
         }
         if !was_missing {
-            self.warn_of_other_retention(&topic.name, with).await;
+            self.check_retention(&topic.name, with).await?;
         }
         Ok(was_missing)
     }
 
-    pub(super) async fn warn_of_other_retention(&self, topic: &str, with: &With) {
-        if let Some(asked) = with.retention_ms
-            && let Ok(configs) = self.configs(topic).await
-            && let Some(actual) = configs.number(RETENTION_MS)
-            && actual != asked
-        {
-            self.warn(&format!(
-                "RETENTION_MS has no effect: topic {topic} exists, and has {RETENTION_MS}={actual}"
-            ));
+    /// A statement does not change the retention of a topic that exists.
+    pub(super) async fn check_retention(&self, topic: &str, with: &With) -> Result {
+        let Some(asked) = with.retention_ms else {
+            return Ok(());
+        };
+        let Ok(configs) = self.configs(topic).await else {
+            return Ok(());
+        };
+        let Some(actual) = configs.number(RETENTION_MS).filter(|actual| *actual != asked) else {
+            return Ok(());
+        };
+
+        let effect = format!("RETENTION_MS has no effect: topic {topic} exists, and has {RETENTION_MS}={actual}");
+        let limit = Limits::of_entries(&configs.0).retention_ms;
+        if !limit.is_some_and(|limit| asked < 0 || limit < asked) {
+            self.warn(&effect);
+            return Ok(());
         }
+
+        let command = Command::new("configs set")
+            .word(topic)
+            .word(format!("{RETENTION_MS}={asked}"));
+        let harm = Harm::new(
+            HarmId::DIFFERENT_TOPIC,
+            format!("{effect}, which deletes rows sooner"),
+            "let the topic keep them",
+        );
+        Ok(self.options.consent.permit(harm.with_command(command))?)
+    }
+
+    /// The check of a job's rows against the retention of its target, unless that can delete only what is meant to go.
+    pub(super) async fn age_check(&self, writing: &Writing, source: &str) -> Result<Option<Target>> {
+        if !self.options.consent.checks(HarmId::EXPIRED_RECORDS) {
+            return Ok(None);
+        }
+
+        let admin = self.cluster.admin().await?;
+        let mut target = Target::new(admin, &writing.target.topic);
+        let Some(facts) = target.facts().await else {
+            return Ok(Some(target));
+        };
+        let Some(limit) = facts.limits.retention_ms else {
+            return Ok(None);
+        };
+        if writing.with.retention_ms.is_some_and(|asked| asked >= 0) {
+            return Ok(None);
+        }
+
+        // Kafka deletes whole segments, so a source also has records that are somewhat older than its retention.
+        let of_source = Target::new(admin, source).facts().await;
+        let source_limit = of_source
+            .filter(|facts| !facts.limits.is_assumed)
+            .and_then(|facts| facts.limits.retention_ms);
+        let keeps_as_long = source_limit.is_some_and(|source_limit| source_limit <= limit);
+
+        Ok((!keeps_as_long || has_event_times(writing, source)).then_some(target))
     }
 
     /// Creates a job's target if it is missing, and returns whether it was, and its replication factor.
@@ -144,8 +200,7 @@ impl Session {
         }
 
         // The source's retention says nothing about the times in its fields.
-        let mut tables = writing.planned.topics.values();
-        let has_event_times = tables.any(|table| table.layout.topic == source && table.layout.time_field.is_some());
+        let has_event_times = has_event_times(writing, source);
         if has_event_times && !target.is_table {
             set_config(&mut topic, RETENTION_MS, UNLIMITED);
         }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use datafusion::logical_expr::LogicalPlan;
 use futures_util::TryStreamExt;
 use kt_client::producer::{self, Producer};
-use kt_ops::write_target::{Tally, Target};
 
 use kt_ops::words::count;
 use kt_schemas::kind::Kind;
@@ -140,6 +139,7 @@ impl Session {
         // What is wrong with the query shows before anything is created.
         let pipeline = following.pipeline().await?;
         let has_aggregates = pipeline.aggregate.is_some();
+        self.check_joins(&following).await?;
 
         let group = checkpoint::group_of(&id);
         let sink = self.sink(target, writing.mapping.clone()).await?;
@@ -153,7 +153,7 @@ impl Session {
             group,
             following,
             sink,
-            target_check: Target::new(self.cluster.admin().await?, &target.topic).into(),
+            target_check: self.age_check(&writing, &source).await?.map(Into::into),
             has_aggregates,
             has_state_topic,
             fingerprint: fingerprint(&writing.query, has_aggregates),
@@ -234,7 +234,7 @@ impl Session {
                 rows,
                 origin: Origin::Values,
             })?;
-            sink.add(&encoded, &to, &mut outbox, &mut Tally::default())?;
+            sink.add(&encoded, &to, &mut outbox, None)?;
         }
         producer.write_all(outbox).await?;
         Ok(Answer::Done(Some(format!(

@@ -81,6 +81,13 @@ impl Statement {
         }
     }
 
+    pub(crate) fn starts_job(&self) -> bool {
+        match &self.parsed {
+            Parsed::Insert(insert) => !insert.has_values,
+            parsed => matches!(parsed, Parsed::Derive(..)),
+        }
+    }
+
     /// Whether it only asks, and ends by itself.
     pub fn only_asks(&self) -> bool {
         match &self.parsed {

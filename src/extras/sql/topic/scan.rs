@@ -3,6 +3,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use datafusion::arrow::array::{RecordBatch, RecordBatchOptions};
 use datafusion::common::Statistics;
@@ -16,13 +17,14 @@ use datafusion::physical_plan::{
     DisplayAs, DisplayFormatType, ExecutionPlan, Partitioning, PlanProperties, StatisticsArgs,
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
-use kt_ops::records::{Chunk, Event, Partitions, Reader, Span};
+use kt_ops::records::open_transactions::Hidden;
+use kt_ops::records::{Chunk, Event, Partitions, Reader, Span, Times};
 use kt_ops::words::count;
 
 use super::windows::Windowing;
 use crate::cluster::blocking;
 use crate::decode::Decoding;
-use crate::error::{Error, Result};
+use crate::error::{Error, Result, refuse};
 use crate::run::Run;
 use crate::syntax::query::Window;
 
@@ -39,6 +41,45 @@ pub struct Scan {
     properties: Arc<PlanProperties>,
 }
 
+/// Waits for the open transactions that hide committed records, without which the result would be wrong.
+async fn pass_open_transactions(decoding: &Decoding, partitions: &Partitions, spans: &mut [Span]) -> Result {
+    const WAIT: Duration = Duration::from_secs(10);
+
+    let times = Times {
+        from: decoding.bounds.earliest_ms(),
+        until: None,
+    };
+    let Some(mut hidden) = Hidden::of(partitions, times, None) else {
+        return Ok(());
+    };
+
+    // A condition on the offset may end a partition in front of the transaction.
+    let reads_further = |span: &Span| {
+        let mut wanted = Span {
+            end: Some(i64::MAX),
+            ..span.clone()
+        };
+        decoding.bounds.narrow(&mut wanted);
+        wanted.end > span.end
+    };
+    hidden.retain(|partition| {
+        spans
+            .iter()
+            .any(|span| span.partition == *partition && reads_further(span))
+    });
+
+    let released = hidden.wait(WAIT).await?;
+    if let Some(held_back) = released.held_back {
+        refuse!("{held_back}; try again when it has ended, or SET 'isolation.level' = 'read_uncommitted'");
+    }
+    if let Some(note) = &released.note {
+        decoding.run.warn(note, || note.clone());
+    }
+
+    released.extend(spans);
+    Ok(())
+}
+
 impl Scan {
     pub async fn new(decoding: Decoding, window: Option<Window>, limit: Option<usize>) -> Result<Self> {
         let Decoding {
@@ -52,7 +93,10 @@ impl Scan {
         let (mut partitions, mut spans) = cluster
             .extents(run, &layout.topic, bounds.earliest_ms(), |n| bounds.has_partition(n))
             .await?;
-        run.note_open_transactions(&partitions);
+        match limit {
+            Some(_) => run.note_open_transactions(&partitions),
+            None => pass_open_transactions(&decoding, &partitions, &mut spans).await?,
+        }
         super::masking::warn_of_masked_columns(&decoding);
 
         for span in &mut spans {
