@@ -6,6 +6,7 @@
 //! 2. [`drift`] compares that with a cluster, and returns plans. `schemas` does the same for a schema registry.
 //! 3. `guards` and `state_topics` decide what must not be deleted, even if the files lack it.
 //! 4. `work` orders the plans and the replica moves, and `saved` stores their edits as a file for review.
+//! 5. `harms` checks the edits as the commands check their options.
 //!
 //! [`export`] goes the other way, and writes the files for an existing cluster.
 
@@ -14,6 +15,7 @@ pub mod drift;
 pub mod export;
 pub mod files;
 pub mod guards;
+pub mod harms;
 pub mod saved;
 #[cfg(feature = "schemas")]
 pub mod schemas;

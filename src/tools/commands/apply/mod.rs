@@ -158,6 +158,8 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         ui.announce(|ui| ui.session().print_edits(ui, &proposal.planned))?;
     }
     edits::print_losses(ui, &proposal.losses)?;
+    proposal.check_harms(ui, &args).await?;
+
     if !args.plan.is_empty() {
         proposal.save(&args.plan, args.sources()).await?;
     }

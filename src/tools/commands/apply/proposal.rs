@@ -8,20 +8,22 @@ use kt_frame::cluster::{Access, Choice};
 use kt_frame::process::files::write_atomically;
 use kt_frame::process::shutdown;
 use kt_frame::ui::{count, edits};
-use kt_frame::{CliError, CliResult, Ui};
+use kt_frame::{CliResult, Ui};
+use kt_ops::apply;
 use kt_ops::apply::desired_state::DesiredState;
 use kt_ops::apply::saved::{SavedPlan, Sources};
 use kt_ops::apply::work::Work;
 use kt_ops::connect::Step;
 use kt_ops::plan::losses::{self, Loss};
 use kt_ops::plan::stages::{self, Stage, has_failed};
-use kt_ops::plan::{Edit, Gate, Outcome, stale};
+use kt_ops::plan::{Edit, Gate, Occasion, Outcome, harms, stale};
 use kt_ops::reassign::course::Course;
 use kt_ops::reassign::mover::Pace;
 
 use super::connectors::Connectors;
 use super::registry::Schemas;
 use super::{Args, NOTHING_APPLIED};
+use crate::front;
 use crate::reassign_partitions::moving;
 
 #[derive(Debug, Default)]
@@ -88,6 +90,24 @@ impl Proposal {
         edits::fail_with(refused.collect(), NOTHING_APPLIED)
     }
 
+    /// Refuses the harms that the user has not accepted. In a real run, the gate finds those of the plans.
+    pub async fn check_harms(&self, ui: &Ui, args: &Args) -> CliResult {
+        let Some(admin) = &self.admin else {
+            return Ok(());
+        };
+        let edits = self.edits();
+        let mut consent = ui.consent();
+
+        if args.only_looks() {
+            consent = consent.asking(None);
+
+            for harm in harms::of(&edits, &self.losses, Occasion::Declared) {
+                consent.permit(harm)?;
+            }
+        }
+        Ok(apply::harms::check(admin, &edits, &args.keep_config, consent).await?)
+    }
+
     /// Writes the same plan to each path.
     pub async fn save(&self, paths: &[PathBuf], sources: Sources) -> CliResult {
         let mut plan = SavedPlan::of(self.edits());
@@ -134,21 +154,13 @@ impl Proposal {
             self.connectors
                 .iter()
                 .try_for_each(|connectors| connectors.check_protection(ui))?;
-
-            let question = if self.losses.iter().all(|loss| loss.cause == losses::Cause::Deletion) {
-                "This deletes topics with their records. Continue?"
-            } else {
-                edits::LOSS_QUESTION
-            };
-            if !self.losses.is_empty() && !ui.confirm(question)? {
-                return Err(CliError::failed(NOTHING_APPLIED));
-            }
         }
+        if let Some(admin) = &self.admin {
+            front::review(ui, admin, &self.edits(), Occasion::Declared).await?;
+        }
+
         let consequence = format!("that has changed since the plan was made, so {NOTHING_APPLIED}");
         edits::fail_with(self.differences().await?, &consequence)?;
-        if let Some(admin) = &self.admin {
-            Gate::accept(admin, self.edits());
-        }
 
         let (admin, mut work) = (self.admin.as_ref(), Some(std::mem::take(&mut self.work)));
         let done = stages::in_order(async |stage| match (stage, admin, &self.connectors) {
