@@ -1,4 +1,4 @@
-//! Asks before a change, makes it, and prints its outcomes.
+//! Makes a change, and prints its outcomes.
 
 use std::time::Duration;
 
@@ -10,15 +10,6 @@ use kt_ops::plan::{Outcome, Plans};
 
 /// How long a table waits for details that it can do without.
 pub const DETAILS_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Asks on a terminal, unless `--yes` was given.
-pub fn confirm(ui: &mut Ui, question: &str) -> CliResult {
-    if ui.has_yes() || ui.confirm(question)? {
-        Ok(())
-    } else {
-        Err(CliError::failed("nothing was changed"))
-    }
-}
 
 /// Makes the changes, and prints them as `kt apply` does.
 pub async fn apply(ui: &mut Ui, session: &Session, admin: &Admin, plans: &Plans) -> CliResult {

@@ -136,16 +136,18 @@ impl Operation for RemoveRules {
 }
 
 impl RemoveOfPrincipals {
-    /// Returns the ACLs that the principals have now, and the removals of just those.
+    /// Returns the removals of just the ACLs that the principals have now.
     #[boxed]
-    pub async fn plan(&self, admin: &Admin, front: &mut dyn Front) -> Result<(Rules, Vec<Removal>), Error> {
+    pub async fn plan(&self, admin: &Admin, front: &mut dyn Front) -> Result<Vec<Removal>, Error> {
         let (acls, inherited) = tokio::try_join!(describe(admin, &self.resources), inherited(admin, &self.resources))?;
 
         let is_theirs = |acl: &AclBinding| self.principals.contains(&acl.entry.principal);
         let (theirs, others): (BTreeSet<_>, BTreeSet<_>) = acls.into_iter().partition(is_theirs);
 
-        let mut remaining = Vec::from_iter(inherited);
-        remaining.retain(|acl| is_theirs(acl) && acl.entry.permission == AclPermission::Allow);
+        let remaining: Vec<_> = inherited
+            .into_iter()
+            .filter(|acl| is_theirs(acl) && acl.entry.permission == AclPermission::Allow)
+            .collect();
 
         revocation::check_denies(&theirs, &front.consent())?;
         revocation::check_remaining(&remaining, &front.consent())?;
@@ -159,9 +161,8 @@ impl RemoveOfPrincipals {
             front.warn(warning);
         }
 
-        let changes = RemoveAcls::exactly(theirs.iter().cloned()).into_iter();
-        let removals = changes.map(|change| Removal { change, named: None }).collect();
-        Ok((rules::group_by_resource(theirs), removals))
+        let changes = RemoveAcls::exactly(theirs).into_iter();
+        Ok(changes.map(|change| Removal { change, named: None }).collect())
     }
 }
 
@@ -173,7 +174,9 @@ impl Removal {
             removed.extend(matches?);
         }
 
-        if let Some(pattern) = self.named.as_ref().filter(|_| removed.is_empty()) {
+        if let Some(pattern) = &self.named
+            && removed.is_empty()
+        {
             front.warn(Warning::NoAclRemoved(pattern.clone()));
         }
         Ok(removed)

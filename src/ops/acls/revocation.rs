@@ -59,8 +59,10 @@ pub(super) fn check_denies<'a>(
     removed: impl IntoIterator<Item = &'a AclBinding>,
     consent: &Consent,
 ) -> Result<(), Refused> {
-    let mut denies = Vec::from_iter(removed);
-    denies.retain(|acl| acl.entry.permission == AclPermission::Deny);
+    let denies: Vec<_> = removed
+        .into_iter()
+        .filter(|acl| acl.entry.permission == AclPermission::Deny)
+        .collect();
     if denies.is_empty() {
         return Ok(());
     }

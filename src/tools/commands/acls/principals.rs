@@ -13,18 +13,16 @@ use super::rules::Rules;
 use super::{describe, execute_removal, render};
 use crate::front::attend;
 
-/// `confirm` gets the ACLs first, and only those are removed.
-pub(crate) async fn remove(
+/// Removes only the ACLs that the review has listed.
+pub(super) async fn remove(
     ui: &mut Ui,
     session: &Session,
     admin: &Admin,
     request: &RemoveOfPrincipals,
-    confirm: impl FnOnce(&mut Ui, &Rules) -> CliResult,
+    is_forced: bool,
 ) -> CliResult {
-    let (rules, removals) = attend(ui, admin, async |front| request.plan(admin, front).await).await?;
-    if !rules.is_empty() {
-        confirm(ui, &rules)?;
-    }
+    let removals = attend(ui, admin, async |front| request.plan(admin, front).await).await?;
+    super::remove::review(ui, admin, &removals, is_forced).await?;
 
     let mut removed = Vec::new();
     for removal in &removals {

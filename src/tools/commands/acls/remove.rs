@@ -1,18 +1,19 @@
 //! `kt acls remove`
 
 use clap::ArgGroup;
-use kt_client::admin::{AclOperation, Principal};
+use kt_client::admin::{AclOperation, Admin, Principal};
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::acls::{RemoveRules, entry_in_words, resource_in_words};
+use kt_ops::acls::RemoveRules;
+use kt_ops::plan::{Occasion, Plan};
 
 use super::principals::{self, RemoveOfPrincipals};
 use super::render;
-use super::rules::{Rules, Selection};
+use super::rules::Selection;
 use super::selection::{self, EntryArgs, PRINCIPALS, RARE, RESOURCE, ResourceArgs, parse_principal};
 use crate::commands::acls;
-use kt_frame::ui::changes;
+use crate::front;
 
 pub(super) static COMMAND: Command = Command {
     name: "acls remove",
@@ -114,7 +115,7 @@ impl Verb for Args {
         match request.removal {
             Removal::Rules(removal) => {
                 let removals = acls::plan_removal(ui, &admin, &removal).await?;
-                confirm(ui, session, &removal.rules, request.is_forced)?;
+                review(ui, &admin, &removals, request.is_forced).await?;
 
                 let mut removed = Vec::new();
                 for removal in &removals {
@@ -123,10 +124,7 @@ impl Verb for Args {
                 render::print_changes(ui, &removed)
             }
             Removal::OfPrincipals(removal) => {
-                principals::remove(ui, session, &admin, &removal, |ui, rules| {
-                    confirm(ui, session, rules, request.is_forced)
-                })
-                .await
+                principals::remove(ui, session, &admin, &removal, request.is_forced).await
             }
         }
     }
@@ -155,25 +153,29 @@ fn check_principals(selection: &Selection) -> CliResult {
 }
 
 /// Asks once for all resources, so that a refusal leaves all of them as they are.
-fn confirm(ui: &mut Ui, session: &Session, rules: &Rules, is_forced: bool) -> CliResult {
-    if is_forced || ui.has_yes() || session.is_dry_run() {
+pub(super) async fn review(
+    ui: &mut Ui,
+    admin: &Admin,
+    removals: &[kt_ops::acls::Removal],
+    is_forced: bool,
+) -> CliResult {
+    if removals.is_empty() || ui.has_yes() || ui.session().is_dry_run() {
         return Ok(());
     }
     if !ui.can_ask() {
+        if is_forced {
+            return Ok(());
+        }
         return Err(CliError::failed(
             "nothing was removed, because there is no terminal to ask for confirmation; add --yes or --force to remove \
              without asking",
         ));
     }
 
-    for (pattern, entries) in rules {
-        let resource = resource_in_words(pattern);
-        if entries.is_empty() {
-            ui.print_err(&format!("- all ACLs of {resource}"))?;
-        }
-        for entry in entries {
-            ui.print_err(&format!("- {} of {resource}", entry_in_words(entry)))?;
-        }
-    }
-    changes::confirm(ui, "Remove these ACLs?")
+    // A protected context is asked about even with --force.
+    let occasion = if is_forced { Occasion::Named } else { Occasion::Listed };
+    let plan = Plan::of(removals.iter().map(|removal| removal.change.clone()));
+    let edits = plan.with_present(admin).await.edits();
+
+    front::review(ui, admin, &edits, occasion).await
 }

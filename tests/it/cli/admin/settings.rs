@@ -162,7 +162,7 @@ fn acls_are_removed_only_after_a_yes() {
 
     for (answer, exit) in [("n\n", 1), ("y\n", 0)] {
         let mut session = Session::start(user.command("kt acls remove a"));
-        assert!(session.wait_for("[y/N]").contains("all ACLs of topic a"));
+        assert!(session.wait_for("[y/N]").contains("User:u ALL of topic a"));
         session.press(answer);
         assert_eq!(session.finish(), Some(exit));
     }
