@@ -1,9 +1,19 @@
 //! Small parts of Java's library whose results and error messages show in the scripts' output: numbers, `String.split`,
 //! base64. And its clock.
 
+use std::net::IpAddr;
+
 /// `System.currentTimeMillis`: the milliseconds since 1970.
 pub fn now_ms() -> i64 {
     chrono::Utc::now().timestamp_millis()
+}
+
+/// `InetAddress.getHostAddress`: an IPv6 address has all of its eight groups, unless it maps an IPv4 address.
+pub fn host_address(address: IpAddr) -> String {
+    match address.to_canonical() {
+        IpAddr::V4(address) => address.to_string(),
+        IpAddr::V6(address) => address.segments().map(|group| format!("{group:x}")).join(":"),
+    }
 }
 
 /// `Integer.parseInt`: digits with an optional sign.

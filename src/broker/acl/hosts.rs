@@ -11,6 +11,7 @@ use crate::metadata::RequestError;
 /// Where a request comes from.
 pub(super) struct Host {
     address: IpAddr,
+    /// Kafka compares this text, so the ACL host `::1` does not match the client `0:0:0:0:0:0:0:1`.
     text: String,
     knows_ranges: bool,
 }
@@ -19,7 +20,7 @@ impl Host {
     pub fn new(address: IpAddr, knows_ranges: bool) -> Self {
         Self {
             address,
-            text: address.to_string(),
+            text: kt_java::lang::host_address(address),
             knows_ranges,
         }
     }
@@ -57,6 +58,15 @@ pub(crate) fn validate(host: &str, metadata_version: i16) -> Result<(), RequestE
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_address_matches_only_as_java_writes_it() {
+        let matches = |address: &str, pattern| Host::new(address.parse().unwrap(), true).matches(pattern);
+
+        assert!(matches("::1", "0:0:0:0:0:0:0:1"));
+        assert!(!matches("::1", "::1"));
+        assert!(matches("::ffff:192.0.2.1", "192.0.2.1"));
+    }
 
     #[test]
     fn a_range_has_its_first_and_last_address_and_only_those_of_its_family() {

@@ -1,10 +1,9 @@
 //! Finds ACLs that Kafka stores although they can match nothing. Such an Allow grants nothing, and such a Deny protects
 //! nothing.
 
-use std::net::{IpAddr, Ipv4Addr};
-
 use indexmap::IndexSet;
 use kt_client::admin::{AclResourceType, Admin, PatternType, ResourcePattern};
+use kt_java::lang::host_address;
 
 use super::rules::Rules;
 use super::wording::type_in_words;
@@ -21,8 +20,12 @@ pub enum Flaw {
     ListOfPrincipals(String),
     #[error("the principal {0} matches only a user with quotes in the name")]
     QuotedPrincipal(String),
-    #[error("the host ::ffff:{0} matches no client, because brokers see it as an IPv4 address")]
-    MappedHost(Ipv4Addr),
+    #[error(
+        "the principal '{given}' matches no certificate, because brokers see its name without blanks between the parts"
+    )]
+    BlanksInName { given: String, meant: String },
+    #[error("the host {given} matches no client, because brokers compare it as text with Java's form of the address")]
+    FormOfHost { given: String, meant: String },
     #[error("the host {0} matches no client, because brokers compare IP addresses")]
     HostName(String),
     #[error("the host {0} matches no client, because brokers before Kafka 4.4 know no ranges")]
@@ -40,7 +43,8 @@ impl Flaw {
             Self::WildcardInPrincipal(_) => "name each user, or all as User:*".to_owned(),
             Self::ListOfPrincipals(_) => "name each principal by itself, as in User:alice".to_owned(),
             Self::QuotedPrincipal(_) => "remove the quotes".to_owned(),
-            Self::MappedHost(address) => format!("write {address}"),
+            Self::BlanksInName { meant, .. } => format!("write '{meant}'"),
+            Self::FormOfHost { meant, .. } => format!("write {meant}"),
             Self::HostName(_) | Self::HostRange(_) => "name each IP address".to_owned(),
             Self::WildcardInName(pattern) => match pattern.name.strip_suffix('*') {
                 Some("") => "use the pattern type literal".to_owned(),
@@ -92,20 +96,55 @@ fn of_principal(principal: &str) -> Option<Flaw> {
         return Some(Flaw::QuotedPrincipal(principal.to_owned()));
     }
 
+    if let Some(compact) = distinguished_name(name).filter(|compact| compact != name) {
+        return Some(Flaw::BlanksInName {
+            given: principal.to_owned(),
+            meant: format!("{kind}:{compact}"),
+        });
+    }
+
     // The subject of a wildcard certificate really has one: `CN=*.example.com`.
     let has_wildcard = name != "*" && name.contains('*') && !name.contains('=');
     has_wildcard.then(|| Flaw::WildcardInPrincipal(principal.to_owned()))
+}
+
+/// The name as Java's `X500Principal` writes it (RFC 2253), or `None` if it is no distinguished name.
+fn distinguished_name(name: &str) -> Option<String> {
+    let mut previous = ' ';
+    let is_separator = |letter: char| std::mem::replace(&mut previous, letter) != '\\' && letter == ',';
+
+    let mut parts = Vec::new();
+    for part in name.split(is_separator) {
+        let (attribute, value) = part.split_once('=')?;
+        let attribute = attribute.trim();
+
+        if !attribute
+            .chars()
+            .all(|letter| letter.is_ascii_alphanumeric() || letter == '.')
+        {
+            return None;
+        }
+        parts.push(format!("{attribute}={}", value.trim_start()));
+    }
+    Some(parts.join(","))
 }
 
 /// Whether a range such as `10.0.0.0/8` can match depends on the brokers.
 fn of_host(host: &str) -> Option<Flaw> {
     let address = host.split(['/', '%']).next().unwrap_or(host);
 
-    match address.parse() {
-        Ok(IpAddr::V6(address)) if !host.contains('/') => address.to_ipv4_mapped().map(Flaw::MappedHost),
-        Ok(_) => None,
-        Err(_) => (host != "*").then(|| Flaw::HostName(host.to_owned())),
+    let Ok(parsed) = address.parse() else {
+        return (host != "*").then(|| Flaw::HostName(host.to_owned()));
+    };
+
+    let canonical = host_address(parsed);
+    if host.contains('/') || canonical == address {
+        return None;
     }
+    Some(Flaw::FormOfHost {
+        given: host.to_owned(),
+        meant: host.replacen(address, &canonical, 1),
+    })
 }
 
 fn of_resource(pattern: &ResourcePattern) -> Option<Flaw> {
@@ -129,7 +168,13 @@ mod tests {
 
     #[test]
     fn only_what_can_match_nothing_is_a_flaw() {
-        for principal in ["User:*", "User:app", "Group:ops", "User:CN=*.example.com"] {
+        for principal in [
+            "User:*",
+            "User:app",
+            "Group:ops",
+            "User:CN=*.example.com",
+            r"User:CN=Ann Lee,O=Shop\, Inc.",
+        ] {
             assert_eq!(of_principal(principal), None, "{principal}");
         }
         for principal in [
@@ -139,6 +184,8 @@ mod tests {
             "User:app-*",
             "User:a,User:b",
             "User: app",
+            "User:CN=app, O=shop",
+            "User:CN = app",
             "User:\"app\"",
         ] {
             assert!(of_principal(principal).is_some(), "{principal}");
@@ -146,7 +193,9 @@ mod tests {
 
         for (host, is_flawed) in [
             ("*", false),
-            ("::1", false),
+            ("::1", true),
+            ("0:0:0:0:0:0:0:1", false),
+            ("2001:db8::/32", false),
             ("10.0.0.0/8", false),
             ("app.local", true),
             ("::ffff:10.0.0.1", true),
