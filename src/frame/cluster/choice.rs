@@ -19,7 +19,7 @@ use kt_client::props::Properties;
 use kt_client::reach::Observer;
 use kt_client::{ApiError, Bootstrap, ConnectConfig, config_def, java_class};
 use kt_ops::journal::Origin;
-use kt_ops::plan::{Gate, Reviewer};
+use kt_ops::plan::Gate;
 
 /// The server that `kt TOOL` connects to by default.
 pub const DEFAULT_BOOTSTRAP_SERVER: &str = "localhost:9092";
@@ -428,9 +428,8 @@ impl Choice {
 
         let access = if session.is_dry_run() { Access::Read } else { access };
         let gate = match access {
-            Access::Read => session
-                .dry_run_gate()
-                .inspect(|gate| gate.set_reviewer(Reviewer::unattended(ui.consent()))),
+            Access::Read if session.is_dry_run() => session.open_dry_run(ui, self.bootstrap_servers())?,
+            Access::Read => None,
             Access::Change if dialect.has_safeguards() => Some(self.guard(ui, session)?),
             Access::Change => Some(session.changes().gate_of_script(self.bootstrap_servers())),
         };

@@ -11,7 +11,7 @@ use kt_ops::journal::Origin;
 use kt_ops::plan::{Gate, Outcome, Reviewer};
 use parking_lot::Mutex;
 
-use super::changes::Changes;
+use super::changes::{Changes, journal_of};
 use super::connect_deadline::AfterGivingUp;
 use super::dry_run::{self, DryRun};
 use super::opened::{Opened, Pool};
@@ -188,6 +188,26 @@ impl Session {
         }
     }
 
+    /// Prepares a dry run for the changes at `servers`, and refuses it where the real run would be refused for its
+    /// journal. Returns the gate of the dry run, if it has one.
+    pub(super) fn open_dry_run(&self, ui: &Ui, servers: &str) -> CliResult<Option<Arc<Gate>>> {
+        let consent = ui.consent();
+
+        if self.has_only_plans()
+            && self.trial().is_none()
+            && let Ok(Some(journal)) = journal_of([servers])
+            && let Some(harm) = journal.foresee_harm()
+        {
+            consent.permit(harm)?;
+        }
+
+        let gate = self.dry_run_gate();
+        if let Some(gate) = &gate {
+            gate.set_reviewer(Reviewer::unattended(consent));
+        }
+        Ok(gate)
+    }
+
     /// The gate for changes at `place`: that of the dry run, or else that of the journal.
     pub fn gate(&self, place: Origin) -> Arc<Gate> {
         self.dry_run_gate().unwrap_or_else(|| self.changes().gate(place))
@@ -197,6 +217,8 @@ impl Session {
     pub fn gate_of_service(&self, ui: &Ui, place: Origin) -> CliResult<Arc<Gate>> {
         if !self.is_dry_run() {
             self.changes().begin_attempt(Some(&place.servers));
+        } else if let Some(gate) = self.open_dry_run(ui, &place.servers)? {
+            return Ok(gate);
         }
 
         let gate = self.gate(place);

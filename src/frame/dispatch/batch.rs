@@ -1,5 +1,7 @@
 //! `kt batch`: runs the commands in a file over one set of connections.
 
+mod harms;
+
 use std::sync::Arc;
 
 use super::compat::Meaning;
@@ -54,7 +56,7 @@ pub struct Args {
 }
 
 /// # Errors
-/// A line is no valid command, in which case none runs, or a command fails.
+/// A line is no valid command or is known to do harm, in which case none runs, or a command fails.
 pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     let (name, text) = match args.file.as_str() {
         "-" => (text::stdin::NAME, text::read_stdin()?),
@@ -72,6 +74,10 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
 
     runtime::sharing(|| {
         check(&trials, &commands).map_err(refusal)?;
+        if !args.dry_run {
+            harms::check(ui, &args.server, &commands).map_err(refusal)?;
+        }
+
         for (n, (line, words)) in commands.iter().enumerate() {
             ui.reset();
             args.server.hand_down(words, &mut ui.common);

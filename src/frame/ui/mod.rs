@@ -102,6 +102,8 @@ pub struct Ui {
     hints: RefCell<IndexSet<String>>,
     /// The questions about harms that the user has answered with yes.
     accepted_questions: Arc<Mutex<IndexSet<String>>>,
+    /// See [`Ui::for_preview`].
+    found_harms: Option<kt_ops::harm::Found>,
 }
 
 /// Drops what nobody reads any more. A broken pipe would end the command with exit code 0.
@@ -157,6 +159,7 @@ impl Ui {
             held_sheets: None,
             hints: RefCell::default(),
             accepted_questions: Arc::default(),
+            found_harms: None,
         }
     }
 
@@ -183,6 +186,7 @@ impl Ui {
             held_sheets: None,
             hints: RefCell::default(),
             accepted_questions: Arc::default(),
+            found_harms: None,
         }
     }
 

@@ -3,12 +3,12 @@
 use std::io::{self, BufRead, BufReader, IsTerminal, Write};
 use std::sync::Arc;
 
-use kt_ops::harm::{Ask, Consent, HarmId};
+use kt_ops::harm::{Ask, Consent, Found, HarmId};
 
 use super::{Ui, progress, terminal};
 use crate::args::opts;
 use crate::process::system;
-use crate::{CliError, CliResult};
+use crate::{CliError, CliResult, Invocation};
 
 impl Ui {
     /// Whether `--yes` was given.
@@ -60,6 +60,19 @@ impl Ui {
         Consent::to(accepted)
             .asking(ask_once)
             .with_connection(self.connection())
+            .collecting(self.found_harms.clone())
+    }
+
+    /// Returns a front in the same session that prints nothing, and adds harms to `found` instead of refusing them.
+    pub(crate) fn for_preview(&self, found: Found) -> Self {
+        let mut silent = Self::with_streams(Invocation::Kt, Box::new(io::sink()), Box::new(io::sink()));
+
+        silent.session = self.session();
+        silent
+            .connection_options_of_batch
+            .clone_from(&self.connection_options_of_batch);
+        silent.found_harms = Some(found);
+        silent
     }
 
     /// Takes a value of `--accept`.

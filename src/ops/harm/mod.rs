@@ -14,6 +14,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
+use parking_lot::Mutex;
+
 pub use self::ids::HarmId;
 use crate::journal::Origin;
 use crate::operations::Command;
@@ -95,6 +97,9 @@ impl std::error::Error for Refused {}
 /// Puts a yes-or-no question to a person, and returns the answer.
 pub type Ask = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
+/// The harms that a [collecting](Consent::collecting) consent has let pass.
+pub type Found = Arc<Mutex<Vec<Harm>>>;
+
 /// The harms that the user accepts. By default there are none, and nobody to ask.
 #[derive(Clone, Default)]
 pub struct Consent {
@@ -102,6 +107,7 @@ pub struct Consent {
     ask: Option<Ask>,
     /// The options that choose the cluster, quoted for a shell.
     connection: String,
+    found: Option<Found>,
 }
 
 impl Consent {
@@ -121,6 +127,14 @@ impl Consent {
     #[must_use]
     pub fn asking(mut self, ask: Option<Ask>) -> Self {
         self.ask = ask;
+        self
+    }
+
+    /// Lets every harm pass, and adds those that the user has not accepted to `found`. This is only for a dry run, whose
+    /// caller then decides which of them need a permit.
+    #[must_use]
+    pub fn collecting(mut self, found: Option<Found>) -> Self {
+        self.found = found;
         self
     }
 
@@ -156,6 +170,11 @@ impl Consent {
         }
 
         harm.command = harm.command.map(|command| self.on_cluster(command));
+
+        if let Some(found) = &self.found {
+            found.lock().push(harm);
+            return Ok(());
+        }
 
         let question = format!("{}\n{}\nDo it anyway?", harm.effect, harm.advice());
         if self.ask.as_ref().is_some_and(|ask| ask(&question)) {

@@ -13,6 +13,7 @@ use std::path::PathBuf;
 use uuid::Uuid;
 
 use super::{Journal, Line, Origin, VERSION, append, error_with_path};
+use crate::harm::{Harm, HarmId};
 use crate::identity::Identity;
 use crate::plan::Edit;
 
@@ -36,6 +37,16 @@ pub(crate) enum Unwritten {
 }
 
 impl Unwritten {
+    /// A missing journal is no harm, because the user cannot have relied on it.
+    pub fn harm(&self) -> Option<Harm> {
+        let safe_way = "repair the journal's directory, or set KT_JOURNAL to another one";
+
+        match self {
+            Self::NoJournal(_) => None,
+            Self::Failed(_) => Some(Harm::new(HarmId::NO_UNDO, self.to_string(), safe_way)),
+        }
+    }
+
     fn of(journal: &Journal, error: &io::Error) -> Self {
         let reason = error_with_path(journal.dir(), error).to_string();
 
@@ -44,6 +55,18 @@ impl Unwritten {
         } else {
             Self::NoJournal(reason)
         }
+    }
+}
+
+impl Journal {
+    /// The harm that a change would meet when it writes its entry. This is for a dry run, so it creates no directory.
+    pub fn foresee_harm(&self) -> Option<Harm> {
+        if !self.dir().is_dir() {
+            return None;
+        }
+
+        let error = self.probe().err()?;
+        Unwritten::of(self, &error).harm()
     }
 }
 

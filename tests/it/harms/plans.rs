@@ -42,7 +42,7 @@ pub const ROWS: &[Row] = &[
         broker: "--topic t",
         setup: "kt configs set t segment.ms=86400001",
         harmful: "trap '' XFSZ; ulimit -f 0; kt configs set t segment.ms=86400003",
-        has_dry_run: false,
+        has_dry_run: true,
         state: "kt configs get t segment.ms",
         healthy: "KT_JOURNAL=/dev/null/journal kt configs set t segment.ms=86400002",
     },
@@ -103,13 +103,15 @@ fn a_terminal_is_asked_about_harms_and_losses() {
 #[test]
 fn a_protected_cluster_is_named_in_one_question_with_all_changes() {
     let (user, _broker) = User::with_broker("--topic a --topic b");
+    user.succeed("kt acls add b --allow-principal User:ann");
     user.succeed(&format!("kt context add prod -b {} --protected", user.servers));
-    let state = || user.succeed("kt configs describe --entity-type topics; kt get-offsets");
+    let state = || user.succeed("kt configs describe --entity-type topics; kt get-offsets; kt acls list");
 
     for (line, listed) in [
         ("kt configs set a b segment.ms=1d", "segment.ms of topic b"),
         ("kt topics delete a", "- topic a"),
         ("echo x | kt produce b", ""),
+        ("kt acls remove b", "User:ann"),
     ] {
         let before = state();
         let (question, exit) = answer(&user, line, "n\n");
@@ -171,4 +173,44 @@ fn a_change_is_refused_if_its_old_state_cannot_be_read() {
         "--accept no-undo",
     );
     assert_eq!(user.succeed("kt broker-ctl heal >&2; kt quotas list -o jsonl"), "");
+}
+
+#[test]
+fn advice_acts_on_the_cluster_of_the_refused_command() {
+    let (user, _default) = User::with_broker("--topic t");
+    let (other, _broker) = User::with_broker("--topic t --topic u");
+    user.write("old", r#"{"value":"v","timestamp":1600000000000}"#);
+    user.write("batch", "produce u --input-format jsonl --file old");
+
+    for (topic, line) in [("t", "produce t --input-format jsonl --file old"), ("u", "batch batch")] {
+        let refusal = user.fail(&format!("kt {line} -b {}", other.servers), "expired-records");
+        let advice = refusal.lines().find_map(|line| line.split_once("keep them: "));
+        user.succeed(advice.unwrap().1);
+
+        assert_eq!(other.succeed(&format!("kt configs get {topic} retention.ms")), "-1\n");
+    }
+    assert_ne!(user.succeed("kt configs get t retention.ms"), "-1\n");
+}
+
+#[test]
+fn a_batch_is_refused_before_its_first_line_unless_earlier_lines_may_remove_the_harm() {
+    let (user, _broker) = User::with_broker("--topic t:1:1:cleanup.policy=compact");
+    user.succeed("echo k:v | kt produce t -K :");
+
+    user.write(
+        "harmful",
+        "topics create first\nconfigs set first segment.ms=1d\ntopics alter t --partitions 2",
+    );
+    user.fail("kt batch harmful", "line 3: refused");
+    assert_eq!(user.succeed("kt topics list"), "t\n");
+
+    user.write(
+        "healthy",
+        "configs set t cleanup.policy=delete\ntopics alter t --partitions 2",
+    );
+    user.succeed("kt batch healthy");
+
+    user.succeed("kt configs set t cleanup.policy=compact");
+    user.write("accepted", "topics create first\ntopics alter t --partitions 3");
+    user.succeed("kt batch accepted --accept split-keys");
 }

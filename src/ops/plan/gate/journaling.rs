@@ -81,7 +81,9 @@ impl Gate {
             let error = present.as_ref().err().filter(|e| is_fault_of_cluster(e))?;
             Some((plan.edits_of(index).into_iter().find(can_be_undone)?, error))
         });
-        if let Some((edit, error)) = unread.filter(|_| !self.is_dry_run()) {
+        if let Some((edit, error)) = unread
+            && !self.is_dry_run()
+        {
             consent.permit(Harm::new(
                 HarmId::NO_UNDO,
                 format!(
@@ -154,16 +156,18 @@ impl Gate {
 
     /// Goes on without the journal if there is no place for one, or if the user accepts that.
     fn permit_unwritten(&self, written: Result<(), Unwritten>) -> Result<(), Refused> {
-        let (Mode::Journal(draft, notify), Err(unwritten)) = (&self.mode, written) else {
+        let Mode::Journal(draft, notify) = &self.mode else {
+            return Ok(());
+        };
+        let Err(unwritten) = written else {
             return Ok(());
         };
 
-        match &unwritten {
-            Unwritten::NoJournal(_) => notify(Notice::JournalFailed(unwritten.to_string())),
-            Unwritten::Failed(_) => {
+        match unwritten.harm() {
+            None => notify(Notice::JournalFailed(unwritten.to_string())),
+            Some(harm) => {
                 let consent = self.review.reviewer.lock().consent.clone();
-                let safe_way = "repair the journal's directory, or set KT_JOURNAL to another one";
-                consent.permit(Harm::new(HarmId::NO_UNDO, unwritten.to_string(), safe_way))?;
+                consent.permit(harm)?;
             }
         }
         draft.lock().stop();
@@ -171,7 +175,9 @@ impl Gate {
     }
 
     pub(super) fn begin_step_anyway(&self, edits: &[Edit]) {
-        if let (Err(refused), Mode::Journal(draft, notify)) = (self.begin_journal_step(edits), &self.mode) {
+        if let Err(refused) = self.begin_journal_step(edits)
+            && let Mode::Journal(draft, notify) = &self.mode
+        {
             notify(Notice::JournalFailed(refused.effect().to_owned()));
             draft.lock().stop();
         }
