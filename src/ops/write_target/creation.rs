@@ -105,9 +105,12 @@ impl Defaults {
 impl Target {
     /// Creates the missing topic, unless the write itself can do that. The write also reports why it cannot be created.
     pub async fn create_for(&mut self, needs: Needs) {
-        if !needs.has_old_records() && needs.partitions_beyond(1).is_none() {
-            return;
+        if needs.has_old_records() || needs.partitions_beyond(1).is_some() {
+            self.create_unless_defaults_suit(needs).await;
         }
+    }
+
+    pub(super) async fn create_unless_defaults_suit(&mut self, needs: Needs) {
         let Some(admin) = self.admin().await else { return };
 
         let defaults = Defaults::read(&admin).await.unwrap_or_else(Defaults::of_kafka);
@@ -119,11 +122,16 @@ impl Target {
             return;
         }
 
+        let mut configs = Vec::new();
+        if would_expire {
+            configs.push((RETENTION_MS.to_owned(), "-1".to_owned()));
+        }
+
         let topic = self.topic.clone();
         let topics = [NewTopic {
             name: topic.clone(),
             partitions,
-            configs: Vec::from_iter(would_expire.then(|| (RETENTION_MS.to_owned(), "-1".to_owned()))),
+            configs,
             ..NewTopic::default()
         }];
         let validate_only = false;

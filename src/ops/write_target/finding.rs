@@ -1,5 +1,6 @@
 //! Facts that a writer reports about its topic.
 
+use crate::operations::Command;
 use crate::time::short_duration;
 use crate::words::count;
 
@@ -16,11 +17,13 @@ pub enum Finding {
          '-X allow.auto.create.topics=false' prevents that"
     )]
     CreatedWithPartitions { topic: String, partitions: i32 },
+    #[error("topic {topic} does not exist, and the brokers have not created it. Create it first: {command}")]
+    NotCreated { topic: String, command: Command },
     #[error("the new topic {topic} has {config}=-1, so that it keeps these records")]
     KeepsRecords { topic: String, config: &'static str },
     #[error(
         "records are older than the retention.ms of topic {topic} ({}), so Kafka can delete them at its next check; to \
-         keep them, run 'kt configs set {topic} retention.ms=-1', and write those again that are gone by then",
+         keep them, give the topic retention.ms=-1, and write those again that are gone by then",
         short_duration(*.retention_ms)
     )]
     TooOld { topic: String, retention_ms: i64 },

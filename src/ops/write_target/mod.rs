@@ -4,6 +4,7 @@
 //! asks the cluster only when the records give a reason, so a few lines of text cost no request. A lookup that fails or
 //! lacks a permission finds nothing, except that a retention that cannot be read counts as Kafka's default.
 
+mod admission;
 mod creation;
 mod early;
 mod finding;
@@ -24,6 +25,7 @@ use kt_formats::record::Compression;
 use kt_java::lang::now_ms;
 use tokio::task::JoinHandle;
 
+pub use self::admission::Intent;
 pub use self::creation::Needs;
 pub use self::early::EarlyRecords;
 pub use self::finding::Finding;
@@ -31,6 +33,7 @@ pub use self::limits::Limits;
 pub use self::name::misspelled_topic;
 pub use self::placement::{Content, Fit, KeyPartitioner, Placement};
 pub use self::retention::{Outline, Retention};
+pub use self::sample::Extents;
 use crate::records::OwnedRecord;
 #[cfg(not(feature = "schemas"))]
 use crate::{harm::Harm, records::path::Part};
@@ -165,7 +168,9 @@ impl Target {
         if let Lookup::Running(task) = &mut self.lookup {
             let mut facts = task.await.ok().flatten();
 
-            if let Some(facts) = facts.as_mut().filter(|_| self.keeps_old_records) {
+            if let Some(facts) = &mut facts
+                && self.keeps_old_records
+            {
                 facts.limits.retention_ms = None;
             }
             self.lookup = Lookup::Done(facts);

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use kt_client::producer::partition_of;
 
-use super::{Facts, Target};
+use super::{Facts, Outline, Target};
 use crate::harm::{Harm, HarmId};
+use crate::records::OwnedRecord;
 
 /// So many keys tell which number of partitions they were spread over.
 const MAX_SAMPLES: usize = 64;
@@ -77,6 +78,15 @@ pub enum Fit {
 }
 
 impl Placement {
+    fn of(records: &[OwnedRecord]) -> Self {
+        let mut placement = Self::default();
+
+        for record in records {
+            record.with(|record| placement.add(record.received.partition, record.received.key));
+        }
+        placement
+    }
+
     pub fn add(&mut self, partition: i32, key: Option<&[u8]>) {
         let Ok(partition) = usize::try_from(partition) else {
             return;
@@ -95,9 +105,11 @@ impl Placement {
 
     /// Whether [`Self::fit`], or its advice, depends on the records that the target has.
     pub fn needs_content(&self, topic: &str, facts: Facts) -> bool {
-        let Some(highest) = self.highest.filter(|_| self.content.is_none()) else {
+        if self.content.is_some() {
             return false;
-        };
+        }
+        let Some(highest) = self.highest else { return false };
+
         if highest >= facts.partitions {
             return facts.limits.is_compacted;
         }
@@ -212,22 +224,58 @@ impl Placement {
 
 impl Target {
     pub async fn content(&mut self, facts: Facts) -> Content {
-        let records = match self.last_records().await {
+        let placement = match self.last_records().await {
             None => return Content::Other,
             Some([]) => return Content::Empty,
-            Some(records) => records,
+            Some(records) => Placement::of(records),
         };
-
-        let mut placement = Placement::default();
-        for record in records {
-            record.with(|record| placement.add(record.received.partition, record.received.key));
-        }
 
         match placement.partitioner_for(facts.partitions) {
             Some(_) if placement.samples.is_empty() => Content::Other,
             Some(_) => Content::PlacedByKeys,
             None => Content::PlacedOtherwise,
         }
+    }
+
+    /// Checks records for which the user has chosen one `partition`, against where a compacted topic has their keys.
+    pub async fn check_chosen_partition<'a>(
+        &mut self,
+        partition: i32,
+        records: impl IntoIterator<Item = Outline<'a>>,
+    ) -> Option<Harm> {
+        let facts = self.facts().await?;
+        let chosen = usize::try_from(partition).ok()?;
+        if !facts.limits.is_compacted || facts.partitions < 2 || chosen >= facts.partitions {
+            return None;
+        }
+
+        let present = Placement::of(self.last_records().await?);
+        let mut partitioner = None;
+        if present.samples.len() >= CONVINCING_SAMPLES {
+            partitioner = present.partitioner_for(facts.partitions);
+        }
+
+        let other_home = |key: &[u8]| {
+            let seen = present.samples.iter().filter(|(sampled, _)| sampled == key);
+            let mut homes: Vec<_> = seen.map(|(_, partition)| *partition).collect();
+            homes.extend(partitioner.map(|partitioner| partitioner(key, facts.partitions)));
+
+            if homes.contains(&chosen) { None } else { homes.pop() }
+        };
+
+        // A tombstone in another partition is the way to remove a stray key.
+        let mut with_values = records.into_iter().filter(|record| !record.value.is_empty());
+        let home = with_values.find_map(|record| other_home(record.key?))?;
+
+        Some(Harm::new(
+            HarmId::SPLIT_KEYS,
+            format!(
+                "a key belongs to partition {home} of the compacted topic {}, and would not replace its old value \
+                 from partition {chosen}",
+                self.topic
+            ),
+            "name no partition, so that the keys place the records",
+        ))
     }
 
     /// Whether the writer's partitioner may put a key into any partition.

@@ -16,6 +16,7 @@ use super::{Facts, Finding, Limits, Lookup, Target, read_limits};
 use crate::harm::{Harm, HarmId};
 use crate::operations::Command;
 use crate::time::short_duration;
+use crate::topics::description::partition_sizes;
 
 /// So much of the records shows how well they compress. It is about one batch.
 const SAMPLE_BYTES: usize = 64 * 1024;
@@ -65,6 +66,8 @@ enum Fate {
 #[derive(Clone, Copy, Debug, Default)]
 struct Log {
     bytes: u64,
+    /// The size that the partition had before the write. It is 0 unless it has been looked up.
+    earlier_bytes: u64,
     fate: Fate,
     /// Whether the cluster has been asked for a record that has not expired.
     is_looked_up: bool,
@@ -141,27 +144,38 @@ impl Retention {
         self.logs.iter().all(|log| log.fate != Fate::Deleted)
     }
 
-    /// Whether the records of one partition exceed `retention.bytes` by a whole segment.
+    /// Whether the records of one partition exceed `retention.bytes` by all that fits into their first segment.
     pub fn is_too_large(&mut self) -> bool {
+        // A segment is closed when the next batch does not fit, so it may lack that much.
+        let batch_bytes = self.limits.max_message_bytes.unwrap_or(0) as u64;
+        let segment_bytes = self.limits.segment_bytes - batch_bytes.min(self.limits.segment_bytes / 2);
+        let whole_segment_bytes = self.limits.segment_bytes.max(1);
+
+        // Earlier records that go are no harm, but the new ones in their segment go with them.
+        self.exceeds_limit_by(|log| segment_bytes.saturating_sub(log.earlier_bytes % whole_segment_bytes))
+    }
+
+    fn exceeds_limit_by(&mut self, margin_bytes: impl Fn(&Log) -> u64) -> bool {
         let Some(limit) = self.limits.retention_bytes.map(i64::unsigned_abs) else {
             return false;
         };
+        let unplaced_bytes = self.unplaced_bytes / self.logs.len() as u64;
 
-        // A segment is closed when the next batch does not fit, so it may lack that much.
-        let batch_bytes = self.limits.max_message_bytes.unwrap_or(0) as u64;
-        let first_segment_bytes = self.limits.segment_bytes - batch_bytes.min(self.limits.segment_bytes / 2);
-        let kept_bytes = limit.saturating_add(first_segment_bytes);
+        for log in &self.logs {
+            let bytes = log.bytes + unplaced_bytes;
+            let kept_bytes = limit.saturating_add(margin_bytes(log));
+            if bytes <= kept_bytes {
+                continue;
+            }
 
-        let placed_bytes = self.logs.iter().map(|log| log.bytes).max().unwrap_or(0);
-        let bytes = placed_bytes + self.unplaced_bytes / self.logs.len() as u64;
-        if bytes <= kept_bytes {
-            return false;
+            let share = self
+                .stored_share
+                .get_or_insert_with(|| stored_share(&self.sample, self.compression).unwrap_or(1.0));
+            if bytes as f64 * *share > kept_bytes as f64 {
+                return true;
+            }
         }
-
-        let share = self
-            .stored_share
-            .get_or_insert_with(|| stored_share(&self.sample, self.compression).unwrap_or(1.0));
-        bytes as f64 * *share > kept_bytes as f64
+        false
     }
 }
 
@@ -210,6 +224,21 @@ impl Target {
         }
 
         self.expire(limits.retention_ms?, limits.is_assumed).await
+    }
+
+    /// Adds the sizes that the partitions have, if they matter for [`Self::check_size`]. Call it only before the first
+    /// record is sent, because the sizes would include that.
+    pub async fn add_earlier_records(&mut self, retention: &mut Retention) {
+        if self.is_created || !retention.exceeds_limit_by(|_| 0) || retention.is_too_large() {
+            return;
+        }
+        let Some(admin) = self.admin().await else { return };
+
+        let sizes = partition_sizes(&admin).await;
+        for (number, log) in (0..).zip(&mut retention.logs) {
+            let size = sizes.get(&TopicPartition::new(self.topic.as_str(), number));
+            log.earlier_bytes = size.map_or(0, |size| size.unsigned_abs());
+        }
     }
 
     /// Checks the records against `retention.bytes`. A topic that the writer has created is made to keep them.

@@ -51,6 +51,18 @@ impl Target {
         }
     }
 
+    /// The first subject that [`Self::ask_registry`] has found.
+    pub async fn find_subject(&mut self) -> Option<String> {
+        let deadline = tokio::time::Instant::now() + KNOWN_REGISTRY_WAIT;
+
+        for lookup in std::mem::take(&mut self.subjects) {
+            if let Ok(Ok(Ok(_))) = tokio::time::timeout_at(deadline, lookup.rules).await {
+                return Some(format!("{}-{}", self.topic, lookup.part.name()));
+            }
+        }
+        None
+    }
+
     /// Checks a key or a value that names no schema, although the user has not asked for text. Only the first call for
     /// each part finds anything.
     pub async fn check_text(&mut self, part: Part) -> Option<Harm> {

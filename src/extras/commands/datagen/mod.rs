@@ -21,8 +21,9 @@ use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats};
+use kt_ops::harm::HarmId;
 use kt_ops::records::path::Part;
-use kt_ops::write_target::{Target, misspelled_topic};
+use kt_ops::write_target::{Intent, Target};
 use kt_schemas::record::Dialect;
 use kt_schemas::value::Value;
 use serde_json::json;
@@ -135,18 +136,16 @@ impl Verb for Args {
             reading::ensure_exists(&clients.props, &topic, None).await?;
         }
 
-        let consent = ui.consent();
-        if is_new && let Some(harm) = misspelled_topic(&clients.admin, &topic).await {
-            consent.permit(harm)?;
-        }
-
         let mut check = Target::of_client(&clients.props, &topic).with_admin(&clients.admin);
         if request.sample.is_some() {
             format::look_for_subjects(formats::setup(&request.formats, choice.props()), &mut check);
         }
-        if let Some(harm) = check.check_text(Part::Value).await {
-            consent.permit(harm)?;
-        }
+
+        let intent = Intent {
+            text_parts: &[Part::Value],
+            oldest_ms: request.oldest_ms(),
+        };
+        check.admit(intent, is_new, &ui.consent()).await?;
 
         let settings = producer::Options {
             creates_topics: Some(connect_deadline::limit(&ui.common, &clients.props)?),
@@ -165,11 +164,14 @@ impl Verb for Args {
 
         if is_new {
             check.set_created();
-        }
-        if let Some(oldest_ms) = request.oldest_ms()
-            && let Some(harm) = check.check_oldest(oldest_ms).await
-        {
-            consent.permit(harm)?;
+
+            // A user who may not read the brokers' retention learns it only from the new topic.
+            if let Some(oldest_ms) = intent.oldest_ms
+                && ui.consent().checks(HarmId::EXPIRED_RECORDS)
+                && let Some(harm) = check.check_oldest(oldest_ms).await
+            {
+                ui.consent().permit(harm)?;
+            }
         }
         for finding in check.take_findings() {
             ui.print_err(&finding.line())?;

@@ -12,10 +12,12 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use kt_client::ApiError;
 use kt_client::admin::{
     Admin, ConfigEntry, ConfigResource, DescribeConfigsOptions, IsolationLevel, OffsetSpec, ResourceType,
 };
 use kt_formats::TopicPartition;
+use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
 use kt_java::lang::now_ms;
 
@@ -26,6 +28,7 @@ use super::settings::{
 use super::{Cause, IMMINENT_MS, Threat};
 use crate::lag::Report;
 use crate::plan::State;
+use crate::write_target::Target;
 
 /// The number of topics per DescribeConfigs request. The configs of a topic take about 10 kB with their synonyms.
 const TOPICS_AT_ONCE: usize = 500;
@@ -44,6 +47,10 @@ pub(super) async fn threats(
     edits: &[CleanupEdit<'_>],
     gaining_partitions: &BTreeSet<&str>,
 ) -> Vec<Threat> {
+    if gaining_partitions.is_empty() && edits.iter().all(lifts_retention) {
+        return Vec::new();
+    }
+
     let mut topics: BTreeSet<String> = gaining_partitions.iter().map(|name| (*name).to_owned()).collect();
     topics.extend(
         edits
@@ -71,32 +78,59 @@ pub(super) async fn threats(
 
     for chunk in resources.chunks(TOPICS_AT_ONCE) {
         for (topic, configs) in admin.describe_configs(chunk, WITH_SYNONYMS).await {
+            let gains_partitions = gaining_partitions.contains(topic.name.as_str());
+            let edits: Vec<_> = edits
+                .iter()
+                .filter(|edit| edit.is_of_broker() || *edit.resource == topic)
+                .collect();
+
             let causes = match &configs {
                 Ok(of_topic) => {
-                    let edits = edits
-                        .iter()
-                        .filter(|edit| edit.is_of_broker() || *edit.resource == topic)
-                        .collect();
                     let settings = Settings {
                         of_topic,
                         of_broker: &of_broker,
                         edits,
                     };
 
-                    causes_of_loss(&settings, gaining_partitions.contains(topic.name.as_str()))
+                    causes_of_loss(&settings, gains_partitions)
                         .unwrap_or_else(|| vec![Cause::Unknown("the new retention is not known".to_owned())])
                 }
                 Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Vec::new(),
-                Err(e) if gaining_partitions.contains(topic.name.as_str()) => vec![Cause::Unknown(format!(
-                    "not checked whether it is compacted, and its keys would be split: {}",
-                    e.text()
-                ))],
-                Err(e) => vec![Cause::Unknown(format!("its configs cannot be read: {}", e.text()))],
+                Err(e) => {
+                    let mut causes = Vec::new();
+
+                    if gains_partitions {
+                        causes.extend(cause_of_growth(admin, &topic.name, e).await);
+                    }
+                    if !edits.into_iter().all(lifts_retention) {
+                        causes.push(Cause::Unknown(format!("its configs cannot be read: {}", e.text())));
+                    }
+                    causes
+                }
             };
             threats.extend(causes.into_iter().map(|cause| Threat::to_all(&topic.name, cause)));
         }
     }
     threats
+}
+
+/// Such an edit deletes nothing, whatever the topic's other configs are.
+fn lifts_retention(edit: &CleanupEdit<'_>) -> bool {
+    let is_retention = *edit.key == RETENTION_MS || *edit.key == RETENTION_BYTES;
+
+    is_retention && matches!(edit.after, State::Is(_)) && parse_limit(&edit.after.to_string()) == NO_LIMIT
+}
+
+/// Judges more partitions by the topic's records, because reading its configs has failed with `error`.
+async fn cause_of_growth(admin: &Admin, topic: &str, error: &ApiError) -> Option<Cause> {
+    match Target::new(admin, topic).looks_compacted().await {
+        Truth::Yes => Some(Cause::MovedKeys),
+        Truth::No => None,
+        Truth::Unknown(()) => Some(Cause::Unknown(format!(
+            "not checked whether it is compacted, and its keys would be split: {}",
+            error.text()
+        ))),
+    }
 }
 
 /// Describes a broker's configs. They are needed only if an edit deletes a config, so that a default takes effect.

@@ -8,9 +8,9 @@ use kt_client::admin::{Admin, GroupOffsets, OffsetAndMetadata};
 use kt_formats::TopicPartition;
 use kt_ops::harm::{Harm, HarmId};
 use kt_ops::lag::{self, Group, Report};
+use kt_ops::write_target::Extents;
 
 use super::sample::Sample;
-use super::topic::Extents;
 use super::{Checks, TEST_CLIENT_IDS};
 
 /// The metadata of a test's commits. The next commit of any other consumer replaces it.
@@ -34,7 +34,7 @@ pub(super) async fn find(admin: &Admin, topics: &[String], only: Option<&str>) -
     groups.retain(|group| group.members.is_empty() || has_foreign_members(group));
 
     let stopped = groups.iter().filter(|group| group.members.is_empty());
-    let queries = Vec::from_iter(stopped.map(|group| (group.name.clone(), None)));
+    let queries: Vec<_> = stopped.map(|group| (group.name.clone(), None)).collect();
     for (name, offsets) in admin.list_group_offsets(&queries, false).await {
         let commits = commits_in(topics, offsets.unwrap_or_default());
 

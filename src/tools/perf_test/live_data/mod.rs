@@ -5,8 +5,6 @@
 
 mod groups;
 mod sample;
-#[cfg(feature = "schemas")]
-mod subjects;
 mod topic;
 mod writing;
 
@@ -135,11 +133,26 @@ impl Checks {
 
     #[cfg(feature = "schemas")]
     async fn harm_to_subject(&self, topic: &str, load: &Load<'_>) -> Option<Harm> {
+        use kt_frame::records::registry;
+        use kt_ops::records::path::Part;
+
         if !self.looks_for_live_data() {
             return None;
         }
 
-        let subject = subjects::find(&self.props, topic, load.key_count.is_some()).await?;
+        let mut props = self.props.clone();
+        props.set(registry::URL, registry::known_url(&self.props)?);
+
+        let mut parts = vec![Part::Value];
+        if load.key_count.is_some() {
+            parts.push(Part::Key);
+        }
+
+        let mut target = kt_ops::write_target::Target::of_client(&props, topic);
+        let is_named = false;
+        target.ask_registry(registry::connect(&props).ok()?, &parts, is_named);
+
+        let subject = target.find_subject().await?;
         Some(writing::refusal(format!(
             "topic {topic} has the schema of subject {subject}, and its consumers would stop at the test's records"
         )))

@@ -1,7 +1,6 @@
 //! What a topic holds, and how it is cleaned up.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 use kt_client::ApiError;
 use kt_client::admin::{
@@ -9,23 +8,13 @@ use kt_client::admin::{
 };
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_ops::write_target::{Extents, Limits};
 
 /// The bits of `AclOperation.READ` and `DESCRIBE_CONFIGS` in a topic's authorized operations.
 const READ: i32 = 1 << 3;
 const DESCRIBE_CONFIGS: i32 = 1 << 10;
 
-/// The offsets of the partitions that have records.
-pub(super) type Extents = BTreeMap<TopicPartition, Range<i64>>;
-
 pub(super) struct Topic(TopicDescription);
-
-#[derive(Debug, Default)]
-pub(super) struct Cleanup {
-    pub is_compacted: bool,
-    /// `None` if the topic does not delete records by its size.
-    pub retention_bytes: Option<u64>,
-    pub segment_bytes: u64,
-}
 
 pub(super) fn is_missing(e: &ApiError) -> bool {
     e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
@@ -58,10 +47,13 @@ impl Topic {
         operations == i32::MIN || operations & operation != 0
     }
 
+    /// The offsets of the partitions that have records.
     pub async fn extents(&self, admin: &Admin) -> Extents {
         let list = async |spec: OffsetSpec| {
             let online = self.0.partitions.iter().filter(|info| info.leader.is_some());
-            let lookups = Vec::from_iter(online.map(|info| (TopicPartition::new(self.name(), info.partition), spec)));
+            let lookups: Vec<_> = online
+                .map(|info| (TopicPartition::new(self.name(), info.partition), spec))
+                .collect();
 
             let found = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
             let offsets = found.into_iter().filter_map(|(tp, at)| Some((tp, at.ok()?.offset)));
@@ -76,26 +68,18 @@ impl Topic {
         extents.collect()
     }
 
-    pub async fn cleanup(&self, admin: &Admin) -> Cleanup {
+    pub async fn limits(&self, admin: &Admin) -> Limits {
         if !self.allows(DESCRIBE_CONFIGS) {
-            return Cleanup::default();
+            return Limits::default();
         }
 
         let resources = [ConfigResource::new(ResourceType::Topic, self.name())];
         let described = admin.describe_configs(&resources, DescribeConfigsOptions::default());
         let Some((_, Ok(entries))) = described.await.pop() else {
-            return Cleanup::default();
+            return Limits::default();
         };
 
-        let config = |name: &str| entries.iter().find(|entry| entry.name == name)?.value.as_deref();
-        let bytes = |name: &str| config(name)?.parse::<u64>().ok();
-        let policy = config("cleanup.policy").unwrap_or_default();
-
-        Cleanup {
-            is_compacted: policy.contains("compact"),
-            retention_bytes: bytes("retention.bytes").filter(|_| policy.contains("delete")),
-            segment_bytes: bytes("segment.bytes").unwrap_or(0),
-        }
+        Limits::of_entries(&entries)
     }
 
     /// The sizes of the partitions on disk, as far as the brokers tell them.
@@ -103,8 +87,10 @@ impl Topic {
         let leaders = self.0.partitions.iter().filter_map(|info| info.leader.as_ref());
         let brokers = BTreeSet::from_iter(leaders.map(|leader| leader.id));
 
+        let brokers: Vec<_> = brokers.into_iter().collect();
+
         let mut sizes = BTreeMap::new();
-        for (_, dirs) in admin.describe_log_dirs(&Vec::from_iter(brokers)).await {
+        for (_, dirs) in admin.describe_log_dirs(&brokers).await {
             let replicas = dirs.into_iter().flatten().flat_map(|dir| dir.replicas);
 
             for (partition, replica) in replicas.filter(|(partition, _)| *partition.topic == *self.name()) {

@@ -6,10 +6,11 @@ use std::time::Duration;
 use kt_formats::TopicPartition;
 use kt_ops::harm::{Harm, HarmId};
 use kt_ops::lag::Group;
+use kt_ops::write_target::{Extents, Limits};
 use kt_perf::payloads::Payload;
 
 use super::sample::Sample;
-use super::topic::{Cleanup, Extents, Topic};
+use super::topic::Topic;
 use super::{Checks, groups};
 
 /// What a test without a rate is assumed to reach.
@@ -72,7 +73,7 @@ pub(super) async fn harm(checks: &Checks, topic: &Topic, load: &Load<'_>) -> Opt
     let admin = &checks.admin;
     let name = topic.name();
 
-    let (extents, cleanup) = tokio::join!(topic.extents(admin), topic.cleanup(admin));
+    let (extents, limits) = tokio::join!(topic.extents(admin), topic.limits(admin));
     if extents.is_empty() {
         return None;
     }
@@ -84,7 +85,7 @@ pub(super) async fn harm(checks: &Checks, topic: &Topic, load: &Load<'_>) -> Opt
             Sample::default()
         }
     };
-    let (sample, first_kept) = tokio::join!(read_sample, first_kept(checks, topic, &extents, &cleanup, load));
+    let (sample, first_kept) = tokio::join!(read_sample, first_kept(checks, topic, &extents, &limits, load));
 
     if sample.has_value_schema || (sample.has_key_schema && load.key_count.is_some()) {
         return Some(refusal(format!(
@@ -92,7 +93,7 @@ pub(super) async fn harm(checks: &Checks, topic: &Topic, load: &Load<'_>) -> Opt
         )));
     }
 
-    let replaces = cleanup.is_compacted && load.key_count.is_some() && sample.has_foreign_records;
+    let replaces = limits.is_compacted && load.key_count.is_some() && sample.has_foreign_records;
     let evicts = !first_kept.is_empty();
     if !replaces && !evicts {
         return None;
@@ -135,14 +136,14 @@ async fn first_kept(
     checks: &Checks,
     topic: &Topic,
     extents: &Extents,
-    cleanup: &Cleanup,
+    limits: &Limits,
     load: &Load<'_>,
 ) -> BTreeMap<TopicPartition, i64> {
     let mut first_kept = BTreeMap::new();
 
     let partitions = load.key_count.unwrap_or(u64::MAX).min(topic.partitions() as u64);
     let added = load.bytes() / partitions as f64;
-    let Some(retention) = cleanup.retention_bytes.map(|bytes| bytes as f64) else {
+    let Some(retention) = limits.retention_bytes.map(|bytes| bytes as f64) else {
         return first_kept;
     };
     if added < retention * NEGLIGIBLE_SHARE {
@@ -150,7 +151,7 @@ async fn first_kept(
     }
 
     // Kafka deletes whole segments, and only if the later ones alone exceed the retention.
-    let segment = (cleanup.segment_bytes - BATCH_BYTES.min(cleanup.segment_bytes / 2)) as f64;
+    let segment = (limits.segment_bytes - BATCH_BYTES.min(limits.segment_bytes / 2)) as f64;
     let sizes = topic.sizes(&checks.admin).await;
 
     for (partition, offsets) in extents {
