@@ -6,6 +6,7 @@ use std::time::Duration;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupListing, GroupState, Items, ListGroupsOptions};
 use kt_formats::boxed;
+use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
 use kt_java::output::Output;
 
@@ -53,6 +54,17 @@ pub struct DeletedGroup {
     pub failed_topics: Vec<(String, ApiError)>,
 }
 
+/// Brokers omit the groups that a user may not describe, so an empty list does not prove that there is none.
+async fn refuse_hidden_groups(admin: &Admin) -> Result<(), Error> {
+    let all = ListGroupsOptions::default();
+    let (sees_all, listed) = tokio::join!(Visibility::lists_all_groups(admin), admin.list_groups(&all));
+
+    if matches!(sees_all, Truth::No) && listed?.groups.is_empty() {
+        return Err(Error::NoVisibleGroup);
+    }
+    Ok(())
+}
+
 impl DeleteGroups {
     #[boxed]
     pub async fn plan(&self, admin: &Admin, front: &mut dyn Front) -> Result<GroupDeletion, Error> {
@@ -62,6 +74,9 @@ impl DeleteGroups {
         }
 
         let mut names = self.groups.resolve(admin, kind).await?;
+        if self.checks_first && names.is_empty() {
+            refuse_hidden_groups(admin).await?;
+        }
         let may_hide_offsets = self.checks_first && self.warn_of_hidden(admin, &names, front).await;
 
         // The states are read after the wait, because the checks go by them.

@@ -84,7 +84,9 @@ pub enum Error {
         "{path} also has an offset for {partition}, and topics do not select rows of a file; remove that row, or name no topics"
     )]
     RowOutsideTopics { path: String, partition: TopicPartition },
-    #[error("nothing was reset, because this user is not authorized to describe any group; see 'kt help permissions'")]
+    #[error(
+        "nothing was changed, because this user is not authorized to describe any group; see 'kt help permissions'"
+    )]
     NoVisibleGroup,
     #[error(
         "nothing was reset for {}: no offsets are visible, and {reason}. A reset needs the Read permission on the topics",

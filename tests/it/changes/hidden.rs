@@ -135,3 +135,31 @@ fn a_template_that_may_be_moving_has_no_known_factor() {
     user.fail("kt topics create second --like old", "may be moving");
     user.succeed("kt topics create second --like old --replication-factor 1");
 }
+
+#[test]
+fn deleting_all_groups_fails_for_a_user_who_can_see_none() {
+    let (user, _broker) = open_cluster("");
+    user.succeed("kt groups delete --all-groups");
+
+    user.succeed("kt groups reset g -t t --to-earliest --execute");
+    user.succeed("kt acls add --group '*' --cluster --allow-principal User:other");
+
+    user.fail("kt groups delete --all-groups", "not authorized to describe any group");
+}
+
+#[test]
+fn records_show_what_hidden_configs_would() {
+    let (user, _broker) = open_cluster("--topic table:1:1:cleanup.policy=compact");
+    user.succeed(r"seq 3 | kt produce t && printf 'a:1\nb:NULL\n' | kt produce table -K : --null NULL");
+    user.succeed("kt acls add t table --allow-principal 'User:*' --operation Read,Alter");
+
+    user.fail("kt topics alter table --partitions 2", "--accept split-keys");
+
+    for healthy in [
+        "kt topics alter t --partitions 2",
+        "kt configs set --broker-defaults log.retention.ms=-1",
+    ] {
+        let done = user.run(healthy);
+        assert!(done.exit == 0 && !done.err().contains("may lose"), "{}", done.err());
+    }
+}
