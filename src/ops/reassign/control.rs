@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use kt_client::ApiError;
-use kt_client::admin::Admin;
+use kt_client::admin::{Admin, ResourceType};
 use kt_client::wording::brief;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
@@ -20,6 +20,7 @@ use super::state::{ClusterState, Liveness, have_same_brokers};
 use super::survey::live_brokers;
 use super::{cordons, throttles};
 use crate::configs::changes::AlterConfigs;
+use crate::configs::{configs, setting};
 use crate::plan::{Change, Plan};
 
 /// Why a running move is left alone.
@@ -74,6 +75,39 @@ pub async fn endangered(admin: &Admin, targets: &Assignment) -> Result<Vec<Topic
         .iter()
         .filter(|(partition, target)| !state.may_redirect(partition, target));
     Ok(refused.map(|(partition, _)| partition.clone()).collect())
+}
+
+/// Takes the place of [`endangered`] for a client of controllers, which do not describe topics.
+///
+/// A controller itself refuses a cancellation that leaves no replica in sync, unless the topic allows unclean elections.
+/// So this refuses the running moves of those topics.
+#[boxed]
+pub async fn check_cancel_over_controllers(admin: &Admin, planned: &[TopicPartition]) -> Result<(), ApiError> {
+    let running = admin.list_partition_reassignments(Some(planned)).await?;
+    let topics: BTreeSet<_> = running
+        .into_iter()
+        .map(|(partition, _)| partition.topic.to_string())
+        .collect();
+    let topics: Vec<_> = topics.into_iter().collect();
+    if topics.is_empty() {
+        return Ok(());
+    }
+
+    for (topic, found) in topics.iter().zip(configs(admin, ResourceType::Topic, &topics).await) {
+        let found = found.map_err(|e| {
+            e.about(format!(
+                "nothing was cancelled: cannot read the configs of topic {topic}"
+            ))
+        })?;
+
+        if setting(&found, "unclean.leader.election.enable") == Some("true") {
+            return Err(ApiError::kafka(format!(
+                "nothing was cancelled, because topic {topic} allows unclean elections, and controllers do not show \
+                 whether an original replica is in sync; connect to brokers"
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// The error for partitions that [`endangered`] has returned.

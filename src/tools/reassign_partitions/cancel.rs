@@ -100,15 +100,14 @@ impl Verb for Args {
         let admin = connect(ui, &mut target).await?;
 
         if admin.uses_controllers() {
-            if !matches!(request.cancel.moves, Selection::Plan(_)) {
+            let Selection::Plan(plan) = &request.cancel.moves else {
                 return Err(CliError::usage(
                     "controllers do not describe topics; connect to brokers, or give --reassignment-json-file",
                 ));
-            }
+            };
 
-            ui.print_err(
-                "warning: controllers do not describe topics, so kt cannot check that an original replica is in sync",
-            )?;
+            let planned: Vec<_> = plan.partitions.iter().map(|(partition, _)| partition.clone()).collect();
+            control::check_cancel_over_controllers(&admin, &planned).await?;
             request.cancel.checks_first = false;
         }
         run(ui, &admin, &request.cancel).await
