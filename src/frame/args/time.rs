@@ -89,13 +89,13 @@ fn distance(ms: i64, now_ms: i64) -> String {
 }
 
 /// Shows both readings of an option's time, if it has no zone and the local one is not UTC.
-pub(crate) fn note_of_zone(option: &str, text: &str) -> Option<String> {
+pub(crate) fn note_of_zone(text: &str) -> Option<String> {
     let now = Local::now();
     let readings = Readings::of(text, &now)?;
     let now_ms = now.timestamp_millis();
 
     Some(format!(
-        "note: --{option} has no zone, so it is read as UTC: {}\nFor your local time, write {} ({})",
+        "note: {text} has no zone, so it is read as UTC: {}\nFor your local time, write {} ({})",
         describe_time(readings.utc.timestamp_millis(), now_ms),
         readings.local_spelling(),
         distance(readings.local.timestamp_millis(), now_ms)

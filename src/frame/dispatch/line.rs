@@ -64,7 +64,7 @@ pub(crate) fn run(ui: &mut Ui, words: &[String]) -> CliResult {
 }
 
 /// Whether a command line may have been meant to change something. A mistyped command may have been meant as anything.
-fn may_be_change(words: &[String]) -> bool {
+pub(super) fn may_be_change(words: &[String]) -> bool {
     let target = match meaning(words) {
         Ok(Meaning::Command(line)) => line.target,
         Ok(Meaning::Overview | Meaning::OverviewAsJson | Meaning::Version) => return false,
@@ -204,8 +204,8 @@ fn run_script(ui: &mut Ui, tool: &'static Tool, line: Canonical) -> CliResult {
 fn print_readings(ui: &mut Ui, notes: &Notes) -> CliResult {
     notes.readings.iter().try_for_each(|reading| ui.print_err(reading))?;
 
-    for (option, text) in &notes.times {
-        if let Some(note) = time::note_of_zone(option, text) {
+    for text in &notes.times {
+        if let Some(note) = time::note_of_zone(text) {
             ui.print_err(&note)?;
         }
     }

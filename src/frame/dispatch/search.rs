@@ -242,5 +242,11 @@ fn rank<'a>(sections: &'a [Section], wanted: &[String]) -> Vec<&'a Section> {
 
     let best = scored.first().map_or(0.0, |(score, _)| *score);
     scored.sort_by_key(|(score, section)| !(section.page.starts_with(TOOLS) && *score >= TOOL_SHARE * best));
+
+    // Errors refer to a section by its whole heading, as in `kt help harms`.
+    let is_named = |section: &Section| terms(&section.heading).eq(wanted.iter().cloned());
+    if scored.iter().filter(|(_, section)| is_named(section)).count() == 1 {
+        scored.sort_by_key(|(_, section)| !is_named(section));
+    }
     scored.into_iter().map(|(_, section)| section).collect()
 }

@@ -94,7 +94,7 @@ impl Cordons {
 
 /// The advice to lift a broker's cordon.
 pub fn lift(broker: i32) -> String {
-    format!("lift the cordon with 'kt configs unset --broker {broker} {CONFIG}'")
+    format!("lift the cordon by unsetting the config {CONFIG} of broker {broker}")
 }
 
 /// Whether the controller has refused a list of replicas because of a cordon. Kafka has no error code for that.

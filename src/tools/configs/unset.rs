@@ -1,10 +1,13 @@
 //! `kt configs unset`
 
+use kt_client::admin::Admin;
 use kt_client::props::Properties;
+use kt_frame::args::configs::entity::EntityType;
 use kt_frame::args::names;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::operations;
 
 use super::alter::{self, AlterEntities};
 use super::changes::{in_kafkas_order, split_names};
@@ -79,7 +82,37 @@ impl Verb for Args {
         let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
         wait_for_brokers(ui, &admin, &request.alter.entities).await?;
-        get::check_keys(ui, &admin, &request.alter.entities, &request.alter.changes.deleted).await?;
+        if let Err(e) = get::check_keys(ui, &admin, &request.alter.entities, &request.alter.changes.deleted).await {
+            return Err(explain_further_topics(ui, &admin, &request.alter).await.unwrap_or(e));
+        }
         alter::run(ui, session, &admin, request.alter).await
     }
+}
+
+/// Only the first word is a topic, although `kt configs set` takes several. Returns the error for keys that are topics.
+async fn explain_further_topics(ui: &Ui, admin: &Admin, alter: &AlterEntities) -> Option<CliError> {
+    let [entity] = &alter.entities[..] else { return None };
+    if !entity.has(EntityType::Topics) {
+        return None;
+    }
+
+    let list_internal = true;
+    let listed = admin.list_topics(list_internal).await.ok()?;
+    let is_topic = |word: &&String| listed.iter().any(|topic| topic.name == **word);
+
+    let (topics, keys): (Vec<_>, Vec<_>) = alter.changes.deleted.iter().partition(is_topic);
+    if topics.is_empty() || keys.is_empty() {
+        return None;
+    }
+
+    let command = operations::Command::new("configs unset")
+        .options("topic", &entity.names)
+        .options("topic", &topics)
+        .words(keys);
+    Some(CliError::failed(format!(
+        "{} has no config '{}'. To change several topics, name each with --topic: {}",
+        entity.in_words(),
+        topics[0],
+        ui.consent().on_cluster(command)
+    )))
 }

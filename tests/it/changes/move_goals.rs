@@ -78,10 +78,7 @@ fn a_cordon_is_obeyed_as_kafka_does() {
         user.run("kt topics create probe --replica-assignment 3 --dry-run").exit == 1
     });
 
-    user.fail(
-        &format!("{PLAN} --demote 3"),
-        "kt configs unset --broker 3 cordoned.log.dirs",
-    );
+    user.fail(&format!("{PLAN} --demote 3"), "cordoned.log.dirs of broker 3");
     user.fail(&format!("kt undo {deletion}"), "the brokers of topic gone");
     user.succeed(&format!("{PLAN} --replication-factor 2 --topics wide --execute --wait"));
 

@@ -160,6 +160,18 @@ fn configs_that_would_be_ignored_or_lose_state_are_refused() {
         ("configs set _schemas cleanup.policy+=delete", "internal-topic"),
         ("topics create t retention.ms=-1 --if-not-exists", "different-topic"),
         ("topics create a.b a_b", "collides"),
+        (
+            "configs unset t _schemas segment.ms",
+            "unset --topic t --topic _schemas segment.ms",
+        ),
+        (
+            "acls add t --deny-principal User:bob --deny-host ::1",
+            "Write 0:0:0:0:0:0:0:1.",
+        ),
+        (
+            "acls add t --deny-principal 'User:CN=bob, O=shop'",
+            "Write 'User:CN=bob,O=shop'.",
+        ),
     ] {
         user.fail(&format!("kt {line}"), reason);
     }

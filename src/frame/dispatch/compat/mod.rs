@@ -64,8 +64,8 @@ pub struct Notes {
     pub warnings: Vec<String>,
     /// How ambiguous words were understood. They are printed only if the parser accepts the line.
     pub readings: Vec<String>,
-    /// The options that take a time, each with its value.
-    pub times: Vec<(String, String)>,
+    /// The values of the options that take a time.
+    pub times: Vec<String>,
     /// The names of the options that only earlier releases of Kafka had.
     pub removed_options: Vec<String>,
     /// About options that a script ignores, unless its own checks refuse them.

@@ -123,7 +123,7 @@ pub(super) fn collect_times(line: &mut Line) {
             .as_ref()
             .filter(|value| looks_like_date(value) && takes_time())
         {
-            times.push((option.to_owned(), value.clone()));
+            times.push(value.clone());
         }
     }
 

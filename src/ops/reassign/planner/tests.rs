@@ -346,7 +346,7 @@ fn only_a_new_factor_takes_partitions_off_a_cordoned_broker() {
     assert!(lowered.iter().all(|m| !m.to.contains(&3) && m.bytes_to_copy() == 0));
 
     let refusal = plan(Goal::Drain([1].into()), true).unwrap_err();
-    assert!(refusal.0.contains("kt configs unset --broker 3"), "{refusal}");
+    assert!(refusal.0.contains("cordoned.log.dirs of broker 3"), "{refusal}");
     assert_eq!(plan(Goal::Drain([1].into()), false).unwrap().moves.len(), 2);
 }
 
