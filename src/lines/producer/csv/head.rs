@@ -295,11 +295,11 @@ impl Head {
             return false;
         }
 
+        let number_columns = second.number_columns(below);
         if self.is_first_set_apart() {
-            return true;
+            return number_columns > 0 || !first.is_plainly_names();
         }
 
-        let number_columns = second.number_columns(below);
         let is_sentence = first.is_sentence_above(second);
         if !first.has_words() && !is_sentence {
             return number_columns == second.filled() && below.len() > min_rows;
@@ -327,14 +327,18 @@ struct Cells {
 impl Cells {
     fn of(row: &str, separator: char) -> Self {
         let mut is_quoted = false;
-        let parts = Vec::from_iter(row.split(|c: char| {
+        let is_separator = |c: char| {
             is_quoted ^= c == '"';
             c == separator && !is_quoted
-        }));
+        };
+        let parts: Vec<_> = row.split(is_separator).collect();
 
         Self {
             has_blanks: parts[1..].iter().any(|part| part.starts_with(' ')),
-            texts: Vec::from_iter(parts.iter().map(|part| part.trim().trim_matches('"').trim().to_owned())),
+            texts: parts
+                .iter()
+                .map(|part| part.trim().trim_matches('"').trim().to_owned())
+                .collect(),
         }
     }
 
@@ -382,9 +386,19 @@ impl Cells {
         }
     }
 
+    /// Whether the row is unlike any title, which has capitals, words or a date, and fills one or two cells.
+    fn is_plainly_names(&self) -> bool {
+        let text = self.texts.concat();
+        let is_plain = text.chars().all(|c| c.is_alphabetic() || c == '_');
+        let min_cells = if text.contains(char::is_uppercase) { 3 } else { 2 };
+
+        is_plain && self.filled() >= min_cells
+    }
+
     /// Whether the row has the columns that the user names, or else a field of the schema.
     fn has_columns_of(&self, csv: &Csv) -> bool {
-        let named = Vec::from_iter(csv.key_column.iter().chain(csv.types.iter().map(|(name, _)| name)));
+        let typed = csv.types.iter().map(|(name, _)| name);
+        let named: Vec<_> = csv.key_column.iter().chain(typed).collect();
         if !named.is_empty() {
             return named.iter().all(|name| self.texts.contains(name));
         }
