@@ -114,10 +114,12 @@ fn command_that_names(edits: &[Edit], topics: &[&str], cleanup: &Cleanup) -> Com
     };
 
     // A retention has no effect until the policy has `delete`.
-    match new_value(edits, topics[0], POLICY).filter(|_| cleanup.key != POLICY) {
-        Some(policy @ State::Is(_)) => command = command.word(format!("{prefix}{POLICY}={policy}")),
-        Some(_) => command = command.word(format!("{prefix}{POLICY}=delete")),
-        None => {}
+    if cleanup.key != POLICY {
+        match new_value(edits, topics[0], POLICY) {
+            Some(policy @ State::Is(_)) => command = command.word(format!("{prefix}{POLICY}={policy}")),
+            Some(_) => command = command.word(format!("{prefix}{POLICY}=delete")),
+            None => {}
+        }
     }
     command.word(format!("{prefix}{}={}", cleanup.key, cleanup.value))
 }

@@ -166,17 +166,16 @@ impl<C: Change> Plan<C> {
         self
     }
 
-    /// Sets the state that the operation has just read, one for each change. The journal then stores that.
+    /// Sets the state that the operation has read itself, one for each change. The journal then stores that.
     pub(crate) fn with_known_present(mut self, present: Each<C::Present>) -> Self {
         self.present = present;
-        self.is_present_fresh = true;
         self
     }
 
-    /// Reads the present for a plan that is executed right afterwards.
-    pub(crate) async fn read_once(&mut self, admin: &Admin) {
-        self.read_present(admin).await;
+    /// Says that the plan is executed right after its present was read, so that it is not read again.
+    pub(crate) fn executed_at_once(mut self) -> Self {
         self.is_present_fresh = true;
+        self
     }
 
     async fn read_present(&mut self, admin: &Admin) {

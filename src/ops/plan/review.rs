@@ -162,7 +162,9 @@ impl Gate {
         losses.retain(|loss| loss.cause != Cause::MovedKeys);
 
         let Some(ask) = &reviewer.ask else {
-            if let Some(tell) = reviewer.tell.filter(|_| !occasion.has_shown_losses()) {
+            if let Some(tell) = reviewer.tell
+                && !occasion.has_shown_losses()
+            {
                 losses.iter().for_each(|loss| tell(&format!("warning: {loss}")));
             }
             return Ok(Passed::Unasked);

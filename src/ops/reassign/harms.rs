@@ -19,7 +19,8 @@ pub fn check_lowered(moves: &[Move], is_named: &dyn Fn(&str) -> bool, consent: &
     let Some(factor) = lowered.values().min() else {
         return Ok(());
     };
-    let topics = list("topic", &Vec::from_iter(lowered.keys()));
+    let names: Vec<_> = lowered.keys().collect();
+    let topics = list("topic", &names);
 
     consent.permit(Harm::new(
         HarmId::FEWER_REPLICAS,
@@ -40,7 +41,8 @@ pub async fn check_min_isr(admin: &Admin, moves: &[Move], consent: Consent) -> R
 
     let mut shortages = Vec::new();
     for (topic, min_isr) in min_isrs(admin, &topics).await {
-        if let (Some(&factor), Ok(Some(min_isr))) = (factors.get(&topic), min_isr)
+        if let Some(&factor) = factors.get(&topic)
+            && let Ok(Some(min_isr)) = min_isr
             && factor < min_isr
         {
             let replicas = count(factor, "replica");

@@ -163,7 +163,7 @@ impl TopicChanges<'_> {
             return Vec::new();
         }
 
-        self.partitions.read_once(admin).await;
+        self.partitions = self.partitions.clone().with_present(admin).await.executed_at_once();
         self.partitions.edits()
     }
 

@@ -41,7 +41,10 @@ pub(super) fn harm_of_deletion(topic: &str) -> Option<Harm> {
 
 /// A compacted internal topic has the only copy of entries that may be years old. A retention would delete them.
 pub(crate) fn harm_of_retention(topic: &str) -> Option<Harm> {
-    let contents = contents(topic).filter(|_| matches!(topic, GROUP_METADATA | TRANSACTION_STATE | SCHEMAS))?;
+    if !matches!(topic, GROUP_METADATA | TRANSACTION_STATE | SCHEMAS) {
+        return None;
+    }
+    let contents = contents(topic)?;
 
     Some(Harm::new(
         HarmId::INTERNAL_TOPIC,

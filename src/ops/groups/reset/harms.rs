@@ -152,12 +152,13 @@ fn offsets_beyond_end(request: &ResetOffsets, warnings: &[Warning]) -> Option<Ha
     if beyond.is_empty() {
         return None;
     }
+    let beyond: Vec<_> = beyond.into_iter().collect();
 
     Some(Harm::new(
         HarmId::OFFSET_BEYOND_END,
         format!(
             "the reset would skip to the end where {source} has an offset beyond it: {}",
-            brief(&Vec::from_iter(beyond))
+            brief(&beyond)
         ),
         "The offsets may belong to another cluster, or to a topic that was recreated. Reset to a time instead",
     ))

@@ -160,7 +160,7 @@ impl ResetPlan {
         }
 
         let old_offsets = indexes.iter().map(|index| Ok(self.groups[*index].old.clone()));
-        plan.with_known_present(old_offsets.collect())
+        plan.with_known_present(old_offsets.collect()).executed_at_once()
     }
 
     /// The groups whose commit this user is certainly not authorized to make, by their indexes.
