@@ -109,6 +109,11 @@ fn an_input_in_another_format_is_refused_and_its_look_alikes_are_not() {
         ("k\tv\n", "-X parse.key=true", "--reader-property parse.key=true"),
         ("Report,March\n\nsku,count\n1,2\n", "--input-format csv", "or a title"),
         (
+            "Report,March\n\nname,city\nann,oslo\n",
+            "--input-format csv",
+            "or a title",
+        ),
+        (
             "Exported:,2024-03-01\nsku,count\n1,2\n",
             "--input-format csv",
             "remove a title",
@@ -124,6 +129,7 @@ fn an_input_in_another_format_is_refused_and_its_look_alikes_are_not() {
         ("{\"offset\":7,\"headers\":[],\"page\":2}\n", ""),
         ("{\n}\n", "--input-format lines"),
         ("sku,count\n\na,2\n", "--input-format csv"),
+        ("name,city\n\nann,oslo\nbob,rome\n", "--input-format csv"),
         (&hash.repeat(3), "--value-format base64"),
     ] {
         user.write("input", input);
@@ -163,4 +169,46 @@ fn a_title_with_a_comma_does_not_name_the_columns() {
 
     user.fail("kt produce t --input-format csv --file sheet", "or a title");
     assert_eq!(user.succeed(END_OFFSETS), "t:0:0\n");
+}
+
+#[test]
+fn a_chosen_partition_does_not_split_a_key() {
+    let (user, _broker) = User::with_broker("--topic t:2:1:cleanup.policy=compact");
+    user.succeed("echo k:1 | kt produce t -K : -p 0");
+
+    user.fail("echo k:2 | kt produce t -K : -p 1", "--accept split-keys");
+
+    user.succeed("echo k:2 | kt produce t -K : -p 0 && echo other:1 | kt produce t -K : -p 1");
+    user.succeed("echo k:NULL | kt produce t -K : --null NULL -p 1");
+}
+
+#[test]
+fn a_file_is_refused_if_it_would_be_deleted_with_a_segment_that_is_nearly_full() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed("kt topics create t empty --partitions 1 --config retention.bytes=1MiB --config segment.bytes=4MiB");
+    user.succeed("seq -f %0999g 3500 | kt produce t && seq -f %0999g 2000 > file");
+
+    user.succeed("kt produce empty --file file");
+    user.fail("kt produce t --file file", "--accept over-retention");
+}
+
+#[test]
+fn a_topic_that_the_brokers_do_not_create_gets_advice_that_works() {
+    let (user, _broker) = User::with_broker("--override auto.create.topics.enable=false");
+
+    let error = user.fail("echo v | kt produce t -X max.block.ms=200", "Create it first: ");
+    let advice = error.lines().find_map(|line| line.split_once("Create it first: "));
+
+    user.succeed(advice.unwrap().1);
+    user.succeed("echo v | kt produce t");
+}
+
+#[test]
+fn generated_history_gets_a_topic_that_keeps_it() {
+    let (user, _broker) = User::with_broker("--override log.retention.hours=1");
+    user.write("n.avsc", r#""int""#);
+
+    user.succeed("kt datagen t --avsc n.avsc -n 3 --start-time 5h");
+
+    assert_eq!(user.succeed("kt configs get t retention.ms"), "-1\n");
 }
