@@ -6,6 +6,8 @@ mod connection;
 mod contract;
 mod error;
 mod http;
+#[doc(hidden)]
+pub mod incompatibility;
 mod login;
 mod model;
 mod settings;

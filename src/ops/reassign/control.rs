@@ -21,7 +21,7 @@ use super::survey::live_brokers;
 use super::{cordons, throttles};
 use crate::configs::changes::AlterConfigs;
 use crate::configs::{configs, setting};
-use crate::plan::{Change, Plan};
+use crate::plan::{Change, Plan, Plans};
 
 /// Why a running move is left alone.
 pub const LAST_COPY: &str =
@@ -62,6 +62,56 @@ pub async fn start(admin: &Admin, moves: &[Move]) -> Result<(), ApiError> {
         changes = refused;
         backoff.wait().await;
     }
+}
+
+/// The moves that are running, whoever has started them. Their sizes are not read.
+#[boxed]
+pub async fn running(admin: &Admin) -> Result<Vec<Move>, ApiError> {
+    let moving = super::survey::moving(admin).await?;
+
+    let moves = moving.into_iter().map(|(partition, reassignment)| {
+        let Placement { source, target } = Placement::during(&reassignment);
+        Move {
+            topic: partition.topic.to_string(),
+            partition: partition.partition,
+            from: source,
+            to: target,
+            size_bytes: 0,
+        }
+    });
+    Ok(moves.collect())
+}
+
+/// Plans to stop all running moves. Returns the moves that take the partitions back, and the removal of the throttles,
+/// which must follow their cancellation.
+///
+/// # Errors
+/// No broker responds, or a cancellation could delete the last live in-sync replica.
+#[boxed]
+pub async fn cancellation_of_all(admin: &Admin) -> Result<(Vec<Move>, Plans), ApiError> {
+    let mut moves = running(admin).await?;
+    if moves.is_empty() {
+        return Ok((moves, Plans::default()));
+    }
+
+    let cancellations = moves.iter().map(|one| (one.topic_partition(), Vec::new())).collect();
+    let endangered = endangered(admin, &cancellations).await?;
+    if !endangered.is_empty() {
+        return Err(refusal(&endangered));
+    }
+
+    let is_involved = |id: &i32| moves.iter().any(|one| one.from.contains(id) || one.to.contains(id));
+    let brokers: Vec<i32> = live_brokers(admin).await?.into_keys().filter(is_involved).collect();
+    let topics: BTreeSet<&str> = moves.iter().map(|one| one.topic.as_str()).collect();
+
+    let mut throttles = Plans::default();
+    throttles.push(throttles::off_brokers(&brokers).changes().to_vec());
+    throttles.push(throttles::off_topics(topics).changes().to_vec());
+
+    for one in &mut moves {
+        std::mem::swap(&mut one.from, &mut one.to);
+    }
+    Ok((moves, throttles))
 }
 
 /// The partitions that could lose their last live in-sync replica if they were reassigned to these targets. An empty

@@ -9,7 +9,7 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::proto::{self, Imports};
 use kt_lines::format::{SchemaFile, schema_file};
 use kt_ops::subjects;
-use kt_schemas::client::{Client, Setting};
+use kt_schemas::client::{Client, Setting, incompatibility};
 use kt_schemas::protobuf::{Sources, is_descriptor};
 use kt_schemas::registry::Level;
 use kt_schemas::{Dependency, Schema, SchemaType};
@@ -186,14 +186,10 @@ fn registry_faults(subject: &str, messages: Vec<String>) -> Vec<(String, String)
         .iter()
         .find_map(|message| message.strip_prefix("{oldSchemaVersion: ")?.strip_suffix('}'));
     let against = version.map_or_else(|| subject.to_owned(), |version| format!("{subject} version {version}"));
-    let about = [
-        "{oldSchemaVersion:",
-        "{oldSchema:",
-        "{validateFields:",
-        "{compatibility:",
-    ];
-    let is_fault = |message: &String| !about.iter().any(|start| message.starts_with(start));
-    let mut faults: Vec<String> = messages.into_iter().filter(is_fault).collect();
+    let mut faults: Vec<String> = messages
+        .into_iter()
+        .filter(|message| incompatibility::is_fault(message))
+        .collect();
     if faults.is_empty() {
         faults.push("not compatible".to_owned());
     }
@@ -247,41 +243,13 @@ fn report(ui: &mut Ui, found: &[(String, String)]) -> CliResult {
         sheet.print(ui)?;
     } else {
         for (against, fault) in found {
-            writeln!(ui.out(), "{against}: {}", plain(fault))?;
+            writeln!(ui.out(), "{against}: {}", incompatibility::in_words(fault))?;
         }
     }
     match found.is_empty() {
         true => Ok(()),
         false => Err(CliError::reported()),
     }
-}
-
-/// The registry's messages look like objects: `{errorType:'T', description:'D', additionalInfo:'I'}`. Returns the
-/// parts meant for people, on one line.
-fn plain(fault: &str) -> String {
-    let part = |name: &str| {
-        let (_, rest) = fault.split_once(&format!("{name}:"))?;
-        let quote = rest.chars().next().filter(|c| matches!(c, '\'' | '"'))?;
-        let rest = &rest[1..];
-        let ends = [format!("{quote}, additionalInfo:"), format!("{quote}, description:")];
-        let end = ends.iter().filter_map(|end| rest.find(end.as_str())).min();
-        Some(match end {
-            Some(end) => &rest[..end],
-            None => {
-                let text = rest.strip_suffix('}').unwrap_or(rest);
-                text.strip_suffix(['\'', '"']).unwrap_or(text)
-            }
-        })
-    };
-    let text = match (
-        part("description"),
-        part("additionalInfo").filter(|info| !info.is_empty()),
-    ) {
-        (Some(description), Some(info)) => format!("{description} ({info})"),
-        (Some(description), None) => description.to_owned(),
-        (None, _) => fault.to_owned(),
-    };
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
@@ -311,21 +279,5 @@ mod tests {
         let faults = registry_faults("s", messages.map(str::to_owned).to_vec());
         assert_eq!(faults, [("s version 3".to_owned(), "{errorType:'A'}".to_owned())]);
         assert_eq!(registry_faults("s", Vec::new()).len(), 1);
-    }
-
-    #[test]
-    fn a_fault_is_one_plain_line() {
-        let avro = "{errorType:'TYPE_MISMATCH', description:'The type (path '/fields/0') of a field\nchanged', \
-                    additionalInfo:'reader type: INT'}";
-        assert_eq!(
-            plain(avro),
-            "The type (path '/fields/0') of a field changed (reader type: INT)"
-        );
-        let json = r#"{errorType:"PROPERTY_ADDED", description:"The new schema has 'a'"#.to_owned() + "'}";
-        assert_eq!(plain(&json), "The new schema has 'a'");
-        assert_eq!(
-            plain("Incompatible because of different schema type"),
-            "Incompatible because of different schema type"
-        );
     }
 }
