@@ -1,4 +1,4 @@
-//! The commands, options, JSON fields and Cargo features of each release are still there.
+//! The commands, options, JSON fields and Cargo features of the last release are still there.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -10,6 +10,9 @@ use crate::support::{root, tests_dir};
 
 /// For each command its options and its fields as `name:type`, and for each package its features.
 type Interface = BTreeMap<String, BTreeSet<String>>;
+
+/// What has gone on purpose. The changelog has the upgrade step for each.
+const REMOVED: &[&str] = &["package kt broker", "package kt client"];
 
 fn read(file: &Path) -> String {
     fs::read_to_string(file).unwrap_or_else(|e| panic!("{}: {e}", file.display()))
@@ -69,7 +72,7 @@ fn current() -> Interface {
     interface
 }
 
-/// Returns what a snapshot has and `interface` lacks. A field without a type may have any.
+/// Returns what a snapshot has and `interface` lacks.
 fn gone(snapshot: &str, interface: &Interface) -> Vec<String> {
     let (mut owner, mut gone) = ("", Vec::new());
     for line in snapshot.lines() {
@@ -77,9 +80,8 @@ fn gone(snapshot: &str, interface: &Interface) -> Vec<String> {
             owner = line;
             gone.extend((!interface.contains_key(owner)).then(|| owner.to_owned()));
         } else if let Some(offered) = interface.get(owner) {
-            let is_untyped_field = |old: &str| old.ends_with(':') && offered.iter().any(|now| now.starts_with(old));
             let words = line.split_whitespace();
-            let missing = words.filter(|&old| !offered.contains(old) && !is_untyped_field(old));
+            let missing = words.filter(|&old| !offered.contains(old));
             gone.extend(missing.map(|old| format!("{owner} {old}")));
         }
     }
@@ -88,25 +90,16 @@ fn gone(snapshot: &str, interface: &Interface) -> Vec<String> {
 
 #[test]
 #[cfg_attr(not(feature = "schemas"), ignore = "needs the feature schemas")]
-fn nothing_of_a_release_is_gone() {
-    let interface = current();
-    for release in [
-        "703e3dd6", "77549b17", "c29ec881", "3639e71f", "6963c1d9", "5bd038be", "1968958a", "316e16aa",
-    ] {
-        let snapshot = read(&tests_dir("releases").join(release).join("interface.txt"));
-        assert_eq!(gone(&snapshot, &interface), [""; 0], "release {release}");
-    }
+fn nothing_of_the_last_release_is_gone() {
+    let snapshot = read(&tests_dir("releases/10cb5ab3/interface.txt"));
+
+    assert_eq!(gone(&snapshot, &current()), REMOVED);
 }
 
 #[test]
 fn a_missing_command_option_or_field_is_noticed() {
-    let snapshot = "kt topics\n  --list --lost topic:string topic:number topic: top:\nkt lost\n  --list\n";
-    let lost = [
-        "kt topics --lost",
-        "kt topics topic:number",
-        "kt topics top:",
-        "kt lost",
-    ];
+    let snapshot = "kt topics\n  --list --lost topic:string topic:number\nkt lost\n  --list\n";
+    let lost = ["kt topics --lost", "kt topics topic:number", "kt lost"];
     assert_eq!(gone(snapshot, &current()), lost);
 }
 

@@ -1,4 +1,4 @@
-//! The two promises: a program that was written for a release keeps working, and what a release stored opens whole.
+//! The two promises: a program for the last release keeps working, and what any release stored opens whole.
 //!
 //! tests/releases has what each release offered and stored, and says how to add a release.
 

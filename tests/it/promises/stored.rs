@@ -243,3 +243,13 @@ fn one_node_of_316e16aa() {
 fn three_nodes_of_316e16aa() {
     three_nodes("316e16aa");
 }
+
+#[test]
+fn one_node_of_10cb5ab3() {
+    one_node("10cb5ab3");
+}
+
+#[test]
+fn three_nodes_of_10cb5ab3() {
+    three_nodes("10cb5ab3");
+}

@@ -7,7 +7,9 @@ use crate::support::running::Running;
 use crate::support::user::{LIMIT, User};
 use crate::support::{free_ports, tests_dir, wait_until};
 
-const RELEASES: [&str; 6] = ["c29ec881", "3639e71f", "6963c1d9", "5bd038be", "1968958a", "316e16aa"];
+const RELEASES: [&str; 7] = [
+    "c29ec881", "3639e71f", "6963c1d9", "5bd038be", "1968958a", "316e16aa", "10cb5ab3",
+];
 pub const SINCE_3639E71F: &[&str] = RELEASES.split_at(1).1;
 const SINCE_6963C1D9: &[&str] = RELEASES.split_at(2).1;
 const SINCE_5BD038BE: &[&str] = RELEASES.split_at(3).1;
