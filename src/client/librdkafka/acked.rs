@@ -11,9 +11,11 @@ use tokio::sync::mpsc;
 
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
+use crate::librdkafka::doubts::check_acknowledged;
 use crate::librdkafka::produce::{
     Destination, OutgoingRecord, ProducerCallbacks, SendRules, enqueue, flush, to_api_error,
 };
+use crate::librdkafka::producer::send_one_request_at_a_time;
 use crate::librdkafka::{self, partitioner::Partitioner};
 use crate::props::Properties;
 
@@ -40,7 +42,11 @@ impl ProducerContext<Partitioner> for Context {
 
     fn delivery(&self, result: &DeliveryResult<'_>, tag: usize) {
         let result = match result {
-            Ok(message) => Ok((message.partition(), message.offset())),
+            Ok(message) => {
+                // SAFETY: the message is alive, and is that of a delivery report.
+                let acknowledged = unsafe { check_acknowledged(message.ptr()) };
+                acknowledged.map(|()| (message.partition(), message.offset()))
+            }
             Err((e, _)) => Err(to_api_error(e)),
         };
 
@@ -70,6 +76,7 @@ impl AckedProducer {
     /// Kafka's `ConfigException`, or librdkafka's error for a setting.
     pub fn new(props: &Properties) -> Result<(Self, Reports), ApiError> {
         let mut config = librdkafka::producer(props)?;
+        send_one_request_at_a_time(&mut config);
         let (report_sender, reports) = mpsc::unbounded_channel();
 
         let context = Context::new(config.context()?, SendRules::new(&mut config), report_sender.clone());

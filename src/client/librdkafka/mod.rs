@@ -18,7 +18,7 @@
 //!   add what it lacks compared with Java's.
 //! - There are three producers: `produce` reports failures, `acked` reports every record, and `bulk` serves load tests.
 //!   They share `destination`, `partitioner`, `batch_size`, `topic` and `backlog`. `statistics` sums up librdkafka's
-//!   metrics, and `doubts` corrects its delivery reports.
+//!   metrics, and `doubts` keeps it from losing or doubling a batch.
 #![allow(unsafe_code, reason = "it calls librdkafka")]
 
 #[doc(hidden)]
@@ -299,11 +299,8 @@ impl CallbackErrors {
 }
 
 impl ClientContext for DataContext {
-    fn log(&self, _level: RDKafkaLogLevel, facility: &str, message: &str) {
+    fn log(&self, _level: RDKafkaLogLevel, _facility: &str, _message: &str) {
         // The log is not printed, because every error that matters also reaches `error`.
-        if let Some(doubts) = &self.doubts {
-            doubts.note_log(facility, message);
-        }
     }
 
     fn stats_raw(&self, _statistics: &[u8]) {

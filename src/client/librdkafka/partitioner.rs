@@ -18,6 +18,7 @@ use rdkafka::client::{Client, ClientContext};
 
 use super::DataConfig;
 use crate::java_class::ROUND_ROBIN_PARTITIONER;
+use crate::producer::KeyPlacement;
 use crate::producer::record::KAFKAS_BATCH_BYTES;
 use crate::props::Properties;
 
@@ -55,6 +56,7 @@ const LEADER_HANDOVER: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub struct Partitioner {
     strategy: Strategy,
+    pub(super) key_placement: KeyPlacement,
     /// How many bytes of keyless records go to one partition before another is chosen.
     sticky_bytes: AtomicUsize,
     topics: Mutex<HashMap<String, TopicState>>,
@@ -106,6 +108,7 @@ impl Partitioner {
         let batch_bytes = config.props.get("batch.size").and_then(|v| v.parse().ok());
         Self {
             strategy: Strategy::of(&config.props),
+            key_placement: KeyPlacement::default(),
             sticky_bytes: AtomicUsize::new(batch_bytes.unwrap_or(KAFKAS_BATCH_BYTES)),
             topics: Mutex::default(),
             partition_counts: Mutex::default(),
@@ -122,7 +125,17 @@ impl Partitioner {
 
     /// Whether a record with this key may go to any partition.
     pub fn may_use_any_partition(&self, key: Option<&[u8]>) -> bool {
-        key.is_none() || self.strategy != Strategy::ByKey
+        self.strategy != Strategy::ByKey || !self.key_placement.hashes(key)
+    }
+
+    /// Returns one of `count` partitions, or `None` if a record with this key may go to any.
+    pub(crate) fn partition_by_key(&self, key: Option<&[u8]>, count: i32) -> Option<i32> {
+        if self.strategy != Strategy::ByKey {
+            return None;
+        }
+
+        let partition = self.key_placement.partition(key, count as usize)?;
+        Some(partition as i32)
     }
 
     /// To be called before librdkafka gets records that may go to any partition. The first call for a topic waits for
@@ -243,27 +256,15 @@ fn fetch_initial_leaders<C: ClientContext>(client: &Client<C>, topic: &str) -> O
     })
 }
 
-/// Returns the partition that Java's producer chooses for a key, in a topic with `count` partitions.
-pub(crate) fn partition_of(key: &[u8], count: i32) -> i32 {
-    let no_topic = std::ptr::null();
-    let no_opaque = std::ptr::null_mut();
-    let start = key.as_ptr().cast();
-    let len = key.len();
-    // SAFETY: the function reads only the key.
-    unsafe { rdkafka_sys::rd_kafka_msg_partitioner_murmur2(no_topic, start, len, count, no_opaque, no_opaque) }
-}
-
 impl rdkafka::producer::Partitioner for Partitioner {
     /// librdkafka asks only if the topic has partitions.
     fn partition(&self, topic: &str, key: Option<&[u8]>, count: i32, is_available: impl Fn(i32) -> bool) -> i32 {
-        if self.strategy == Strategy::ByKey
-            && let Some(key) = key
-        {
+        if let Some(partition) = self.partition_by_key(key, count) {
             let mut partition_counts = self.partition_counts.lock();
             if partition_counts.get(topic) != Some(&count) {
                 partition_counts.insert(topic.to_owned(), count);
             }
-            return partition_of(key, count);
+            return partition;
         }
 
         match self.topics.lock().get_mut(topic) {
@@ -282,6 +283,7 @@ mod tests {
     fn chosen(strategy: Strategy, state: &mut TopicState, records: usize, available: &[i32]) -> Vec<i32> {
         let partitioner = Partitioner {
             strategy,
+            key_placement: KeyPlacement::default(),
             sticky_bytes: 30.into(),
             topics: Mutex::default(),
             partition_counts: Mutex::default(),

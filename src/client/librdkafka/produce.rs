@@ -27,21 +27,25 @@ use parking_lot::Mutex;
 use rdkafka::IntoOpaque;
 use rdkafka::client::{Client, ClientContext};
 use rdkafka::error::KafkaError;
-use rdkafka::message::{BorrowedMessage, DeliveryResult, Header, OwnedHeaders};
+use rdkafka::message::{BorrowedMessage, DeliveryResult, Header, Message as _, OwnedHeaders};
 use rdkafka::producer::{BaseRecord, Producer as _, ProducerContext, ThreadedProducer};
 use rdkafka::types::RDKafkaErrorCode;
 
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
 use crate::librdkafka::batch_size::BatchSize;
-use crate::librdkafka::doubts::Doubts;
+use crate::librdkafka::doubts::{Doubts, Verdict};
 use crate::librdkafka::partitioner::Partitioner;
 use crate::librdkafka::producer::send_one_request_at_a_time;
 use crate::librdkafka::record_size;
 use crate::librdkafka::{self, Callbacks, DataConfig, DataContext};
-use crate::producer::record::{Failure, KAFKAS_BATCH_BYTES, Receipt, buffer_exhausted, checked_size, expired};
+use crate::producer::KeyPlacement;
+use crate::producer::record::{
+    Failure, KAFKAS_BATCH_BYTES, Receipt, buffer_exhausted, checked_size, expired, record_limit,
+};
 use crate::props::Properties;
 
+use self::deadline::{Purged, report_purged};
 use self::in_order::Round;
 use self::reports::{Reports, Tag};
 #[doc(hidden)]
@@ -49,6 +53,9 @@ pub use crate::librdkafka::destination::TopicIdentity;
 pub use crate::librdkafka::destination::{Destination, max_block, wait_on_metadata};
 #[doc(inline)]
 pub use crate::producer::record::{FailedRecord, KeyAndValue, OutgoingRecord};
+
+/// The default of librdkafka's `batch.num.messages`.
+const BATCH_RECORDS: usize = 10_000;
 
 /// The rules of Java's producer that kt applies before it hands a record to librdkafka: partitioning, size limits, and
 /// how long to block.
@@ -172,23 +179,29 @@ impl ProducerContext<Partitioner> for Context {
         let (error, message) = match result {
             Ok(message) => {
                 return match doubts.map_or(Ok(()), |doubts| doubts.check_success(message)) {
-                    Ok(()) => reports.acknowledge(message, tag),
+                    Ok(()) => reports.acknowledge(message, tag, message.offset()),
                     Err(unproven) => reports.fail(message, tag, unproven, true),
                 };
             }
             Err((error, message)) => (error, message),
         };
 
-        let is_in_doubt = doubts.is_some_and(|doubts| doubts.note_failure(message));
+        let was_purged = matches!(error, KafkaError::MessageProduction(PurgeQueue | PurgeInflight));
+        if was_purged && let Some(deadline) = reports.deadline.get() {
+            return deadline.add_purged(Purged {
+                message: message.detach(),
+                tag,
+                error: error.clone(),
+                is_possibly_persisted: is_possibly_persisted(message),
+            });
+        }
+
+        let is_in_doubt = doubts.is_some_and(|doubts| !matches!(doubts.note_failure(message), Verdict::NotInDoubt));
         let may_be_written = is_in_doubt || is_possibly_persisted(message);
         let was_too_large = matches!(error, KafkaError::MessageProduction(MessageSizeTooLarge));
-        let was_purged = matches!(error, KafkaError::MessageProduction(PurgeQueue | PurgeInflight));
 
         if was_too_large && !is_in_doubt && self.rules().may_fit_smaller_batch(message, tag.header_bytes) {
             reports.queue_for_resend(message, tag);
-        } else if was_purged && reports.has_expired() {
-            // `deadline` purges the records when `delivery.timeout.ms` has passed, so such a purge is a timeout.
-            reports.expire(message, tag, may_be_written);
         } else {
             reports.fail(message, tag, to_api_error(error), may_be_written);
         }
@@ -222,8 +235,18 @@ pub struct Producer {
     reports: Arc<Reports>,
     /// How many records librdkafka's buffer holds.
     buffer_records: usize,
+    /// How many records librdkafka puts into a batch at most.
+    batch_records: usize,
     /// The records that are held back while the topic's size limit is unknown. See [`in_order`].
     round: Mutex<Option<Round>>,
+}
+
+impl Drop for Producer {
+    fn drop(&mut self) {
+        if let Some(doubts) = self.doubts() {
+            doubts.detach();
+        }
+    }
 }
 
 impl std::fmt::Debug for Producer {
@@ -238,50 +261,66 @@ impl Producer {
     /// # Errors
     /// Kafka's `ConfigException`, or librdkafka's error for a setting.
     pub fn new(props: &Properties) -> Result<Self, ApiError> {
-        Self::create(librdkafka::producer(props)?, Arc::default(), None)
+        let mut config = librdkafka::producer(props)?;
+        send_one_request_at_a_time(&mut config);
+
+        Self::create(config, Arc::default(), None)
     }
 
-    /// `doubts` are only for a producer that writes to one topic.
+    /// `doubts` are only for an idempotent producer that writes to one topic.
     fn create(mut config: DataConfig, reports: Arc<Reports>, doubts: Option<Arc<Doubts>>) -> Result<Self, ApiError> {
-        send_one_request_at_a_time(&mut config);
-        if doubts.is_some() {
-            Doubts::enable_log(&mut config.rdkafka);
-        }
-
         // librdkafka counts only the values against `buffer.memory`, although each record takes more than 200 bytes
         // besides. Allowing one record for every 256 bytes keeps the real memory near that setting.
-        let records = record_size::Limits::new(&config.props).buffer_memory() / 256;
-        let buffer_records = records.clamp(1000, 10_000_000);
-        config
-            .rdkafka
-            .set("queue.buffering.max.messages", buffer_records.to_string());
+        let by_memory = record_size::Limits::new(&config.props).buffer_memory() / 256;
+        let buffer_records = set_record_limit(
+            &mut config,
+            "queue.buffering.max.messages",
+            by_memory.clamp(1000, 10_000_000),
+        )?;
+        let batch_records = set_record_limit(&mut config, "batch.num.messages", BATCH_RECORDS)?;
+
+        let mut rules = SendRules::new(&mut config);
+        rules.partitioner.key_placement = KeyPlacement::of(&config.props)?;
 
         let data = DataContext {
             doubts,
             ..config.context()?
         };
-        let context = Context::new(data, SendRules::new(&mut config), reports.clone());
+        let context = Context::new(data, rules, reports.clone());
         let inner = config.create(context, |producer: &ThreadedProducer<Context, Partitioner>| {
             producer.client()
         })?;
-        Ok(Self {
+        let producer = Self {
             inner: Arc::new(inner),
             reports,
             buffer_records,
+            batch_records,
             round: Mutex::default(),
-        })
+        };
+
+        if let Some(doubts) = producer.doubts() {
+            doubts.attach(producer.inner.client());
+            doubts.start_inquiries(&config.props).map_err(|e| thread_error(&e))?;
+        }
+        Ok(producer)
+    }
+
+    fn doubts(&self) -> Option<&Arc<Doubts>> {
+        self.inner.context().data.doubts.as_ref()
+    }
+
+    fn note_timestamp(&self, timestamp_ms: Option<i64>) {
+        if let Some(timestamp_ms) = timestamp_ms
+            && let Some(doubts) = self.doubts()
+        {
+            doubts.note_timestamp(timestamp_ms);
+        }
     }
 
     /// Keeps batches within the limit of a topic. To be called before the first record. Otherwise batches that are too
     /// large are split and sent again, which may change the order: see [`Producer::reordered_partitions`].
     pub fn fit_batches(&self, destination: Destination) {
         self.rules().fit_batches(self.inner.client(), destination);
-    }
-
-    /// Makes batches at most this large. To be called before the first record.
-    #[doc(hidden)]
-    pub fn limit_batches(&self, bytes: usize) {
-        self.rules().batch_size.lower_to(self.inner.client(), bytes);
     }
 
     /// Queues a record, blocking while the buffer is full, at most `max.block.ms`. [`Producer::take_failed`] returns
@@ -304,6 +343,7 @@ impl Producer {
 
         let header_bytes = record_size::of_headers(headers);
         self.add_to_round(&record, header_bytes);
+        self.note_timestamp(record.timestamp);
 
         let tag = Tag { line, header_bytes };
         if let Err(e) = enqueue(&self.inner, &record, headers, tag.pack()) {
@@ -318,6 +358,7 @@ impl Producer {
         self.send_held();
         flush_until(&self.inner, || self.is_doomed());
         self.resend_oversized_batches();
+        report_purged(&self.inner);
     }
 
     /// Whether a record of a transaction has failed, so that the transaction can only be aborted.
@@ -460,6 +501,8 @@ impl Producer {
     #[doc(hidden)]
     pub fn take_failures(&self) -> Vec<Failure> {
         self.resend_oversized_batches();
+        report_purged(&self.inner);
+
         let mut failed = std::mem::take(&mut *self.reports.failed.lock());
         if !failed.is_empty() && self.was_denied_producer_id() {
             // librdkafka only reports that it has dropped the records, so the real cause is filled in here.
@@ -481,6 +524,18 @@ impl Producer {
             Some((RDKafkaErrorCode::ClusterAuthorizationFailed, _))
         )
     }
+}
+
+/// Passes one of librdkafka's limits on a number of records on to it, and returns that limit.
+fn set_record_limit(config: &mut DataConfig, key: &str, default: usize) -> Result<usize, ApiError> {
+    let records = record_limit(&config.props, key)?.unwrap_or(default);
+
+    config.rdkafka.set(key, records.to_string());
+    Ok(records)
+}
+
+fn thread_error(cause: &std::io::Error) -> ApiError {
+    ApiError::kafka(format!("Cannot start the producer's thread: {cause}"))
 }
 
 /// Checks a record's size, converts it and these headers to librdkafka's types, and passes it to [`queue`], which

@@ -12,8 +12,8 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use parking_lot::Mutex;
 
-use super::Error;
 use super::settings::{flag, millis};
+use super::{Error, partition_of};
 use crate::admin::Admin;
 use crate::error::ApiError;
 use crate::net::metadata::{Answer, Metadata, Topic, TopicScope};
@@ -25,12 +25,6 @@ const DEFAULT_MAX_AGE: Duration = Duration::from_secs(2);
 const SHORTEST_MAX_AGE: Duration = Duration::from_millis(100);
 /// A topic that takes longer to appear is logged.
 const SLOW_CREATION: Duration = Duration::from_secs(3);
-
-/// Returns the partition that Java's producer chooses for a key, in a topic with `count` partitions.
-#[inline]
-pub fn partition_of(key: &[u8], count: usize) -> usize {
-    ((murmur2::murmur2(key, murmur2::KAFKA_SEED) & 0x7fff_ffff) % count as u32) as usize
-}
 
 /// An existing topic, with the metadata that is needed to choose partitions.
 #[derive(Clone, Debug)]

@@ -38,7 +38,7 @@ pub(crate) fn is_too_old_for_producer_state(timestamp_ms: i64) -> bool {
 
 /// Proof that a partition has none of the batches in doubt.
 #[derive(Debug)]
-pub(super) struct ProofOfAbsence(());
+pub(crate) struct ProofOfAbsence(());
 
 impl ProofOfAbsence {
     /// The batches were sent to another cluster, or to a partition that no longer exists.
@@ -49,7 +49,7 @@ impl ProofOfAbsence {
 
 /// The batches in doubt of one partition.
 #[derive(Debug)]
-pub(super) struct Query {
+pub(crate) struct Query {
     pub partition: TopicPartition,
     /// The sequence of the first batch in doubt.
     pub first_sequence: Sequence,
@@ -67,7 +67,7 @@ pub(super) struct Query {
 
 /// A batch of this producer that was found in the log.
 #[derive(Debug)]
-pub(super) struct StoredBatch {
+pub(crate) struct StoredBatch {
     pub base_sequence: i32,
     pub record_count: i32,
     pub written: Written,
@@ -75,7 +75,7 @@ pub(super) struct StoredBatch {
 
 /// The result of an inquiry for one partition.
 #[derive(Debug)]
-pub(super) enum Finding {
+pub(crate) enum Finding {
     /// The leader remembers the producer, so it does not append a batch twice.
     RetryIsSafe,
     /// All in-sync replicas have these batches of the producer. There is at least one.
@@ -136,7 +136,7 @@ enum ProducerCheck {
 }
 
 /// Returns a finding for each query.
-pub(super) async fn investigate(admin: &Admin, queries: &[Query]) -> HashMap<TopicPartition, Finding> {
+pub(crate) async fn investigate(admin: &Admin, queries: &[Query]) -> HashMap<TopicPartition, Finding> {
     // Each request is tried only once, because after a failure the producer has to look up the leader again.
     let admin = &admin.once();
     let partitions: Vec<_> = queries.iter().map(|query| query.partition.clone()).collect();

@@ -39,7 +39,8 @@ mod destination;
 mod dispatch;
 mod doubt;
 mod error;
-mod inquiry;
+pub(crate) mod inquiry;
+mod key_placement;
 mod link;
 pub mod native;
 mod outbox;
@@ -70,10 +71,11 @@ use kt_formats::TopicPartition;
 use uuid::Uuid;
 
 use self::batch::Batch;
-pub use self::destination::{Destination, Destinations, partition_of};
+pub use self::destination::{Destination, Destinations};
 pub use self::error::{Error, is_about_the_producer};
 #[cfg(feature = "librdkafka")]
 pub(crate) use self::inquiry::is_too_old_for_producer_state;
+pub use self::key_placement::{KeyPlacement, crc32_partition_of, fnv1a_partition_of, partition_of};
 use self::link::FlowControl;
 pub use self::outbox::{OnRefusal, Outbox, Outgoing, Receipt};
 use self::queue::Queue;

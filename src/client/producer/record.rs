@@ -5,7 +5,9 @@ use std::time::Duration;
 use kt_formats::wire::ErrorCode;
 
 use super::record_size;
+use crate::config_def;
 use crate::error::ApiError;
+use crate::props::Properties;
 
 /// The default of `batch.size`.
 pub(crate) const KAFKAS_BATCH_BYTES: usize = 16_384;
@@ -95,6 +97,17 @@ pub(crate) fn checked_size(
         return Err(ApiError::with_text(ErrorCode::INVALID_TIMESTAMP, why));
     }
     Ok(size)
+}
+
+/// Reads one of librdkafka's limits on a number of records. The value 0 means no limit.
+pub(crate) fn record_limit(props: &Properties, key: &str) -> Result<Option<usize>, ApiError> {
+    let Some(text) = props.get(key) else { return Ok(None) };
+
+    match text.trim().parse() {
+        Ok(0) => Ok(None),
+        Ok(records) => Ok(Some(records)),
+        Err(_) => Err(config_def::invalid(key, text, "Not a number of records")),
+    }
 }
 
 pub(crate) fn buffer_exhausted(size: usize, max_block: Duration) -> ApiError {

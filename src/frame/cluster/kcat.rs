@@ -14,7 +14,7 @@ const CONNECTING: &[(&str, &str)] = &[
     ("sasl.oauthbearer.client.secret", "sasl.oauthbearer.client.credentials.client.secret"),
 ];
 
-/// These only count on the command line. In a file they may be a broker's.
+/// These count on the command line, and in the files of a console producer. In other files they may be a broker's.
 #[rustfmt::skip] // one per line
 const TUNING: &[(&str, &str)] = &[
     ("auto.commit.enable", "enable.auto.commit"),
@@ -47,6 +47,25 @@ const VALUES: &[(&str, &str, &str)] = &[
     ("ssl.endpoint.identification.algorithm", "none", ""),
 ];
 
+/// A key of [`TUNING`], a value with a special meaning for librdkafka, and the value that means the same for Java.
+#[rustfmt::skip] // one per line
+const SPECIAL_VALUES: &[(&str, &str, &str)] = &[
+    ("compression.codec", "inherit", "none"),
+    ("message.timeout.ms", "0", "2147483647"),
+    ("socket.receive.buffer.bytes", "0", "-1"),
+    ("socket.send.buffer.bytes", "0", "-1"),
+    ("topic.metadata.refresh.interval.ms", "-1", "2147483647"),
+];
+
+/// The producer settings of librdkafka that Java lacks, and that the console producers obey.
+pub const PRODUCER_KEYS: [&str; 5] = [
+    "batch.num.messages",
+    "compression.level",
+    "partitioner",
+    "queue.buffering.max.kbytes",
+    "queue.buffering.max.messages",
+];
+
 /// What the client of a schema registry reads from the same properties.
 const REGISTRY_PREFIXES: [&str; 3] = ["schema.registry.", "basic.auth.", "bearer.auth."];
 
@@ -60,20 +79,72 @@ pub(super) fn rename_in_file(props: &mut Properties) {
 
 /// Renames the settings of a command line.
 pub(super) fn rename_typed(props: &mut Properties) {
+    rename_tuning(props);
+    rename(props, CONNECTING);
+
+    // This is rpk's name. If it were ignored, the command would act on the default cluster.
+    rename(props, &[("brokers", "bootstrap.servers")]);
+}
+
+fn rename_tuning(props: &mut Properties) {
     // kcat takes the settings of a topic with this prefix, too.
     let prefixed = props
         .iter()
         .filter_map(|(key, _)| Some((key.to_owned(), key.strip_prefix("topic.")?.to_owned())));
     for (key, bare) in Vec::from_iter(prefixed) {
-        if config_def::is_defined(&bare) || TUNING.iter().any(|(name, _)| *name == bare) {
+        let is_librdkafkas = PRODUCER_KEYS.contains(&bare.as_str()) || TUNING.iter().any(|(name, _)| *name == bare);
+        if is_librdkafkas || config_def::is_defined(&bare) {
             rename(props, &[(&key, &bare)]);
         }
     }
-    rename(props, TUNING);
-    rename(props, CONNECTING);
 
-    // This is rpk's name. If it were ignored, the command would act on the default cluster.
-    rename(props, &[("brokers", "bootstrap.servers")]);
+    for (key, librdkafkas, javas) in SPECIAL_VALUES {
+        if props.get(key).map(str::trim) == Some(librdkafkas) {
+            props.set(*key, *javas);
+        }
+    }
+
+    // Java has no fractions of a millisecond.
+    const LINGER: &str = "queue.buffering.max.ms";
+    if let Some(ms) = props.get(LINGER).and_then(|ms| ms.trim().parse::<f64>().ok()) {
+        props.set(LINGER, ms.ceil().to_string());
+    }
+
+    rename(props, TUNING);
+}
+
+/// Gives a producer's settings their Java names, wherever they come from. `compression.type` must have its last value.
+///
+/// # Errors
+/// The size of the queue is not a number.
+pub fn translate_for_producer(props: &mut Properties) -> CliResult {
+    // librdkafka's default is a million, but Java refuses more than five for an idempotent producer.
+    let in_flight = props
+        .get("max.in.flight")
+        .and_then(|count| count.trim().parse::<u32>().ok());
+    if let Some(count) = in_flight {
+        props.set("max.in.flight", count.min(5).to_string());
+    }
+    rename_tuning(props);
+
+    const QUEUE: &str = "queue.buffering.max.kbytes";
+    if let Some(text) = props.remove(QUEUE) {
+        let Ok(kbytes) = text.trim().parse::<u32>() else {
+            return Err(CliError::failed(format!("{QUEUE} must be a number, not {text}")));
+        };
+        props.set_default("buffer.memory", (u64::from(kbytes) * 1024).to_string());
+    }
+
+    // The level -1 is the codec's default. As in librdkafka, a codec without levels ignores it.
+    let codec = props.get("compression.type").unwrap_or("none").trim();
+    let level_key = format!("compression.{codec}.level");
+    if let Some(level) = props.get("compression.level").map(|level| level.trim().to_owned())
+        && level != "-1"
+        && config_def::is_defined(&level_key)
+    {
+        props.set_default(level_key, level);
+    }
+    Ok(())
 }
 
 fn rename(props: &mut Properties, names: &[(&str, &str)]) {

@@ -10,7 +10,7 @@ mod client_log;
 pub mod connect_deadline;
 pub mod contexts_file;
 mod dry_run;
-mod kcat;
+pub mod kcat;
 pub mod nearest;
 pub(crate) mod opened;
 pub mod properties_file;

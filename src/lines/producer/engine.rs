@@ -12,64 +12,24 @@ use kt_formats::TopicPartition;
 
 use crate::json_record::ByteHeaders;
 
-const MAX_IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
-/// With more partitions, the buffer cannot hold a full batch for each, so larger batches cannot make up for having only
-/// one request in flight.
-const MANY_PARTITIONS: usize = 16;
-/// A batch of the default size holds dozens of records of this size.
-const SMALL_RECORD_BYTES: usize = 16 << 10;
-/// The default batch size wherever a topic does not have to share one request at a time among its partitions. A slow
-/// link would not carry more within the console producer's request timeout.
-const SMALLER_BATCH_BYTES: usize = 512 << 10;
-
 pub enum Engine {
     /// For the console producers.
     Librdkafka(Box<Renewable>),
     Own(Box<Stream>),
 }
 
-/// A producer, and what its successor needs after a delivery timeout.
+/// A producer, and what its successor needs after a delivery timeout or a batch that must not be retried.
 #[derive(Debug)]
 pub struct Renewable {
     current: Producer,
     props: Properties,
     spreads_keyless: bool,
-    /// Whether `batch.size` is kt's default for files and pipes, which is adapted to the topic.
-    has_bulk_batches: bool,
-    batch_limit: Option<usize>,
     destination: Option<(String, Destination)>,
     identity: Option<TopicIdentity>,
 }
 
 impl Renewable {
-    /// Adapts the defaults for files and pipes to a topic, before its first record.
-    ///
-    /// librdkafka sends one partition in each request. It sends a partition's next batch before the response only if
-    /// the batch in flight has fewer than five records. So with small records in bulk, five requests on a connection
-    /// are still one for each partition. If a pair of batches does overtake, the producer reports the first as unknown.
-    fn suit_topic(&mut self, partitions: usize, first_record_bytes: usize) -> Result<(), ApiError> {
-        if !self.has_bulk_batches {
-            return Ok(());
-        }
-
-        // A transaction has begun by now, so its producer cannot be replaced.
-        let may_choose = !self.props.contains_key(MAX_IN_FLIGHT) && !self.props.contains_key("transactional.id");
-        let needs_more_requests = partitions > MANY_PARTITIONS && first_record_bytes <= SMALL_RECORD_BYTES;
-        if may_choose && needs_more_requests {
-            self.props.set(MAX_IN_FLIGHT, "5");
-            self.current = self.current.successor(&self.props)?;
-        }
-
-        if partitions == 1 || self.props.contains_key(MAX_IN_FLIGHT) {
-            self.batch_limit = Some(SMALLER_BATCH_BYTES);
-        }
-        Ok(())
-    }
-
     fn prepare(&self) {
-        if let Some(bytes) = self.batch_limit {
-            self.current.limit_batches(bytes);
-        }
         if self.spreads_keyless {
             self.current.spread_keyless();
         }
@@ -86,13 +46,11 @@ impl fmt::Debug for Engine {
 }
 
 impl Engine {
-    pub fn on_librdkafka(props: &Properties, spreads_keyless: bool, has_bulk_batches: bool) -> Result<Self, ApiError> {
+    pub fn on_librdkafka(props: &Properties, spreads_keyless: bool) -> Result<Self, ApiError> {
         Ok(Self::Librdkafka(Box::new(Renewable {
             current: Producer::with_own_deadline(props)?,
             props: props.clone(),
             spreads_keyless,
-            has_bulk_batches,
-            batch_limit: None,
             destination: None,
             identity: None,
         })))
@@ -142,7 +100,7 @@ impl Engine {
         // Both producers reject the same settings.
         let props = kt_client::librdkafka::producer(props)?.props;
 
-        let mut stream = Stream::new(Settings::new(&props, given), topic);
+        let mut stream = Stream::new(Settings::new(&props, given)?, topic);
         if holds_back {
             stream.hold_back_after_failures();
         }
@@ -180,7 +138,6 @@ impl Engine {
         props: &Properties,
         topic: &str,
         may_batch_like_java: bool,
-        first_record_bytes: usize,
     ) -> Result<usize, ApiError> {
         match self {
             Self::Librdkafka(producer) => {
@@ -189,7 +146,6 @@ impl Engine {
                     found = found.with_default_batch_size();
                 }
 
-                producer.suit_topic(found.partitions(), first_record_bytes)?;
                 producer.destination = Some((topic.to_owned(), found));
                 producer.identity = Some(identity);
                 producer.prepare();

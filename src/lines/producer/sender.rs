@@ -179,7 +179,7 @@ impl Sender {
         }
 
         if !self.topic_is_known {
-            let partitions = self.find_topic(record.value.map_or(0, <[u8]>::len)).await;
+            let partitions = self.find_topic().await;
             if let (Some(partition), Ok(count)) = (self.settings.partition, &partitions)
                 && usize::try_from(partition).is_ok_and(|n| n >= *count)
             {
@@ -210,8 +210,7 @@ impl Sender {
     /// Does what the first record would do, which may create the topic. That record reports a failure.
     pub async fn prepare_topic(&mut self) {
         if !self.topic_is_known && !self.lacks_transaction() {
-            let first_record_bytes = 0;
-            self.topic_is_known = self.find_topic(first_record_bytes).await.is_ok();
+            self.topic_is_known = self.find_topic().await.is_ok();
         }
     }
 
@@ -220,7 +219,7 @@ impl Sender {
     }
 
     /// Returns the number of its partitions.
-    async fn find_topic(&mut self, first_record_bytes: usize) -> Result<usize, ApiError> {
+    async fn find_topic(&mut self) -> Result<usize, ApiError> {
         if let Some((at, error)) = &self.lookup_failure
             && (self.settings.holds_back || at.elapsed() < LOOKUP_FAILURE_TIME)
             && self.settings.remembers_failed_lookup
@@ -230,12 +229,7 @@ impl Sender {
 
         let found = self
             .producer
-            .find(
-                &self.props,
-                &self.settings.topic,
-                self.settings.may_batch_like_java,
-                first_record_bytes,
-            )
+            .find(&self.props, &self.settings.topic, self.settings.may_batch_like_java)
             .await;
         found.inspect_err(|e| self.lookup_failure = Some((Instant::now(), e.clone())))
     }

@@ -179,14 +179,15 @@ pub(crate) async fn connect_and_run(
         choice = choice.notifying_if_unreachable(unreachable.clone());
     }
 
+    let choice = choice.also_reading(|key| request.tuning.reads(key));
     let target = choice.open_in(ui, session, Access::Change)?;
     run(ui, &target, request).await
 }
 
 pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliResult {
     let is_typed = request.feed.is_typed();
-    let given = &request.tuning.given(target);
-    let props = request.tuning.producer_props(target, &request.delivery, is_typed);
+    let given = &request.tuning.given(target)?;
+    let props = request.tuning.producer_props(target, &request.delivery, is_typed)?;
 
     if request.behavior.checks_target && !TopicCheck::may_be_created(&props) {
         reading::ensure_exists(&props, &request.topic, None).await?;

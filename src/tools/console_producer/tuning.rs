@@ -1,7 +1,8 @@
 //! The properties of the producer (Kafka: `ConsoleProducerOptions.producerProps`).
 
+use kt_client::producer::KeyPlacement;
 use kt_client::props::Properties;
-use kt_frame::cluster::Target;
+use kt_frame::cluster::{Target, kcat};
 use kt_frame::{CliError, CliResult};
 use kt_lines::producer::{Engine, Settings};
 
@@ -23,8 +24,22 @@ pub(crate) mod defaults {
 
 /// Just below the default `max.message.bytes` of all Kafka releases.
 const BULK_BATCH_BYTES: &str = "1000000";
+/// librdkafka has five such requests in flight. A slow link would not carry more within the console producer's request
+/// timeout.
+const LIBRDKAFKA_BULK_BATCH_BYTES: &str = "524288";
 const JAVA_DELIVERY_TIMEOUT_MS: i64 = 120_000;
 const JAVA_REQUEST_TIMEOUT_MS: i64 = 30_000;
+
+/// The producer settings that kt's own producer cannot obey, each with its default, which is accepted.
+#[rustfmt::skip] // one per line
+const UNSUPPORTED: &[(&str, &str)] = &[
+    ("enable.gapless.guarantee", "false"),
+    ("partitioner.availability.timeout.ms", "0"),
+    ("partitioner.rack.aware", "false"),
+    ("queue.buffering.backpressure.threshold", "1"),
+    ("queuing.strategy", "fifo"),
+    ("sticky.partitioning.linger.ms", "10"),
+];
 
 /// The options that override properties of the producer. Each is named after its property.
 #[derive(Debug, Default)]
@@ -59,7 +74,7 @@ pub(crate) enum Profile {
 impl Tuning {
     /// The properties that the user has set. An option overrides a property (Kafka:
     /// `CommandLineUtils.maybeMergeOptions`).
-    pub(super) fn given(&self, target: &Target) -> Properties {
+    pub(super) fn given(&self, target: &Target) -> CliResult<Properties> {
         let mut props = target.connect.props.clone();
 
         // A file or a context may be that of an application, whose producer this one would fence.
@@ -72,12 +87,28 @@ impl Tuning {
                 props.set(option.property, value);
             }
         }
-        props
+
+        if self.profile == Profile::Kafka {
+            // Java's producer does not know these.
+            for key in kcat::PRODUCER_KEYS {
+                props.remove(key);
+            }
+        } else {
+            kcat::translate_for_producer(&mut props)?;
+        }
+        Ok(props)
+    }
+
+    /// Whether the producer obeys or refuses a property that Java's lacks.
+    pub(super) fn reads(&self, key: &str) -> bool {
+        let is_checked = self.profile == Profile::RealNetworks && UNSUPPORTED.iter().any(|(name, _)| *name == key);
+
+        is_checked || kcat::PRODUCER_KEYS.contains(&key)
     }
 
     /// `is_typed` tells whether the input comes from a terminal.
-    pub fn producer_props(&self, target: &Target, delivery: &Delivery, is_typed: bool) -> Properties {
-        let given = &self.given(target);
+    pub fn producer_props(&self, target: &Target, delivery: &Delivery, is_typed: bool) -> CliResult<Properties> {
+        let given = &self.given(target)?;
         let mut props = given.clone();
 
         props.set("bootstrap.servers", target.bootstrap_servers());
@@ -101,14 +132,15 @@ impl Tuning {
                 format!("kt-console-producer-{}", uuid::Uuid::new_v4()),
             );
         }
-        props
+        Ok(props)
     }
 
     /// Creates the producer for the result of [`Self::producer_props`].
     pub fn engine(&self, target: &Target, props: &Properties, settings: &Settings) -> CliResult<Engine> {
-        let given = &self.given(target);
-        if self.profile != Profile::Kafka {
-            refuse_other_partitioner(given)?;
+        let given = &self.given(target)?;
+        refuse_two_partitioners(given)?;
+        if self.profile == Profile::RealNetworks {
+            refuse_unsupported(given)?;
         }
 
         // librdkafka cannot stop a partition after a failure.
@@ -117,9 +149,7 @@ impl Tuning {
             Engine::own(props, given, &settings.topic, settings.holds_back)
         } else {
             let spreads_keyless = self.profile != Profile::Kafka || settings.may_batch_like_java;
-            let has_bulk_batches =
-                !given.contains_key("batch.size") && props.get("batch.size") == Some(BULK_BATCH_BYTES);
-            Engine::on_librdkafka(props, spreads_keyless, has_bulk_batches)
+            Engine::on_librdkafka(props, spreads_keyless)
         };
 
         engine.map_err(|e| CliError::failed(e.to_string()))
@@ -146,7 +176,12 @@ impl Tuning {
     /// Java's producer puts a batch of 16 KiB for each partition into one request. librdkafka sends a request for each
     /// batch, so at that size it would need many more round trips.
     fn suit_bulk_input(&self, props: &mut Properties) {
-        props.set_default("batch.size", BULK_BATCH_BYTES);
+        let batch_bytes = match self.profile {
+            Profile::Kafka | Profile::Bulk => LIBRDKAFKA_BULK_BATCH_BYTES,
+            Profile::RealNetworks => BULK_BATCH_BYTES,
+        };
+        props.set_default("batch.size", batch_bytes);
+
         if self.profile == Profile::Kafka {
             return;
         }
@@ -172,26 +207,55 @@ fn option(property: &'static str, value: Option<impl ToString>, kafkas_default: 
     }
 }
 
-/// `partitioner` is a property of librdkafka. Ignoring it would put keys into other partitions than the user's clients do.
-fn refuse_other_partitioner(given: &Properties) -> CliResult {
-    match given.get("partitioner").map(str::trim) {
-        Some(name) if !name.starts_with("murmur2") => Err(CliError::failed(format!(
-            "partitioner={name} is not supported, because kt places keys as Java does; remove it, or name the --partition"
-        ))),
-        _ => Ok(()),
+/// Java's properties that ignore keys would override librdkafka's `partitioner`.
+fn refuse_two_partitioners(given: &Properties) -> CliResult {
+    let placement = KeyPlacement::of(given).map_err(|e| CliError::failed(e.text()))?;
+    if !given.contains_key("partitioner") || placement == KeyPlacement::Random {
+        return Ok(());
     }
+
+    for (key, default) in [("partitioner.class", ""), ("partitioner.ignore.keys", "false")] {
+        if other_value(given, key, default).is_some() {
+            return Err(CliError::failed(format!(
+                "partitioner and {key} contradict each other; remove one of them"
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn refuse_unsupported(given: &Properties) -> CliResult {
+    for (key, default) in UNSUPPORTED {
+        if let Some(value) = other_value(given, key, default) {
+            return Err(CliError::failed(format!(
+                "{key}={value} is not supported; remove it, or override it with -X {key}={default}"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the value of a property, unless that is its default.
+fn other_value<'a>(props: &'a Properties, key: &str, default: &str) -> Option<&'a str> {
+    let value = props.get(key)?.trim();
+
+    (!value.eq_ignore_ascii_case(default)).then_some(value)
 }
 
 /// kt's own producer has only one level of lz4, which stands for Java's default of 9.
 fn refuse_lz4_level(props: &Properties) -> CliResult {
-    let uses_lz4 = props.get("compression.type").map(str::trim) == Some("lz4");
+    const LEVEL: &str = "compression.lz4.level";
 
-    match props.get("compression.lz4.level").map(str::trim) {
-        Some(level) if uses_lz4 && level != "9" => Err(CliError::failed(format!(
-            "compression.lz4.level={level} is not supported; remove it, or use zstd or gzip, which have levels"
-        ))),
-        _ => Ok(()),
-    }
+    let uses_lz4 = props.get("compression.type").map(str::trim) == Some("lz4");
+    let Some(level) = other_value(props, LEVEL, "9").filter(|_| uses_lz4) else {
+        return Ok(());
+    };
+
+    let is_translated = props.get("compression.level").map(str::trim) == Some(level);
+    let key = if is_translated { "compression.level" } else { LEVEL };
+    Err(CliError::failed(format!(
+        "{key}={level} is not supported with lz4; remove it, or use zstd or gzip, which have levels"
+    )))
 }
 
 /// `given` are the properties that the user has set.

@@ -371,19 +371,49 @@ fn no_writer_loses_a_first_batch_that_is_refused() {
 }
 
 #[test]
-fn a_batch_that_is_overtaken_is_unknown() {
-    let (user, _broker) = User::with_broker("");
-    user.succeed("seq -f %05000g 20 > input");
+fn no_batch_overtakes_another_with_any_number_of_partitions() {
+    in_parallel(&WRITERS, 3, |writer| {
+        let (user, _broker) = User::with_broker("--topic t:20");
+        user.succeed("kt install-links bin && seq -f %05000g 9 > values && sed 's/^/key\t/' values > input");
+        user.succeed("kt broker-ctl delay Produce 50ms && kt broker-ctl fail Produce NOT_LEADER_OR_FOLLOWER times=1");
+
+        let keys = if writer.starts_with("kt produce") {
+            "-K '\t'"
+        } else {
+            "--reader-property parse.key=true"
+        };
+        let five = "--command-property max.in.flight.requests.per.connection=5";
+        user.succeed(&format!("{writer} --topic t --batch-size 16384 {keys} {five} < input"));
+
+        user.succeed("kt consume t -F -n 9 | cmp - values");
+    });
+}
+
+#[test]
+fn a_load_test_does_not_count_an_overtaken_batch_as_written() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("kt broker-ctl fail Produce NOT_LEADER_OR_FOLLOWER times=1");
 
     // The broker refuses the first request only once the second is on its way.
     let network = Network::to(&user.servers);
     network.state().round_trip = Duration::from_millis(100);
-    let writer = format!(
-        "kt console-producer -X max.in.flight.requests.per.connection=5 --map {}",
-        network.map
-    );
+    let load = "kt perf-test producer t --num-records 9 --record-size 5000 -X batch.size=16384";
 
-    user.fail(&write_through_refusal(&user, &writer, "t"), "unknown: lines 1-3");
+    user.fail(
+        &format!("{load} -X enable.idempotence=true --map {}", network.map),
+        "records may be missing",
+    );
+}
+
+#[test]
+fn the_verifiable_producer_reports_only_what_is_written() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.write("retrying", "retries=10\nbatch.size=1");
+    user.succeed("kt broker-ctl delay Produce 50ms && kt broker-ctl fail Produce NOT_LEADER_OR_FOLLOWER times=1");
+
+    user.succeed("kt verifiable-producer --topic t --max-messages 4 --command-config retrying");
+
+    assert_eq!(user.succeed("kt consume t"), "0\n1\n2\n3\n");
 }
 
 #[test]
@@ -391,7 +421,12 @@ fn records_that_a_former_leader_has_refused_are_unknown() {
     let (user, _broker) = User::with_broker("--topic t:1");
     user.succeed("kt broker-ctl fail Produce NOT_LEADER_OR_FOLLOWER");
 
-    in_parallel(&["kt produce", "kt console-producer --timeout 20"], 2, |writer| {
+    let writers = [
+        "kt produce",
+        "kt produce -X retries=100",
+        "kt console-producer --timeout 20",
+    ];
+    in_parallel(&writers, 3, |writer| {
         user.fail(
             &format!("seq 5 | {writer} --topic t -X delivery.timeout.ms=2000"),
             "0 records written, 0 not written, 5 unknown",
@@ -403,37 +438,30 @@ fn records_that_a_former_leader_has_refused_are_unknown() {
 const IMPORTERS: [&str; 2] = ["kt produce", "kt console-producer -X retries=1000"];
 const IMPORT: &str = "--topic t --input-format jsonl -X linger.ms=0";
 
-/// The response to the second line has been lost.
-#[track_caller]
-fn assert_once_or_unknown(user: &User, mut producer: Running) {
-    let (exit, said) = producer.finish();
-    let values = user.succeed("kt consume t -p 0");
-
-    let is_unknown = exit == 1 && said.contains("unknown: line 2");
-    assert!(values == "first\nsecond\n" || is_unknown, "{values}{said}");
-}
-
 #[test]
-fn no_writer_hides_a_duplicate_of_an_old_record() {
+fn no_writer_doubles_an_old_record() {
     in_parallel(&IMPORTERS, 2, |writer| {
         let outage = Outage::start("--topic t:1 --override log.retention.ms=-1");
         let user = User::of(&outage.servers);
-        let (producer, mut input) = start_with_input(&user, &format!("{writer} {IMPORT}"));
+        let (mut producer, mut input) = start_with_input(&user, &format!("{writer} {IMPORT}"));
 
         outage.lose_responses_after(1);
         for (value, count) in [("first", 1), ("second", 2)] {
             writeln!(input, r#"{{"value": "{value}", "timestamp": 1700000000000}}"#).unwrap();
             user.succeed(&format!("kt consume t -F -n {count}"));
         }
+        writeln!(input, r#"{{"value": "third", "timestamp": 1700000000000}}"#).unwrap();
         outage.restart();
         drop(input);
 
-        assert_once_or_unknown(&user, producer);
+        let (exit, said) = producer.finish();
+        assert_eq!(exit, 0, "{writer}: {said}");
+        assert_eq!(user.succeed("kt consume t"), "first\nsecond\nthird\n", "{writer}");
     });
 }
 
 #[test]
-fn no_writer_hides_a_duplicate_after_a_refusal_in_another_partition() {
+fn no_writer_doubles_a_record_after_a_refusal_in_another_partition() {
     in_parallel(&IMPORTERS, 2, |writer| {
         let (user, _broker) = User::with_broker("--nodes 3");
         user.succeed("kt topics create t --replica-assignment 2,3 && kt broker-ctl drop Produce after=1");
@@ -448,10 +476,13 @@ fn no_writer_hides_a_duplicate_after_a_refusal_in_another_partition() {
         user.succeed("kt broker-ctl stop 2 && kt broker-ctl heal && kt broker-ctl fail Produce INVALID_RECORD times=1");
         writeln!(input, r#"{{"partition": 1, "value": "refused"}}"#).unwrap();
         producer.wait_for("writing to t failed");
+        writeln!(input, r#"{{"partition": 0, "value": "third"}}"#).unwrap();
         user.succeed("kt broker-ctl restart");
         drop(input);
 
-        assert_once_or_unknown(&user, producer);
+        let (_, said) = producer.finish();
+        assert!(said.contains("3 records written, 1 not written"), "{writer}: {said}");
+        assert_eq!(user.succeed("kt consume t -p 0"), "first\nsecond\nthird\n", "{writer}");
     });
 }
 

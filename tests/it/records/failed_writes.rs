@@ -188,3 +188,36 @@ fn kt_produce_obeys_or_refuses_its_settings() {
 
     assert_eq!(user.succeed("kt get-offsets t"), "t:0:2\nt:1:2\nt:2:2\n");
 }
+
+#[test]
+fn kt_produce_obeys_or_refuses_the_settings_of_librdkafka() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let consumers_keys = "group.id=app\nauto.offset.reset=smallest\nenable.partition.eof=true\nfetch.wait.max.ms=5";
+    let with_file = |settings: &str| {
+        user.write("kcat.conf", format!("{consumers_keys}\n{settings}"));
+        "seq -f %0200g 10 | kt produce t --command-config kcat.conf"
+    };
+
+    let special_values = "queue.buffering.max.ms=0.5\nmessage.timeout.ms=0\nmax.in.flight=1000000";
+    user.succeed(with_file(special_values));
+
+    for (settings, complaint) in [
+        ("message.max.bytes=100", "max.request.size"),
+        ("compression.codec=lz4\ncompression.level=3", "compression.level=3"),
+        ("compression.codec=gzip\ncompression.level=12", "compression.gzip.level"),
+        ("enable.gapless.guarantee=true", "enable.gapless.guarantee=true"),
+        ("batch.num.messages=many", "batch.num.messages"),
+        ("partitioner=crc", "consistent_random"),
+    ] {
+        user.fail(with_file(settings), complaint);
+    }
+
+    // Only the first batch of each run is refused, and it has three records.
+    for limit in ["batch.num.messages=3", "queue.buffering.max.messages=3"] {
+        user.succeed("kt broker-ctl fail Produce NOT_ENOUGH_REPLICAS times=1");
+        user.fail(
+            &format!("seq 10 | kt produce t -X retries=0 -X {limit}"),
+            "7 records written, 3 not written",
+        );
+    }
+}

@@ -1,6 +1,10 @@
-//! Where records without a key go.
+//! Which partitions records go to.
+
+use rdkafka::producer::{BaseProducer, BaseRecord, Producer};
 
 use super::Desk;
+use crate::support::in_parallel;
+use crate::support::user::{LIMIT, User};
 
 const ROUND_ROBIN: &str = "partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner";
 
@@ -52,4 +56,60 @@ fn a_partition_is_kept_until_its_batch_is_full() {
     for topic in ["many", "perf"] {
         assert!(!desk.ends(topic).contains(&0), "{topic}");
     }
+}
+
+#[test]
+fn keys_go_where_librdkafkas_partitioner_puts_them() {
+    let (user, _broker) = User::with_broker("");
+    let keys: Vec<String> = (0..40).map(|number| format!("key-{number}")).collect();
+    user.write("input", keys.iter().map(|key| format!("{key}:v\n")).collect::<String>());
+
+    let names = [
+        "murmur2",
+        "murmur2_random",
+        "consistent",
+        "consistent_random",
+        "fnv1a",
+        "fnv1a_random",
+    ];
+    in_parallel(&names, 3, |name| {
+        user.succeed(&format!(
+            "kt topics create {name}-peer {name}-own {name}-console --partitions 7"
+        ));
+
+        let peer: BaseProducer = rdkafka::ClientConfig::new()
+            .set("bootstrap.servers", user.servers.as_str())
+            .set("partitioner", *name)
+            .create()
+            .unwrap();
+        let topic = format!("{name}-peer");
+        for key in &keys {
+            let record = BaseRecord::to(&topic).key(key.as_str()).payload("v");
+            peer.send(record).map_err(|(error, _)| error).unwrap();
+        }
+        peer.flush(LIMIT).unwrap();
+
+        user.succeed(&format!(
+            "kt produce {name}-own -K : -X partitioner={name} < input && \
+             echo topic.partitioner={name} > {name}.conf && \
+             kt console-producer {name}-console -K : --command-config {name}.conf < input"
+        ));
+
+        let placed = |writer: &str| user.succeed(&format!("kt consume {name}-{writer} -f '%k %p\\n' | sort"));
+        assert_eq!(placed("peer").lines().count(), keys.len());
+        assert_eq!(placed("own"), placed("peer"), "{name}");
+        assert_eq!(placed("console"), placed("peer"), "{name}");
+    });
+}
+
+#[test]
+fn only_the_random_partitioners_spread_records() {
+    let (user, _broker) = User::with_broker("--topic fixed:4 --topic spread:4");
+
+    user.succeed("seq 40 | kt produce fixed --batch-size 1 -X partitioner=consistent");
+    user.succeed("seq 40 | kt console-producer fixed --batch-size 1 -X partitioner=consistent");
+    assert_eq!(user.succeed("kt consume fixed -f '%p\\n' | sort -u"), "0\n");
+
+    user.succeed("seq 40 | kt produce spread -k same --batch-size 1 -X partitioner=random");
+    assert_eq!(user.succeed("kt consume spread -f '%p\\n' | sort -u"), "0\n1\n2\n3\n");
 }

@@ -19,6 +19,7 @@ use rdkafka::types::RDKafkaRespErr;
 use super::buffer::Buffer;
 use super::{Client, label_of};
 use crate::error::ApiError;
+use crate::librdkafka::doubts::check_acknowledged;
 use crate::librdkafka::produce::to_api_error;
 use crate::librdkafka::statistics::{self, Statistics};
 use crate::producer::burst::{Reports, Run, extend_runs};
@@ -94,6 +95,10 @@ impl EventSinks {
                 .failed(runs, &to_api_error(&KafkaError::MessageProduction(code.into()))),
         }
 
+        self.release(runs);
+    }
+
+    fn release(&self, runs: &[Run]) {
         let records = runs.iter().map(|run| run.records).sum();
         let bytes = runs.iter().map(|run| run.records * run.label.value_bytes).sum();
         self.buffer.release(records, bytes);
@@ -184,6 +189,7 @@ impl NativeEvent {
     fn handle_deliveries(&self, sinks: &EventSinks) {
         let mut runs = Vec::new();
         let mut code = RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR;
+        let mut acknowledged = Ok(());
 
         // SAFETY: the event lives as long as `self`, and its messages as long as the event. The payload is unused.
         while let Some(message) = unsafe { rdkafka_sys::rd_kafka_event_message_next(self.0.as_ptr()).as_ref() } {
@@ -191,11 +197,22 @@ impl NativeEvent {
                 sinks.report(&std::mem::take(&mut runs), code);
             }
 
+            // An event has either one batch, or the records that librdkafka only assumes to be written.
+            if runs.is_empty() && message.err == RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR {
+                // SAFETY: the message is alive, and is that of a delivery report.
+                acknowledged = unsafe { check_acknowledged(message) };
+            }
+
             code = message.err;
             extend_runs(&mut runs, label_of(message));
         }
 
-        sinks.report(&runs, code);
+        if let Err(unproven) = acknowledged {
+            sinks.reports.failed(&runs, &unproven);
+            sinks.release(&runs);
+        } else {
+            sinks.report(&runs, code);
+        }
     }
 
     fn handle_statistics(&self, sinks: &EventSinks) {

@@ -6,6 +6,8 @@
 //! caller continues with a new producer, the *successor*. The remaining records fail if they are overdue or may have
 //! been written. The others are *carried* over to the successor, in their order and with their age.
 //!
+//! A successor also takes over if librdkafka must not retry a batch in doubt, because it cannot skip one.
+//!
 //! Records are identified by their *line number*, an ascending number that the caller gives each of them. Their age
 //! is not tracked for each record, but for each [`TimeBucket`]. For example, if lines 1 to 500 are sent within 100 ms,
 //! they share a bucket. That bucket is overdue if any of the 500 is still pending after `delivery.timeout.ms`.
@@ -16,15 +18,17 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use rdkafka::message::{BorrowedMessage, Message, OwnedMessage};
-use rdkafka::producer::ThreadedProducer;
+use rdkafka::error::KafkaError;
+use rdkafka::message::{Message, OwnedMessage};
+use rdkafka::producer::{Producer as _, ThreadedProducer};
 
 use super::in_order::assigned_partition;
 use super::reports::{Reports, Tag};
-use super::{Context, OutgoingRecord, Producer, flush_until};
+use super::{Context, OutgoingRecord, Producer, flush_until, thread_error, to_api_error};
 use crate::error::ApiError;
 use crate::librdkafka;
 use crate::librdkafka::backlog::Backlog;
+use crate::librdkafka::doubts::{Doubts, Verdict};
 use crate::librdkafka::partitioner::Partitioner;
 use crate::producer::record::expired;
 use crate::props::Properties;
@@ -49,12 +53,21 @@ struct Carried {
     sent_at: Instant,
 }
 
+/// A record that librdkafka has given back, and that waits for [`report_purged`].
+pub(super) struct Purged {
+    pub message: OwnedMessage,
+    pub tag: Tag,
+    pub error: KafkaError,
+    pub is_possibly_persisted: bool,
+}
+
 /// Tracks the age of the pending records. A producer and its successors share one `Deadline`.
 pub(super) struct Deadline {
     /// Oldest first.
     buckets: Mutex<VecDeque<TimeBucket>>,
     timeout: Duration,
     has_expired: AtomicBool,
+    purged: Mutex<Vec<Purged>>,
     carried: Mutex<Vec<Carried>>,
     /// Whether the caller has discarded the backlog, so that nothing is carried over any more.
     is_abandoned: Arc<AtomicBool>,
@@ -80,8 +93,12 @@ impl Deadline {
         Backlog::new(move || counted.lock().records(), discard)
     }
 
+    pub fn add_purged(&self, record: Purged) {
+        self.purged.lock().push(record);
+    }
+
     /// Keeps an unwritten record for the successor. Returns false if its own time is up.
-    pub fn carry(&self, message: &BorrowedMessage<'_>, tag: Tag) -> bool {
+    fn carry(&self, message: &OwnedMessage, tag: Tag) -> bool {
         let buckets = self.buckets.lock();
         let index = buckets.partition_point(|bucket| bucket.last_line < tag.line);
         let Some(&TimeBucket { sent_at, .. }) = buckets.get(index) else {
@@ -91,7 +108,7 @@ impl Deadline {
             return false;
         }
 
-        let message = message.detach();
+        let message = message.clone();
         self.carried.lock().push(Carried { message, tag, sent_at });
         true
     }
@@ -165,11 +182,11 @@ impl Producer {
         const TIMEOUT: &str = "delivery.timeout.ms";
 
         let mut config = librdkafka::producer(props)?;
-        let doubts = Some(Arc::default());
+        let is_idempotent = config.rdkafka.get("enable.idempotence") == Some("true");
+        let doubts = is_idempotent.then(|| Arc::new(Doubts::new(&mut config.rdkafka)));
 
         // Only an idempotent producer without transactions benefits. A timeout aborts a transaction, and without
         // idempotence any retry can write a record twice anyway.
-        let is_idempotent = config.rdkafka.get("enable.idempotence") == Some("true");
         let is_transactional = props.contains_key("transactional.id");
         if !is_idempotent || is_transactional {
             return Self::create(config, reports, doubts);
@@ -188,6 +205,7 @@ impl Producer {
             buckets: Mutex::default(),
             timeout,
             has_expired: AtomicBool::new(false),
+            purged: Mutex::default(),
             carried: Mutex::default(),
             is_abandoned: Arc::default(),
             backlog: Arc::new(Mutex::new(Backlog::of(&producer.inner))),
@@ -201,7 +219,7 @@ impl Producer {
         let thread = std::thread::Builder::new().name("kt-deadline".to_owned());
         thread
             .spawn(move || enforce_deadline(&inner, &reports))
-            .map_err(|e| ApiError::kafka(format!("Cannot start the producer's thread: {e}")))?;
+            .map_err(|e| thread_error(&e))?;
         Ok(producer)
     }
 
@@ -272,23 +290,41 @@ impl Producer {
     }
 }
 
-/// Purges all pending records once the oldest is overdue. Runs until the producer is dropped.
+/// Purges all pending records once the oldest is overdue, or a doubt calls for a successor. Runs until the producer is dropped.
 fn enforce_deadline(producer: &Weak<ThreadedProducer<Context, Partitioner>>, reports: &Reports) {
     let Some(deadline) = reports.deadline.get() else { return };
 
     // This thread keeps its own flag, because a successor resets the shared one while this producer may still exist.
     let mut has_expired = false;
+    let mut stuck_since = None;
 
     loop {
         std::thread::sleep(PRECISION);
         let Some(producer) = producer.upgrade() else { return };
 
-        if !has_expired && deadline.is_overdue() {
+        let Some(doubts) = &producer.context().data.doubts else {
+            return;
+        };
+
+        // The other partitions get time to resolve their doubts, but the stuck one keeps half of its timeout.
+        let mut hands_over = false;
+        if doubts.needs_new_producer() {
+            let waited = stuck_since.get_or_insert_with(Instant::now).elapsed();
+            hands_over = !doubts.has_open_doubts() || waited > deadline.timeout / 2;
+        }
+
+        if !has_expired && (hands_over || deadline.is_overdue()) {
             has_expired = true;
             deadline.has_expired.store(true, Ordering::Release);
 
+            // No record is overdue, so the successor can send all those that are not in flight yet.
+            if hands_over {
+                doubts.stop();
+            }
+
             let since = Instant::now();
             flush_until(&producer, || since.elapsed() > DRAIN_LIMIT);
+            doubts.stop();
         }
 
         // The backlog is discarded again and again, because a sender that was blocked on the full buffer adds more
@@ -296,5 +332,49 @@ fn enforce_deadline(producer: &Weak<ThreadedProducer<Context, Partitioner>>, rep
         if has_expired {
             Backlog::of(&producer).discard();
         }
+        report_purged(&producer);
     }
+}
+
+/// Reports or carries over the purged records, once librdkafka has given all of them back.
+///
+/// [`Doubts`] knows a record only by its place in its partition. But librdkafka purges a batch that waits for its retry
+/// after later records, so they have to be sorted first.
+pub(super) fn report_purged(producer: &ThreadedProducer<Context, Partitioner>) {
+    let context = producer.context();
+    let reports = context.extra();
+    let (Some(deadline), Some(doubts)) = (reports.deadline.get(), &context.data.doubts) else {
+        return;
+    };
+
+    // The lock is held to the end, so that a flush does not return while another thread is still reporting.
+    let mut purged = deadline.purged.lock();
+    if purged.is_empty() || producer.in_flight_count() > 0 {
+        return;
+    }
+    purged.sort_by_key(|record| record.tag.line);
+
+    for record in purged.drain(..) {
+        let Purged { message, tag, .. } = &record;
+
+        let may_be_written = match doubts.note_failure(message) {
+            Verdict::Written(offset) => {
+                reports.acknowledge(message, *tag, offset);
+                continue;
+            }
+            Verdict::InDoubt(Some(cause)) => {
+                reports.fail(message, *tag, cause, true);
+                continue;
+            }
+            Verdict::InDoubt(None) => true,
+            Verdict::NotInDoubt => record.is_possibly_persisted,
+        };
+
+        if !deadline.has_expired() {
+            reports.fail(message, *tag, to_api_error(&record.error), may_be_written);
+        } else if may_be_written || !deadline.carry(message, *tag) {
+            reports.fail(message, *tag, expired(), may_be_written);
+        }
+    }
+    reports.wakeup.notify_one();
 }

@@ -20,12 +20,10 @@ use rdkafka::producer::{BaseRecord, Producer as _};
 
 use super::reports::{RecordToResend, Tag};
 use super::{Destination, OutgoingRecord, Producer, flush, queue};
-use crate::librdkafka::partitioner::{METADATA_TIMEOUT, partition_of};
+use crate::librdkafka::partitioner::METADATA_TIMEOUT;
 use crate::librdkafka::record_size;
 use crate::producer::record::KAFKAS_BATCH_BYTES;
 
-/// librdkafka's `batch.num.messages`.
-const BATCH_RECORDS: usize = 10_000;
 /// Roughly the bytes that a record takes in a batch besides its key, value and headers.
 const RECORD_OVERHEAD: usize = 12;
 /// How long a round waits for its responses. A partition without a leader must not delay the others for long.
@@ -63,6 +61,7 @@ pub(super) struct Round {
 /// How much a round may hold.
 struct RoundLimits {
     batch_bytes: usize,
+    batch_records: usize,
     /// Half of librdkafka's buffer, because a full buffer cannot drain while the partitions are paused.
     total: Amount,
 }
@@ -85,7 +84,7 @@ impl Round {
 
     fn has_room(&self, limits: &RoundLimits, partition: Option<i32>, bytes: usize) -> bool {
         let batch = self.largest_batch(partition);
-        let fits_batch = batch.records + 1 < BATCH_RECORDS && batch.bytes + bytes <= limits.batch_bytes;
+        let fits_batch = batch.records + 1 < limits.batch_records && batch.bytes + bytes <= limits.batch_bytes;
         let fits_buffer = self.total.records < limits.total.records && self.total.bytes + bytes <= limits.total.bytes;
 
         // An empty round takes any record, because a record beyond the limits could otherwise never be sent.
@@ -96,7 +95,7 @@ impl Round {
     /// `batch.size`.
     fn is_full(&self, limits: &RoundLimits) -> bool {
         let batch_limit = Amount {
-            records: BATCH_RECORDS,
+            records: limits.batch_records,
             bytes: limits.batch_bytes,
         };
         let has_full_batch = self.queued.values().any(|batch| batch.reaches_half_of(batch_limit));
@@ -189,11 +188,8 @@ impl Producer {
         if record.partition.is_some() {
             return record.partition;
         }
-        if self.rules().partitioner.may_use_any_partition(record.key) {
-            return None;
-        }
 
-        record.key.map(|key| partition_of(key, partition_count))
+        self.rules().partitioner.partition_by_key(record.key, partition_count)
     }
 
     fn round_limits(&self) -> RoundLimits {
@@ -203,6 +199,7 @@ impl Producer {
         // record, so a round keeps a margin of a sixteenth plus 128 bytes to be sure that it stays one batch.
         let batch_bytes = rules.batch_size.bytes().min(rules.limits.max_request_size());
         RoundLimits {
+            batch_records: self.batch_records,
             batch_bytes: (batch_bytes - batch_bytes / 16).saturating_sub(128),
             total: Amount {
                 records: self.buffer_records / 2,
@@ -324,6 +321,7 @@ impl Producer {
         native_record.payload = message.payload();
         native_record.timestamp = message.timestamp().to_millis();
         native_record.headers = message.headers().cloned();
+        self.note_timestamp(native_record.timestamp);
 
         let bytes = RECORD_OVERHEAD + key_and_value_bytes(message.key(), message.payload()) + tag.header_bytes;
         if let Err(e) = queue(&self.inner, native_record, record_size::of_value(bytes)) {

@@ -17,7 +17,7 @@ use rdkafka_sys::{RD_KAFKA_MSG_F_COPY, rd_kafka_message_t};
 
 use super::{Failure, KeyAndValue, OutgoingRecord, Producer, Tag, to_api_error};
 use crate::error::ApiError;
-use crate::librdkafka::partitioner::{Partitioner, partition_of};
+use crate::librdkafka::partitioner::Partitioner;
 use crate::librdkafka::record_size;
 use crate::librdkafka::topic::{self, ANY_PARTITION, NativeTopic};
 
@@ -259,14 +259,16 @@ impl TopicQueue<'_> {
         if not_queued > 0 {
             return 1 + rest.len();
         }
-        let Some(count) = self.producer.rules().partitioner.partition_count(self.name) else {
+        let partitioner = &self.producer.rules().partitioner;
+        let Some(count) = partitioner.partition_count(self.name) else {
             return self.queue(ANY_PARTITION, rest, should_stop);
         };
 
         for message in rest.iter_mut() {
-            // SAFETY: the message points to the key of a record of `send_all`, which is not null.
-            let key = unsafe { std::slice::from_raw_parts(message.key.cast(), message.key_len) };
-            message.partition = partition_of(key, count);
+            let has_key = !message.key.is_null();
+            // SAFETY: the message points to the key of a record of `send_all`.
+            let key = has_key.then(|| unsafe { std::slice::from_raw_parts(message.key.cast(), message.key_len) });
+            message.partition = partitioner.partition_by_key(key, count).unwrap_or(ANY_PARTITION);
         }
         rest.sort_by_key(|message| message.partition);
 

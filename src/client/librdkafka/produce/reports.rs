@@ -19,7 +19,7 @@ use tokio::sync::Notify;
 use super::Failure;
 use super::deadline::Deadline;
 use crate::error::ApiError;
-use crate::producer::record::{Receipt, expired};
+use crate::producer::record::Receipt;
 
 /// The fewest bytes that a record takes in a batch besides its key, value and headers.
 const RECORD_OVERHEAD: usize = 7;
@@ -121,17 +121,6 @@ impl Reports {
         });
     }
 
-    /// Deals with a record that was purged after a delivery timeout, its own or that of an older record.
-    pub fn expire(&self, message: &BorrowedMessage<'_>, tag: Tag, may_be_written: bool) {
-        let is_carried = !may_be_written && self.deadline.get().is_some_and(|deadline| deadline.carry(message, tag));
-
-        if is_carried {
-            self.wakeup.notify_one();
-        } else {
-            self.fail(message, tag, expired(), may_be_written);
-        }
-    }
-
     /// Whether any record has ever failed.
     pub fn has_failed(&self) -> bool {
         self.has_failed.load(Ordering::Acquire)
@@ -163,7 +152,7 @@ impl Reports {
         self.resend_queue.lock().reordered.iter().cloned().collect()
     }
 
-    pub fn acknowledge(&self, message: &BorrowedMessage<'_>, Tag { line, header_bytes }: Tag) {
+    pub fn acknowledge(&self, message: &impl Message, Tag { line, header_bytes }: Tag, offset: i64) {
         self.acknowledged.fetch_add(1, Ordering::Relaxed);
         self.note_completed(line);
 
@@ -171,13 +160,15 @@ impl Reports {
             receipts.lock().push(Receipt {
                 line,
                 partition: message.partition(),
-                offset: Some(message.offset()).filter(|offset| *offset >= 0),
+                offset: Some(offset).filter(|offset| *offset >= 0),
             });
             self.wakeup.notify_one();
         }
 
         if self.is_counting.load(Ordering::Acquire) {
-            let bytes = RECORD_OVERHEAD + message.key_len() + message.payload_len() + header_bytes;
+            let key_bytes = message.key().map_or(0, <[u8]>::len);
+            let value_bytes = message.payload().map_or(0, <[u8]>::len);
+            let bytes = RECORD_OVERHEAD + key_bytes + value_bytes + header_bytes;
             *self.accepted_bytes.lock().entry(message.partition()).or_default() += bytes;
         }
 

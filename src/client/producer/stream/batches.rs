@@ -33,6 +33,7 @@ struct PartitionState {
 pub(super) struct Batches {
     options: BatchOptions,
     pub batch_bytes: usize,
+    batch_records: usize,
     partitions: Vec<PartitionState>,
     pub open_bytes: usize,
     pub closed_bytes: usize,
@@ -45,9 +46,10 @@ pub(super) struct Batches {
 }
 
 impl Batches {
-    pub fn new(options: BatchOptions, batch_bytes: usize) -> Self {
+    pub fn new(options: BatchOptions, batch_bytes: usize, batch_records: usize) -> Self {
         Self {
             batch_bytes,
+            batch_records,
             partitions: Vec::new(),
             open_bytes: 0,
             closed_bytes: 0,
@@ -92,6 +94,10 @@ impl Batches {
 
         let added = open.estimated_size() - before;
         self.open_bytes += added;
+
+        if open.record_count() as usize >= self.batch_records {
+            self.close(index);
+        }
         added
     }
 

@@ -150,7 +150,11 @@ impl Stream {
     /// Creates a stream. It does not connect yet.
     pub fn new(settings: Settings, topic: &str) -> Self {
         Self {
-            batches: Batches::new(settings.batch_options.clone(), settings.batch_bytes),
+            batches: Batches::new(
+                settings.batch_options.clone(),
+                settings.batch_bytes,
+                settings.batch_records,
+            ),
             settings,
             topic: topic.into(),
             connected: None,
@@ -279,7 +283,7 @@ impl Stream {
         // An invalid record is taken, but it fails at once and is not added to a batch.
         let mut taken = 0;
         let mut added = 0;
-        for (record, line) in records.iter().zip(lines) {
+        for (record, line) in records.iter().zip(lines).take(self.room_in_records()) {
             if !self.has_room() {
                 break;
             }
@@ -292,7 +296,15 @@ impl Stream {
     }
 
     fn has_room(&self) -> bool {
-        self.batches.open_bytes + self.batches.closed_bytes < self.settings.buffer_bytes
+        let buffered_bytes = self.batches.open_bytes + self.batches.closed_bytes;
+
+        buffered_bytes < self.settings.buffer_bytes && self.room_in_records() > 0
+    }
+
+    fn room_in_records(&self) -> usize {
+        let pending = self.shared.pending.load(Relaxed) as usize;
+
+        self.settings.buffer_records.saturating_sub(pending)
     }
 
     /// Waits until the buffer has room. If the wait times out, fails the record and returns false.
@@ -342,7 +354,15 @@ impl Stream {
         now: i64,
     ) -> Result<(), ApiError> {
         let connected = self.connected.as_mut().expect("the topic is known");
-        let is_sticky = record.partition.is_none() && (record.key.is_none() || connected.destination.ignores_keys);
+
+        let mut requested = record.partition;
+        if requested.is_none() && !connected.destination.ignores_keys {
+            let count = connected.destination.partitions();
+            let by_key = self.settings.key_placement.partition(record.key, count);
+            requested = by_key.map(|partition| partition as i32);
+        }
+
+        let is_sticky = requested.is_none();
         if is_sticky && connected.sticky_bytes_left == 0 {
             connected.switch_sticky_partition(self.settings.batch_bytes.min(KAFKAS_BATCH_BYTES));
         }
@@ -350,7 +370,7 @@ impl Stream {
         let size = record::checked_size(&self.settings.limits, record, headers)?;
         let partition = connected
             .destination
-            .choose(record.partition, record.key)
+            .choose(requested, None)
             .map_err(|_| record::unknown_partition())?;
 
         let timestamp = record.timestamp.unwrap_or(now);
@@ -389,6 +409,8 @@ impl Stream {
             return self.push_unchecked();
         }
 
+        let is_out_of_room = self.room_in_records() == 0;
+
         // Before `connect`, no event can ever come.
         let Some(connected) = &mut self.connected else {
             return std::future::pending().await;
@@ -397,7 +419,7 @@ impl Stream {
 
         // Close the batches when they fill half of the buffer, so that the other half can fill while they are in
         // flight.
-        if batches.open_bytes > self.settings.buffer_bytes / 2 {
+        if batches.open_bytes > self.settings.buffer_bytes / 2 || is_out_of_room {
             batches.close_sendable();
         }
 

@@ -5,8 +5,10 @@ use std::time::Duration;
 use kt_formats::record::BatchOptions;
 
 use crate::config;
+use crate::error::ApiError;
 use crate::net::socket_buffers::SocketBuffers;
-use crate::producer::record::KAFKAS_BATCH_BYTES;
+use crate::producer::KeyPlacement;
+use crate::producer::record::{KAFKAS_BATCH_BYTES, record_limit};
 use crate::producer::record_size::Limits;
 use crate::producer::request::Acks;
 use crate::producer::settings::batch_options;
@@ -27,7 +29,12 @@ pub struct Settings {
     pub(super) limits: Limits,
     pub(super) batch_options: BatchOptions,
     pub(super) transactional_id: Option<String>,
+    pub(super) key_placement: KeyPlacement,
     pub(super) batch_bytes: usize,
+    /// librdkafka's `batch.num.messages`.
+    pub(super) batch_records: usize,
+    /// librdkafka's `queue.buffering.max.messages`: the limit on the number of records without an outcome.
+    pub(super) buffer_records: usize,
     /// The limit on the bytes of all records without an outcome, before compression.
     pub(super) buffer_bytes: usize,
     pub(super) linger: Duration,
@@ -52,7 +59,10 @@ fn acks(props: &Properties) -> Acks {
 impl Settings {
     /// Reads the settings. `props` are all producer properties, already resolved and validated, and `given` are those
     /// that the user has set.
-    pub fn new(props: &Properties, given: &Properties) -> Self {
+    ///
+    /// # Errors
+    /// One of librdkafka's properties has an invalid value.
+    pub fn new(props: &Properties, given: &Properties) -> Result<Self, ApiError> {
         let mut props = props.clone();
         let linger = config::millis(&props, "linger.ms", 5);
         let request_timeout = config::millis(&props, "request.timeout.ms", 30_000);
@@ -93,7 +103,10 @@ impl Settings {
         let buffer_memory = limits.buffer_memory();
         let buffer_bytes = USUAL_BUFFER_BYTES.clamp(buffer_memory / 3, buffer_memory);
 
-        Self {
+        Ok(Self {
+            key_placement: KeyPlacement::of(&props)?,
+            batch_records: record_limit(&props, "batch.num.messages")?.unwrap_or(usize::MAX),
+            buffer_records: record_limit(&props, "queue.buffering.max.messages")?.unwrap_or(usize::MAX),
             max_buffer_wait,
             acks,
             max_retries,
@@ -107,6 +120,6 @@ impl Settings {
             max_block: max_block(&props),
             delivery_timeout,
             props,
-        }
+        })
     }
 }

@@ -1,6 +1,6 @@
 //! Recognizes how producers have assigned keys to partitions.
 
-use kt_client::producer::partition_of;
+use kt_client::producer::{crc32_partition_of, fnv1a_partition_of, partition_of};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Partitioner {
@@ -18,8 +18,8 @@ impl Partitioner {
         match self {
             Self::Java => partition_of(key, partitions) == partition,
             // An empty key goes to a random partition.
-            Self::Librdkafka => key.is_empty() || crc32fast::hash(key) as usize % partitions == partition,
-            Self::Sarama => fnv1a(key).cast_signed().unsigned_abs() as usize % partitions == partition,
+            Self::Librdkafka => key.is_empty() || crc32_partition_of(key, partitions) == partition,
+            Self::Sarama => fnv1a_partition_of(key, partitions) == partition,
             Self::Windowed(bytes) => {
                 key.len() >= bytes && Self::Java.explains(&key[..key.len() - bytes], partition, partitions)
             }
@@ -28,12 +28,6 @@ impl Partitioner {
                 .any(|one| one.explains(key, partition, partitions)),
         }
     }
-}
-
-fn fnv1a(key: &[u8]) -> u32 {
-    key.iter().fold(0x811c_9dc5, |hash, byte| {
-        (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193)
-    })
 }
 
 /// The partitioners that explain every record so far, the most likely first. Wrong ones drop out after a few keys.
