@@ -186,6 +186,18 @@ fn check_record_size(bytes: usize, props: &Properties) -> CliResult {
             "records of {bytes} bytes are larger than max.request.size, which is {limit}"
         )));
     }
+
+    // A failed allocation would abort the test. The pool of values has a record twice, and a producer copies it into
+    // its queue, its batch, the compressed batch and the request.
+    const COPIES: usize = 6;
+    let mut memory = Vec::<u8>::new();
+    if bytes > MAX_RECORD_BYTES && memory.try_reserve_exact(bytes.saturating_mul(COPIES)).is_err() {
+        return Err(CliError::failed(format!(
+            "there is not enough memory for records of {bytes} bytes; choose a smaller size"
+        )));
+    }
+    std::hint::black_box(memory);
+
     Ok(())
 }
 

@@ -229,3 +229,14 @@ fn librdkafkas_consumer_reads_to_the_end_past_transaction_markers() {
         );
     }
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn records_that_do_not_fit_into_memory_are_refused() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+
+    user.fail(
+        "ulimit -v 2000000 && kt perf-test producer t --record-size 1900MB -X max.request.size=2147483647",
+        "not enough memory",
+    );
+}
