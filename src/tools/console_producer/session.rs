@@ -17,10 +17,10 @@ use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::ui::count;
 use kt_frame::ui::progress::{self, Progress, Work};
 use kt_frame::{CliError, CliResult, Ui};
+use kt_lines::guard::Guard;
 use kt_lines::producer::{Blocks, Error, FailedLines, Interrupt, Parser, Sender, Splitting};
 
 use super::editor::Dialogue;
-use super::guard::Guard;
 use super::report::{self, Feedback};
 use super::{Delivery, Feed, input};
 
@@ -253,11 +253,16 @@ impl Session<'_> {
             if let Some(guard) = &mut self.guard {
                 let admitted = tokio::select! {
                     biased;
-                    admitted = guard.admit(ui, &mut self.sender, &mut blocks, &mut records) => admitted,
+                    admitted = guard.admit(&mut self.sender, &mut blocks, &mut records) => admitted,
                     exit = signal.requested() => return Ok(Some(Stop::Signal(exit))),
                 };
+                guard
+                    .take_notes(&self.sender)
+                    .iter()
+                    .try_for_each(|note| ui.print_err(note))?;
+
                 if let Err(refusal) = admitted {
-                    return Ok(Some(Stop::Refused(refusal)));
+                    return Ok(Some(Stop::Refused(refusal.into())));
                 }
             }
             for warning in blocks
@@ -277,7 +282,11 @@ impl Session<'_> {
                 exit = signal.requested() => return Ok(Some(Stop::Signal(exit))),
             };
             if let Some(guard) = &mut self.guard {
-                guard.print_notes(ui, &self.sender)?;
+                guard.check_creation(&self.sender, &records);
+                guard
+                    .take_notes(&self.sender)
+                    .iter()
+                    .try_for_each(|note| ui.print_err(note))?;
             }
 
             match (sent, &mut self.dialogue, &self.delivery) {
