@@ -10,6 +10,7 @@ pub fn serve(name: &str) -> Response {
         "console.css" => ("text/css; charset=utf-8", include_str!("assets/console.css")),
         "icon.svg" => ("image/svg+xml", include_str!("assets/icon.svg")),
         "console.mjs" => (SCRIPT, include_str!("assets/console.mjs")),
+        "export.mjs" => (SCRIPT, include_str!("assets/export.mjs")),
         "forms.mjs" => (SCRIPT, include_str!("assets/forms.mjs")),
         "histogram.mjs" => (SCRIPT, include_str!("assets/histogram.mjs")),
         "record.mjs" => (SCRIPT, include_str!("assets/record.mjs")),

@@ -11,7 +11,7 @@ use kt_client::{ApiError, ConnectConfig};
 use kt_ops::connect::{self, Workers};
 use kt_ops::health;
 use kt_ops::journal::Origin;
-use kt_ops::records::Decoder;
+use kt_ops::records::{Decoder, Spelling};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::OnceCell;
@@ -19,6 +19,7 @@ use tokio::sync::OnceCell;
 use crate::cache::Cache;
 use crate::change::moves::Run;
 use crate::page::{Failure, reason};
+use crate::views::records::export;
 use crate::views::{brokers, explanation, topic};
 use crate::watch::Watch;
 
@@ -49,29 +50,6 @@ pub trait Host: Debug + Send + Sync {
     /// # Errors
     /// Why the change is refused.
     fn check_protection(&self, brokers: Option<&ConnectConfig>, workers: Option<&Workers>) -> Result<(), String>;
-
-    /// What turns the records of a cluster into text. By default the schemas of its registry.
-    ///
-    /// # Errors
-    /// The settings for its registry are invalid.
-    fn decoders(&self, cluster: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
-        schema_decoders(cluster)
-    }
-}
-
-#[cfg(feature = "schemas")]
-fn schema_decoders(cluster: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
-    use kt_ops::records::decode::SchemaDecoder;
-    use kt_schemas::record::Dialect;
-    match registry_of(&cluster.props).map_err(|e| e.to_string())? {
-        Some(registry) => Ok(vec![Box::new(SchemaDecoder::automatic(registry, Dialect::Readable))]),
-        None => Ok(Vec::new()),
-    }
-}
-
-#[cfg(not(feature = "schemas"))]
-fn schema_decoders(_: &ConnectConfig) -> Result<Vec<Box<dyn Decoder>>, String> {
-    Ok(Vec::new())
 }
 
 #[cfg(feature = "schemas")]
@@ -95,6 +73,7 @@ pub struct Opened {
     pub topic_parts: topic::Caches,
     pub broker_parts: brokers::Caches,
     pub observations: Cache<explanation::Observation>,
+    pub exports: export::Outcomes,
     /// The reassignment that was last started here.
     pub run: Mutex<Option<Arc<Run>>>,
     is_read_only: bool,
@@ -111,6 +90,7 @@ impl Opened {
             topic_parts: topic::Caches::default(),
             broker_parts: brokers::Caches::default(),
             observations: Cache::on_polling_thread(),
+            exports: export::Outcomes::default(),
             run: Mutex::default(),
             is_read_only,
             admin: OnceCell::new(),
@@ -175,5 +155,26 @@ impl Opened {
     #[cfg(feature = "schemas")]
     pub fn registry(&self) -> Result<Option<kt_schemas::client::Client>, kt_schemas::client::ClientError> {
         registry_of(&self.given.connect.props)
+    }
+
+    /// What decodes records with the schemas of its registry, if it has one.
+    #[cfg(feature = "schemas")]
+    pub fn schema_decoders(&self, spelling: Spelling) -> Result<Vec<Box<dyn Decoder>>, Failure> {
+        use kt_ops::records::decode::SchemaDecoder;
+        use kt_schemas::record::Dialect;
+
+        let Some(registry) = self.registry().map_err(|e| Failure::invalid(e.to_string()))? else {
+            return Ok(Vec::new());
+        };
+        let dialect = match spelling {
+            Spelling::Standard => Dialect::Exact,
+            _ => Dialect::Readable,
+        };
+        Ok(vec![Box::new(SchemaDecoder::automatic(registry, dialect))])
+    }
+
+    #[cfg(not(feature = "schemas"))]
+    pub fn schema_decoders(&self, _: Spelling) -> Result<Vec<Box<dyn Decoder>>, Failure> {
+        Ok(Vec::new())
     }
 }

@@ -204,6 +204,7 @@ async fn view(visit: &Visit, page: &str) -> Result<Answer, Failure> {
         "records" => records::page(visit).await?,
         "records/events" => return Ok(records::stream::events(visit).into()),
         "records/export" => return Ok(records::export::download(visit).await?.into()),
+        "records/export/outcome" => return Ok(records::export::outcome(visit)?.into()),
         "record" => record::page(visit).await?,
         "record/download" => return Ok(record::download(visit).await?.into()),
         "groups" => groups::list(visit).await?,

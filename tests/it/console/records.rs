@@ -126,3 +126,108 @@ fn the_form_and_the_export_keep_messages_and_key_formats() {
         assert_eq!(raw(&format!("copy{index}")), written, "{decoder}");
     }
 }
+
+#[cfg(feature = "schemas")]
+#[test]
+fn an_export_keeps_the_branches_of_unions_and_filters_as_the_page_does() {
+    let port = crate::support::free_ports(1)[0];
+    let (user, _broker) = User::with_broker(&format!("--topic t:1 --topic copy:1 --schema-registry={port}"));
+    user.write("client", format!("schema.registry.url=http://127.0.0.1:{port}"));
+    user.write(
+        "r.avsc",
+        r#"{"type":"record","name":"R","fields":[
+            {"name":"n","type":["null","int","long"]}, {"name":"b","type":["string","bytes"]}]}"#,
+    );
+    user.write(
+        "lines",
+        r#"{"n":{"long":5},"b":{"bytes":"ab"}}
+           {"n":{"int":1},"b":{"string":"ab"}}"#,
+    );
+    user.succeed("kt produce t --avsc r.avsc --avro-json standard --file lines --command-config client");
+    let console = Console::of(&user, "--command-config client");
+
+    let chunked = console.page("records/export?topic=t&filter=value.n%3E2");
+    let records: Vec<_> = chunked.lines().filter(|line| line.starts_with('{')).collect();
+    user.write("export", records.join("\n"));
+    user.succeed("kt produce copy --input-format jsonl --file export --command-config client");
+
+    assert_eq!(
+        user.succeed("kt consume copy --value-format hex"),
+        user.succeed("kt consume t --value-format hex -n 1")
+    );
+}
+
+#[test]
+fn an_export_that_fails_at_once_is_an_error_with_its_reason() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("echo text | kt produce t");
+    let console = Console::of(&user, "");
+
+    let answer = console.ask("GET", "records/export?topic=t&value_as=long&attempt=a", "");
+    assert!(answer.status == 502 && text(&answer).contains("do not fit the decoder"));
+    assert_eq!(
+        console.json("records/export/outcome?topic=t&attempt=a")["state"],
+        "failed"
+    );
+}
+
+#[test]
+fn the_command_in_the_footer_finds_what_each_control_of_the_form_finds() {
+    let (user, _broker) = User::with_broker("--topic t:2");
+    let start_ms = chrono::Utc::now().timestamp_millis() - 60_000;
+    let line = |n: i64| {
+        let key = ["Ann", "bob"][n as usize % 2];
+        let value = format!(r#"{{"n":{n},"city":"New York {n}"}}"#);
+        let record = serde_json::json!({"partition": n / 6, "timestamp": start_ms + n, "key": key, "value": value});
+        format!("{record}\n")
+    };
+    user.write("records", String::from_iter((0..10).map(line)));
+    user.succeed("kt produce t --input-format jsonl < records");
+    let console = Console::of(&user, "");
+
+    let from = format!("from={}", start_ms + 3);
+    let until = format!("until={}", start_ms + 8);
+    let times = |records: &[Value]| {
+        let mut times = Vec::from_iter(records.iter().map(|record| record["timestamp"].to_string()));
+        times.sort();
+        times
+    };
+
+    for (search, count) in [
+        (from.as_str(), 7),
+        (&until, 8),
+        (&format!("{from}&{until}&limit=2"), 2),
+        (&format!("{from}&{until}&order=oldest"), 5),
+        (&format!("{from}&partition=0&offset=1"), 3),
+        ("partition=1", 4),
+        ("partition=0&offset=2&limit=3", 3),
+        ("key=bob", 5),
+        ("key=41+6e+6e&key_as=hex", 5),
+        ("key=416E6E&key_as=hex", 5),
+        ("key=QW5u&key_as=base64", 5),
+        ("filter=41+6e&key_as=hex", 5),
+        ("filter=new+york+3&key_as=hex", 1),
+        ("filter=aNN", 5),
+        ("filter=NEW+york+3&value_as=text", 1),
+        ("where=value.n%3D4&column=value.city", 1),
+        ("aborted=hide&limit=4", 4),
+    ] {
+        let page = format!("records?topic=t&{search}");
+        let shown = console.json(&page);
+        let shown = shown.as_array().unwrap();
+        let printed = user.rows(&command(&console.page(&page)));
+
+        assert_eq!(shown.len(), count, "{search}");
+        assert_eq!(times(&printed), times(shown), "{search}");
+    }
+
+    let mut live = user.start(&command(&console.page(&format!("records?topic=t&order=live&{from}"))));
+    let _writer = user.start("while echo new | kt produce t; do sleep 0.1; done");
+    assert!(live.wait_for("new").is_empty());
+    assert_eq!(
+        console
+            .ask("GET", &format!("records?topic=t&order=live&{until}"), "")
+            .status,
+        400
+    );
+}

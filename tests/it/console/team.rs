@@ -85,7 +85,7 @@ pub(super) fn shop() -> (User, impl Sized) {
 /// Written apart from the console's own table, so a new page is the admin's alone until it is named here.
 fn may_open(who: &str, page: &str) -> bool {
     let for_all = "overview brokers broker topics topic topic/partitions topic/configs topic/clients \
-         records/histogram groups group schemas subject connectors connector";
+         records/histogram records/export/outcome groups group schemas subject connectors connector";
     let own = match who {
         "admin" => return true,
         "stranger" => return false,

@@ -1,5 +1,6 @@
 // What every page has: the theme, the copy button, and the keys.
 
+import { reportFailedExports } from "./export.mjs";
 import { checkJson, keepDrafts } from "./forms.mjs";
 import { showHistogram } from "./histogram.mjs";
 import { keepFresh } from "./live.mjs";
@@ -77,6 +78,7 @@ keepDrafts();
 checkJson();
 offerLocalTime();
 browseRecords();
+reportFailedExports();
 const histogram = document.getElementById("histogram");
 if (histogram) void showHistogram(histogram);
 const results = document.getElementById("results");

@@ -7,14 +7,13 @@
  * @property {number} read
  * @property {number} left
  * @property {number} skipped
+ * @property {string | null} outage
  * @property {string | null} rest
  * @property {string[]} notes
  * @property {string[]} fields
  * @property {string | null} error
  * @property {boolean} done
  */
-
-const MAX_LIVE_ROWS = 500;
 
 /**
  * @param {number} n
@@ -44,9 +43,9 @@ const timeOf = (row) => row.querySelector(":scope > td.time time")?.getAttribute
  * Adds a row at its place in time, and returns whether that is the end. Partitions are read in the order of their offsets.
  * @param {HTMLTableSectionElement} rows
  * @param {string} html
+ * @param {boolean} isOldestFirst
  */
-function insertByTime(rows, html) {
-  const isOldestFirst = new URLSearchParams(location.search).get("order") === "oldest";
+function insertByTime(rows, html, isOldestFirst) {
   rows.insertAdjacentHTML("beforeend", html);
   const added = rows.lastElementChild;
   const time = added && timeOf(added);
@@ -73,6 +72,10 @@ export function search(results) {
   const notices = results.querySelector(".notices");
   if (!bar || !status || !button || !rows || !notices) return;
   const isLive = results.hasAttribute("data-live");
+  const maxLiveRows = Number(results.dataset.live);
+  const isOldestFirst = results.hasAttribute("data-oldest-first");
+  /** @type {string | null} */
+  let outage = null;
   /** @type {EventSource | null} */
   let source = null;
   /** @type {string | null} */
@@ -83,8 +86,9 @@ export function search(results) {
     const isOver = !source && rest === "";
     const matches = count(found, "record", "records");
     if (isLive) {
-      const passed = skipped ? `, and ${skipped.toLocaleString("en")} more that came too fast to show` : "";
-      status.textContent = source && rest === null ? "Connecting" : `${source ? "Live" : "Paused"}: ${matches}${passed}`;
+      const state = source ? (outage ?? "Live") : "Paused";
+      const kept = found + skipped > maxLiveRows ? `, of which the newest ${maxLiveRows} are shown` : "";
+      status.textContent = source && rest === null ? "Connecting" : `${state}: ${count(found + skipped, "record", "records")}${kept}`;
     } else if (source) {
       status.textContent = `Searching: ${matches} in ${read.toLocaleString("en")} of ${count(read + left, "offset", "offsets")}`;
     } else {
@@ -121,9 +125,9 @@ export function search(results) {
   const take = (update) => {
     if (isLive) {
       rows.insertAdjacentHTML("afterbegin", update.rows.toReversed().join(""));
-      while (rows.rows.length > MAX_LIVE_ROWS) rows.deleteRow(-1);
+      while (rows.rows.length > maxLiveRows) rows.deleteRow(-1);
     } else {
-      const inOrder = update.rows.map((html) => insertByTime(rows, html));
+      const inOrder = update.rows.map((html) => insertByTime(rows, html, isOldestFirst));
       if (inOrder.includes(false)) note(OUT_OF_ORDER, "warn");
     }
     offer(update.fields);
@@ -131,6 +135,7 @@ export function search(results) {
     skipped += update.skipped;
     read += update.read;
     left = update.left;
+    outage = update.outage;
     rest = update.rest ?? rest;
     update.notes.forEach((text) => note(text, "warn"));
     if (update.error) note(update.error, "bad");

@@ -168,9 +168,8 @@ impl MaskCheck<'_> {
         field: &Field,
         sample: &mut Sample,
     ) -> Result<(), Failure> {
-        let cluster = &inventory.cluster.given;
         let selection = Selection {
-            decoders: cluster.host.decoders(&cluster.connect).map_err(Failure::invalid)?,
+            decoders: inventory.cluster.schema_decoders(kt_ops::records::Spelling::Logical)?,
             filters: Vec::new(),
         };
         let mut reader = self.newest_records(inventory, topic).await?;

@@ -8,9 +8,10 @@ use kt_java::deserialize::Deserializer;
 use kt_ops::connect::stored::HideSecrets;
 use kt_ops::operations::Command;
 use kt_ops::records::path::Part;
-use kt_ops::records::{Decoder, DecodingWarning, Fit, Received, Selection, json};
+use kt_ops::records::{Decoder, DecodingWarning, Fit, Received, Selection, Spelling, json};
 use parking_lot::Mutex;
 
+use super::filters::TEXT_SEARCH;
 use crate::page::Failure;
 use crate::parts::bytes;
 use crate::parts::json::Node;
@@ -83,20 +84,30 @@ pub fn add_options(visit: &Visit, mut command: Command) -> Result<Command, Failu
 
 /// A page shows hex with spaces between the bytes, and `kt consume` without. A filter on such a part must follow.
 pub fn as_command_filter(visit: &Visit, filter: &str) -> Result<String, Failure> {
+    let is_hex = |part: &str| Ok::<_, Failure>(format(visit, &format!("{part}_as"))? == Format::Hex);
+
+    // The other part may be text, whose spaces stay.
+    if filter.starts_with(TEXT_SEARCH) && (is_hex("key")? || is_hex("value")?) {
+        return Ok(filter.replace(' ', " ?"));
+    }
+
     for part in ["key", "value"] {
-        if filter.starts_with(part) && format(visit, &format!("{part}_as"))? == Format::Hex {
+        if filter.starts_with(part) && is_hex(part)? {
             return Ok(filter.replace(' ', ""));
         }
     }
-
     Ok(filter.to_owned())
 }
 
-/// Secrets are hidden before a format could disguise them, and masks come last.
+/// The decoders for pages and filters, which see Avro's readable values.
 pub fn of(visit: &Visit) -> Result<Vec<Box<dyn Decoder>>, Failure> {
-    let cluster = &visit.cluster.given;
+    in_spelling(visit, Spelling::Logical)
+}
+
+/// Secrets are hidden before a format could disguise them, and masks come last.
+pub fn in_spelling(visit: &Visit, spelling: Spelling) -> Result<Vec<Box<dyn Decoder>>, Failure> {
     let schemas = Selection {
-        decoders: cluster.host.decoders(&cluster.connect).map_err(Failure::invalid)?,
+        decoders: visit.cluster.schema_decoders(spelling)?,
         filters: Vec::new(),
     };
     let chosen = Chosen {

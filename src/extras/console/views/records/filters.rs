@@ -2,10 +2,13 @@
 
 use kt_ops::records::Filter;
 
+use super::decoders::{self, Format};
 use crate::page::Failure;
 use crate::visit::Visit;
 
 const MAX_COLUMNS: usize = 20;
+/// How the filter for a plain text begins.
+pub const TEXT_SEARCH: &str = "key|value~(?i)";
 
 fn parse(visit: &Visit, text: &str) -> Result<Filter, Failure> {
     let advice = "Write a filter such as value.status=paid, or put a text with = in quotes.";
@@ -21,7 +24,12 @@ fn parse(visit: &Visit, text: &str) -> Result<Filter, Failure> {
 /// As `kt consume --filter` takes them.
 pub fn of(visit: &Visit) -> Result<Vec<String>, Failure> {
     let params = &visit.params;
-    let mut all = Vec::from_iter(params.exact("key").filter(|key| !key.is_empty()).map(key_filter));
+    let mut all = Vec::new();
+
+    if let Some(key) = params.exact("key").filter(|key| !key.is_empty()) {
+        let is_hex = decoders::format(visit, "key_as")? == Format::Hex;
+        all.push(if is_hex { hex_key_filter(key) } else { key_filter(key) });
+    }
     all.extend(params.get("filter").map(as_filter));
     all.extend(params.all("where").map(str::to_owned));
     all.iter().try_for_each(|text| parse(visit, text).map(drop))?;
@@ -60,19 +68,19 @@ pub fn doubt(visit: &Visit) -> Option<String> {
         has_word || names_field || text.starts_with(char::is_alphabetic) && text.contains(['<', '>', ':', '*']);
     is_doubtful.then(|| {
         format!(
-            "This searches for the literal text “{text}” in the values. A condition is written like value.total>10."
+            "This searches for the literal text “{text}” in the keys and values. A condition is written like value.total>10."
         )
     })
 }
 
-/// A text without an operator is looked for in the values, and so is one in quotes.
+/// A text without an operator is looked for in the keys and values, in any case, and so is one in quotes.
 fn as_filter(text: &str) -> String {
     if let Some(inner) = text
         .strip_prefix('"')
         .and_then(|rest| rest.strip_suffix('"'))
         .filter(|inner| inner.contains(['=', '~']) && !inner.contains('"'))
     {
-        return format!("value~{}", as_regex(inner));
+        return format!("{TEXT_SEARCH}{}", as_regex(inner));
     }
     if text.contains(['=', '~'])
         || text.starts_with(['.', '('])
@@ -80,7 +88,7 @@ fn as_filter(text: &str) -> String {
     {
         return text.to_owned();
     }
-    format!("value~{}", as_regex(text))
+    format!("{TEXT_SEARCH}{}", as_regex(text))
 }
 
 fn as_regex(text: &str) -> String {
@@ -96,12 +104,29 @@ fn key_filter(key: &str) -> String {
     }
 }
 
+/// A filter for a key in hex, which may be typed in any case, and with or without the spaces that a page shows.
+fn hex_key_filter(key: &str) -> String {
+    let digits: Vec<char> = key.to_lowercase().chars().filter(|c| !c.is_whitespace()).collect();
+    let bytes: Vec<String> = digits
+        .chunks(2)
+        .map(|pair| as_regex(&String::from_iter(pair)))
+        .collect();
+
+    format!("key~^{}$", bytes.join(" "))
+}
+
 #[test]
 fn a_plain_text_is_looked_for_as_it_is() {
     let filters = ["a.b (c)", "<b>", "value.n>1", "key=a", ".paid"].map(as_filter);
     assert_eq!(
         filters,
-        [r"value~a\.b \(c\)", "value~<b>", "value.n>1", "key=a", ".paid"]
+        [
+            r"key|value~(?i)a\.b \(c\)",
+            "key|value~(?i)<b>",
+            "value.n>1",
+            "key=a",
+            ".paid"
+        ]
     );
     assert_eq!(
         ["a-1", " a", "null"].map(key_filter),

@@ -6,6 +6,7 @@ mod filters;
 pub mod histogram;
 pub mod query;
 pub mod stream;
+mod tail;
 
 use std::cell::Cell;
 
@@ -114,7 +115,8 @@ fn results(visit: &Visit, query: &Query) -> Markup {
     html! {
         @if let Some(doubt) = filters::doubt(visit) { (parts::notice(Tone::Warn, doubt)) }
         @if !query.is_live { div #histogram data-source={ (visit.url("records/histogram", &[])) (visit.params.query()) } {} }
-        div #results data-events={ (visit.url("records/events", &[])) (events.query()) } data-live[query.is_live] {
+        div #results data-events={ (visit.url("records/events", &[])) (events.query()) } data-live=[query.is_live.then_some(tail::MAX_ROWS)]
+            data-oldest-first[query.order == Order::OldestFirst] {
             div.progress {
                 progress aria-label="Searched" {}
                 p role="status" {
@@ -149,7 +151,9 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         }
     };
     let actions = html! {
-        @if query.is_ok() { a.button href=(address("records/export")) download { "Export" } }
+        @if query.is_ok() {
+            a.button href=(address("records/export")) download data-outcome=(visit.url("records/export/outcome", &[("topic", &topic)])) { "Export" }
+        }
         (form::link(visit, visit.url("records/produce", &[("topic", &topic)]), "primary", "Produce"))
     };
     let page = Page::new(topic, body)
@@ -190,7 +194,7 @@ async fn as_json(visit: &Visit, query: &Query) -> Result<String, Failure> {
             Found::End => break,
         }
     }
-    if let Some(warning) = opened.decoding_failure() {
+    if let Some(warning) = query::decoding_failure(&opened.selection) {
         return Err(Failure::away("Records cannot be decoded", warning));
     }
     if query.order == Order::NewestFirst {

@@ -104,6 +104,11 @@ impl Query {
         };
         let rest =
             |text| parse_cursor(topic, text).ok_or_else(|| Failure::invalid("The position to resume from is invalid."));
+        let is_live = params.get("order") == Some("live");
+        if is_live && params.get("until").is_some() {
+            return Err(Failure::invalid("A live search has no end, so leave Until time empty."));
+        }
+
         let is_forward = offset.is_some() || params.get("order") == Some("oldest");
         Ok(Self {
             topic: topic.to_owned(),
@@ -121,7 +126,7 @@ impl Query {
             } else {
                 Order::NewestFirst
             },
-            is_live: params.get("order") == Some("live"),
+            is_live,
             limit,
             rest: offsets
                 .map(|offsets| {
@@ -249,16 +254,6 @@ impl Opened {
         .with_aborted(query.has_aborted)
     }
 
-    /// Why records were not decoded as they should be. Those that only look as if they named a schema are as they should be.
-    pub fn decoding_failure(&self) -> Option<String> {
-        self.selection
-            .decoders
-            .iter()
-            .filter_map(|decoder| decoder.take_decoding_warning())
-            .find(|warning| warning.is_failure)
-            .map(|warning| warning.text)
-    }
-
     /// What the decoders have to say.
     pub fn warnings(&self) -> impl Iterator<Item = String> {
         self.selection
@@ -266,6 +261,16 @@ impl Opened {
             .iter()
             .filter_map(|decoder| decoder.take_warning())
     }
+}
+
+/// Why records were not decoded as they should be. Those that only look as if they named a schema are as they should be.
+pub fn decoding_failure(selection: &Selection) -> Option<String> {
+    selection
+        .decoders
+        .iter()
+        .filter_map(|decoder| decoder.take_decoding_warning())
+        .find(|warning| warning.is_failure)
+        .map(|warning| warning.text)
 }
 
 #[test]
