@@ -165,6 +165,13 @@ pub fn reason(e: &ApiError) -> String {
 
     match e.code {
         ErrorCode::REQUEST_TIMED_OUT => kt_client::wording::obstacle(e),
+        // A commit without a member is refused like that of a consumer which has lost its membership.
+        ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION | ErrorCode::REBALANCE_IN_PROGRESS => {
+            "The group has active members. Stop its consumers, and try again.".to_owned()
+        }
+        ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC => {
+            "The group's members read this topic. Stop its consumers, and try again.".to_owned()
+        }
         _ if e.is_authorization() => format!("The console's Kafka principal lacks the permission for this. {text}"),
         _ => text.to_owned(),
     }

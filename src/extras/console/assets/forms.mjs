@@ -1,22 +1,55 @@
 // Keeps what is typed into a form with its entry in the browser's history, and fills in examples.
 
-/** The settings of connectors have secrets, and browsers save their history. */
-const KEPT = "form.change :is(input:not([type]), textarea:not(#settings)):not([data-secrets] *)";
+/** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Field */
 
-/** @returns {(HTMLInputElement | HTMLTextAreaElement)[]} */
+/** The settings of connectors have secrets, and browsers save their history. A harm is accepted anew each time. */
+const KEPT =
+  "form.change :is(input:not([type]), input[type=checkbox]:not([name=accept]), select, textarea:not(#settings)):not([data-secrets] *)";
+
 function fields() {
-  return [...document.querySelectorAll(KEPT)].filter((field) => field instanceof HTMLInputElement || field instanceof HTMLTextAreaElement);
+  return /** @type {Field[]} */ ([...document.querySelectorAll(KEPT)]);
+}
+
+/**
+ * What the user has entered, or `undefined` if the field is as the server has sent it. After a reload, such a field
+ * must show the cluster's new value, or else the form would change that back.
+ * @param {Field} field
+ */
+function editOf(field) {
+  if (field instanceof HTMLSelectElement) {
+    const sent = [...field.options].find((option) => option.defaultSelected) ?? field.options[0];
+    return field.value === sent?.value ? undefined : field.value;
+  }
+  if (field instanceof HTMLInputElement && field.type === "checkbox") {
+    return field.checked === field.defaultChecked ? undefined : field.checked;
+  }
+  return field.value === field.defaultValue ? undefined : field.value;
 }
 
 function save() {
-  if (fields().length > 0) history.replaceState({ draft: Object.fromEntries(fields().map(({ name, value }) => [name, value])) }, "");
+  if (fields().length === 0) return;
+
+  const edits = fields().map((field) => [field.name, editOf(field)]);
+  history.replaceState({ edits: Object.fromEntries(edits) }, "");
+}
+
+/** @param {Field} field */
+function restore(field) {
+  const edit = history.state?.edits?.[field.name];
+  if (edit === undefined) return;
+
+  if (field instanceof HTMLInputElement && field.type === "checkbox") field.checked = edit;
+  else field.value = edit;
+  field.closest("details")?.setAttribute("open", "");
 }
 
 /** @param {HTMLElement} button */
 function fill(button) {
   const field = fields().find(({ name }) => name === button.dataset.fill);
-  field?.focus();
-  field?.select();
+  if (!field || field instanceof HTMLSelectElement) return;
+
+  field.focus();
+  field.select();
   // Unlike setting the value, this can be undone.
   document.execCommand("insertText", false, button.dataset.text);
   save();
@@ -38,7 +71,7 @@ export function checkJson() {
 }
 
 export function keepDrafts() {
-  for (const field of fields()) field.value = history.state?.draft?.[field.name] ?? field.value;
+  fields().forEach(restore);
   document.addEventListener("change", save);
   addEventListener("beforeunload", save);
   document.addEventListener("click", ({ target }) => {

@@ -12,6 +12,7 @@ pub mod moves;
 mod nodes;
 mod operation;
 mod records;
+mod refusal;
 mod schema_text;
 #[cfg(feature = "schemas")]
 mod schemas;
@@ -112,6 +113,7 @@ async fn proposal(visit: &Visit, page: &str) -> Result<Proposal, Failure> {
         "connectors/create" | "connector/change" => connectors::define(visit, page == "connector/change"),
         "connector/act" => connectors::act(visit),
         "reassignments/start" => moves::propose(visit).await,
+        "reassignments/cancel" => moves::propose_cancellation(visit).await,
         "nodes" => nodes::propose(visit).await,
         "entry/undo" => undo::propose(visit).await,
         _ => Err(Failure::missing("There is no such change.")),
@@ -121,9 +123,12 @@ async fn proposal(visit: &Visit, page: &str) -> Result<Proposal, Failure> {
 /// `failure` is why what was entered did not do.
 pub async fn form(visit: &Visit, page: &str, failure: Option<Failure>) -> Result<Page, Failure> {
     let harm = failure.as_ref().and_then(|failure| failure.harm);
-    let form = fields(visit, page).await?.or_else(|| harm.map(|_| hidden_form(visit)));
+    let form = fields(visit, page)
+        .await?
+        .or_else(|| harm.map(|_| hidden_form(visit, page)));
     let Some(Form { title, fields, back }) = form else {
-        return Err(failure.unwrap_or_else(|| Failure::missing("There is no such page.")));
+        let failure = failure.unwrap_or_else(|| Failure::missing("There is no such page."));
+        return refusal::page(visit, page, failure);
     };
     if !visit.offers_changes() {
         return Err(Failure::forbidden("This console was started with --read-only."));
@@ -132,7 +137,7 @@ pub async fn form(visit: &Visit, page: &str, failure: Option<Failure>) -> Result
         visit.note_if_refused(page, failure).await;
     }
     let body = html! {
-        @if let Some(failure) = &failure { (parts::notice(Tone::Bad, &failure.text)) }
+        @if let Some(failure) = &failure { (refusal::notice(failure)) }
         form.change method="post" action=(visit.url(page, &[])) {
             (fields)
             (harm_boxes(visit, harm))
@@ -146,14 +151,14 @@ pub async fn form(visit: &Visit, page: &str, failure: Option<Failure>) -> Result
 }
 
 /// For a change that a button has asked for, so that there is a place to accept its harm.
-fn hidden_form(visit: &Visit) -> Form {
+fn hidden_form(visit: &Visit, page: &str) -> Form {
     let names = visit.params.iter().map(|(name, _)| name.as_str());
     let names: Vec<_> = names.filter(|name| *name != "accept").collect();
 
     Form {
         title: "Refused".to_owned(),
         fields: parts::form::hidden(visit, &names),
-        back: visit.url("", &[]),
+        back: refusal::origin(visit, page),
     }
 }
 
@@ -250,7 +255,10 @@ pub async fn propose(visit: &Visit, page: &str) -> Result<Page, Failure> {
 
 /// Goes back from a plan to its form.
 pub async fn edit(visit: &Visit, page: &str, id: &str) -> Result<Page, Failure> {
-    form(&visit.asking(visit.shared.proposals.entered(visit, id)?), page, None).await
+    match visit.shared.proposals.entered(visit, id) {
+        Ok(entered) => form(&visit.asking(entered), page, None).await,
+        Err(gone) => refusal::page(visit, page, gone),
+    }
 }
 
 /// Notes a change before and after it is made.
@@ -283,7 +291,10 @@ pub async fn apply(visit: &Visit, page: &str) -> Result<Answer, Failure> {
         entered,
         lines,
         ..
-    } = visit.shared.proposals.take(visit, visit.params.required("plan")?)?;
+    } = match visit.shared.proposals.take(visit, visit.params.required("plan")?) {
+        Ok(kept) => kept,
+        Err(gone) => return Ok(refusal::page(visit, page, gone)?.into()),
+    };
     let visit = &visit.asking(entered);
     let done = match carry_out(visit, page, &mut proposal, &lines).await {
         Ok(done) => done,
@@ -300,6 +311,17 @@ pub async fn apply(visit: &Visit, page: &str) -> Result<Answer, Failure> {
         .iter()
         .any(|outcome| outcome.error.is_some() && !outcome.is_refused());
     let made = Vec::from_iter(done.outcomes.into_iter().filter(|outcome| outcome.error.is_none()));
+
+    if made.is_empty() && !failures.is_empty() && !is_unsure {
+        let failure = Failure {
+            status: StatusCode::CONFLICT,
+            ..Failure::invalid(format!(
+                "The cluster rejected this change, so nothing was changed.\n{}",
+                failures[..failures.len().min(20)].join("\n")
+            ))
+        };
+        return Ok(form(visit, page, Some(failure)).await?.into());
+    }
 
     proposal.warnings.retain(operation::outlasts_change);
     let has_warnings = !proposal.warnings.is_empty() || !done.warnings.is_empty();

@@ -8,15 +8,16 @@ use kt_client::admin::Admin;
 use kt_ops::harm::Refused;
 use kt_ops::operations::Command;
 use kt_ops::reassign::course::Course;
-use kt_ops::reassign::harms;
 use kt_ops::reassign::mover::{self, Event, Pace, Progress};
 use kt_ops::reassign::objective::{self, Objective, Outline};
 use kt_ops::reassign::planner::{Goal, Move};
+use kt_ops::reassign::{control, harms};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::Proposal;
 use super::operation::failure;
+use super::refusal::without_options;
 use super::work::{Ending, Work};
 use crate::page::Failure;
 use crate::views::reassignments::before_and_after;
@@ -103,7 +104,7 @@ pub async fn plan(visit: &Visit) -> Result<Planned, Failure> {
     let is_chosen = |name: &str| topic.is_none_or(|topic| topic == name);
     let outline = objective
         .plan(&snapshot, &surroundings, &is_chosen, &BTreeSet::new())
-        .map_err(|refusal| Failure::invalid(refusal.0))?;
+        .map_err(|refusal| Failure::invalid(without_options(&refusal.0)))?;
 
     let command = command
         .options("topics", topic.map(|topic| topic.replace('.', "[.]")))
@@ -147,6 +148,25 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
         },
         back: visit.url("reassignments/plan", &[]) + &visit.params.query(),
         onward: None,
+        ..Proposal::default()
+    })
+}
+
+/// Stops the moves that something other than this console has started.
+pub(super) async fn propose_cancellation(visit: &Visit) -> Result<Proposal, Failure> {
+    let admin = visit.cluster.admin().await?;
+    let (moves_back, throttles) = control::cancellation_of_all(&admin).await?;
+
+    Ok(Proposal {
+        title: "Stop the running moves".to_owned(),
+        name: "reassign-partitions cancel",
+        command: visit.here(Command::new("reassign-partitions cancel").flag("all")),
+        work: Work {
+            cancellations: Course::of(&admin, moves_back).await?,
+            plans: Some(throttles),
+            ..Work::default()
+        },
+        back: visit.url("reassignments", &[]),
         ..Proposal::default()
     })
 }
@@ -220,7 +240,7 @@ impl Turn {
             let (_, warnings) = ending.end(report.stop.is_none());
             let mut state = run.state.lock();
             state.notes.extend(warnings);
-            state.troubles = report.troubles();
+            state.troubles = report.troubles().iter().map(|text| without_options(text)).collect();
             state.progress = report.progress;
         });
     }

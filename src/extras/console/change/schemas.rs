@@ -3,7 +3,7 @@
 use kt_ops::apply::schemas::registration;
 use kt_ops::operations::Command;
 use kt_ops::plan::{Edit, Gate, Outcome};
-use kt_schemas::client::{Client, ClientError, SchemaText, Setting, Version};
+use kt_schemas::client::{Client, ClientError, SchemaText, Setting, Version, incompatibility};
 use maud::html;
 
 use super::{Form, Proposal, Work};
@@ -36,7 +36,9 @@ fn latest(registry: &Client, subject: &str) -> Result<Option<Version>, ClientErr
 
 fn refusal(e: ClientError) -> Failure {
     match e {
-        ClientError::Schema { why, .. } | ClientError::Refused { message: why, .. } => Failure::invalid(why),
+        ClientError::Schema { why, .. } | ClientError::Refused { message: why, .. } => {
+            Failure::invalid(incompatibility::in_words(&why))
+        }
         other => other.into(),
     }
 }
@@ -91,8 +93,8 @@ pub(super) fn propose(visit: &Visit) -> Result<Proposal, Failure> {
         && edit.is_some()
         && let Some(reasons) = registry.incompatibilities(subject, None, &schema).map_err(refusal)?
     {
-        let reasons =
-            Vec::from_iter(reasons.into_iter().filter(|reason| !reason.starts_with("{oldSchema:"))).join("\n");
+        let faults = reasons.iter().filter(|reason| incompatibility::is_fault(reason));
+        let reasons = Vec::from_iter(faults.map(|fault| incompatibility::in_words(fault))).join("\n");
         return Err(Failure::invalid(format!(
             "It is not compatible with {subject}, whose level is {level}:\n{reasons}"
         )));

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
+use kt_client::ApiError;
+use kt_client::admin::Admin;
 use kt_client::wording::brief;
+use kt_formats::wire::ErrorCode;
 use kt_ops::connect::{Step, Workers};
 use kt_ops::journal::{Draft, Entry, Origin};
 use kt_ops::plan::losses::{self, Loss};
@@ -23,6 +26,8 @@ pub struct Work {
     /// They go on after the page has answered.
     pub course: Course,
     pub terms: moves::Terms,
+    /// Moves back to where running moves began. They are made only by cancelling those.
+    pub cancellations: Course,
     pub undoes: Option<Entry>,
     pub fault: Option<Fault>,
     pub resending: Option<Box<super::dead_letters::Resending>>,
@@ -107,6 +112,7 @@ impl Work {
             }
         }
         all.extend(self.course.edits().into_iter().map(planned));
+        all.splice(..0, self.cancellations.edits().into_iter().map(planned));
         all.extend(self.errand().cloned().map(planned));
         all.extend(self.fault.iter().map(|fault| planned(fault.edit.clone())));
         Ok(all)
@@ -118,6 +124,7 @@ impl Work {
         if self.changes_brokers() {
             let admin = visit.cluster.admin().await?;
             differences.extend(self.course.differences(&admin).await?);
+            differences.extend(self.cancellations.differences(&admin).await?);
             if let Some(plans) = &self.plans {
                 differences.extend(plans.differences(&admin).await);
                 differences.extend(losses::grown_since(&admin, &plans.edits(), &self.losses).await);
@@ -158,6 +165,7 @@ impl Work {
         // Running moves are cancelled before the plans remove their throttles.
         let cancelled = self.course.cancel_running(&admin).await?;
         turn.iter().for_each(|turn| turn.note_cancelled(cancelled));
+        let stopped = self.cancel_moves(&admin).await?;
 
         let mut outcomes = stages::in_order(async |stage| {
             Ok::<_, Failure>(match (stage, &self.plans, &self.connectors) {
@@ -169,6 +177,7 @@ impl Work {
             })
         })
         .await?;
+        outcomes.splice(..0, stopped);
         if let Some(fault) = &self.fault {
             outcomes.push(fault.apply(visit, gate.as_deref()).await?);
         }
@@ -206,6 +215,19 @@ impl Work {
             entry,
             watch_at: self.fault.as_ref().filter(|_| is_calm).map(|_| "nodes"),
         })
+    }
+
+    async fn cancel_moves(&mut self, admin: &Admin) -> Result<Vec<Outcome>, Failure> {
+        let planned = self.cancellations.edits();
+        self.cancellations.cancel_running(admin).await?;
+
+        let too_late = self.cancellations.edits();
+        let outcomes = planned.into_iter().map(|edit| {
+            let has_arrived = too_late.iter().any(|other| other.thing == edit.thing);
+            let error = has_arrived.then(|| ApiError::from(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS));
+            Outcome { edit, error }
+        });
+        Ok(outcomes.collect())
     }
 
     fn gate(

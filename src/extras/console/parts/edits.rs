@@ -1,6 +1,6 @@
 //! Changes as a table of before and after.
 
-use kt_ops::plan::wording::{action, shown};
+use kt_ops::plan::wording::{self, action, shown};
 use kt_ops::plan::{Edit, Outcome, Resource, State};
 use maud::{Markup, html};
 
@@ -12,6 +12,7 @@ const MAX_ROWS: usize = 1000;
 fn state(thing: &Resource, state: &State) -> Markup {
     html! {
         @match shown(thing, state).filter(|_| *state != State::Unknown) {
+            Some(offset) if matches!(thing, Resource::Records { partition: Some(_), .. }) => { "starts at offset " code { (offset) } }
             Some(text) => {
                 code { (text) }
                 @if let Resource::Config { key, .. } = thing {
@@ -23,22 +24,38 @@ fn state(thing: &Resource, state: &State) -> Markup {
     }
 }
 
-/// What a new offset means for the group.
+/// What a new offset means for a group, or for the records of a partition.
 fn effect(edit: &Edit) -> Option<String> {
-    let (Resource::Offset { .. }, State::Is(before), State::Is(after)) = (&edit.thing, &edit.before, &edit.after)
-    else {
+    let (State::Is(before), State::Is(after)) = (&edit.before, &edit.after) else {
         return None;
     };
-    Some(match after.as_i64()?.saturating_sub(before.as_i64()?) {
-        back @ ..0 => format!("reads {} again", digits(back.saturating_neg())),
-        ahead => format!("skips {}", digits(ahead)),
-    })
+    let distance = after.as_i64()?.saturating_sub(before.as_i64()?);
+
+    match edit.thing {
+        Resource::Offset { .. } if distance < 0 => Some(format!("reads {} again", digits(distance.saturating_neg()))),
+        Resource::Offset { .. } => Some(format!("skips {}", digits(distance))),
+        Resource::Records { partition: Some(_), .. } => Some(format!("deletes {}", digits(distance))),
+        _ => None,
+    }
+}
+
+/// The states of a partition's records are its first offset, which rises when records are deleted.
+fn deletes_records(edit: &Edit) -> bool {
+    matches!(edit.thing, Resource::Records { partition: Some(_), .. })
+}
+
+/// An edit on one line.
+pub fn line(edit: &Edit) -> String {
+    match shown(&edit.thing, &edit.after) {
+        Some(offset) if deletes_records(edit) => format!("- {} before offset {offset}", edit.thing),
+        _ => wording::line(edit),
+    }
 }
 
 pub fn edits(name: &str, outcomes: &[Outcome]) -> Markup {
     let rows = html! {
         @for Outcome { edit, .. } in outcomes.iter().take(MAX_ROWS) {
-            @let (word, sign) = action(edit);
+            @let (word, sign) = if deletes_records(edit) { ("delete", '-') } else { action(edit) };
             tr {
                 td { (badge(match sign { '+' => Tone::Good, '-' => Tone::Bad, _ => Tone::Warn }, word)) }
                 th.wrap scope="row" { (edit.thing) }

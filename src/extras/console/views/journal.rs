@@ -1,9 +1,13 @@
 //! The changes that were made to this cluster from this machine, in the console or by commands.
 
+use std::collections::HashMap;
+
 use kt_ops::identity::Identity;
 use kt_ops::journal::{Entry, Journal, Recorded, Status};
 use kt_ops::operations::Command;
-use kt_ops::plan::{Outcome, wording};
+use kt_ops::plan::{Edit, Outcome, Resource, State};
+use kt_ops::reassign::control;
+use kt_ops::reassign::planner::Move;
 use kt_ops::rows;
 use maud::{Markup, html};
 
@@ -53,13 +57,37 @@ pub async fn recorded(visit: &Visit) -> Result<Recorded, Failure> {
     found.ok_or_else(|| Failure::missing(format!("The journal has no change {id} of this cluster.")))
 }
 
-fn status(status: Status) -> Markup {
-    let tone = match status {
+/// The new replicas of each partition that is moving.
+type RunningMoves = HashMap<Resource, State>;
+
+/// A principal that may not list the moves gets none.
+async fn running_moves(visit: &Visit) -> Result<RunningMoves, Failure> {
+    let admin = visit.cluster.admin().await?;
+    let running = control::running(&admin).await.unwrap_or_default();
+
+    let edits = running.iter().map(Move::edit);
+    Ok(edits.map(|edit| (edit.thing, edit.after)).collect())
+}
+
+/// The journal records that the cluster has accepted a move. Only the cluster knows whether that has ended.
+fn status(entry: &Entry, running_moves: &RunningMoves) -> Markup {
+    let is_running = |edit: &Edit| running_moves.get(&edit.thing) == Some(&edit.after);
+
+    let tone = match entry.status {
+        Status::Done if entry.edits.iter().any(is_running) => return parts::badge(Tone::Warn, "running"),
         Status::Done => Tone::Good,
         Status::Unconfirmed => Tone::Warn,
         Status::Undone | Status::Final => Tone::Plain,
     };
-    parts::badge(tone, status.name())
+    parts::badge(tone, entry.status.name())
+}
+
+struct Row {
+    /// With only the first of its `count` edits.
+    entry: Entry,
+    count: usize,
+    user: Option<String>,
+    status: Markup,
 }
 
 pub async fn list(visit: &Visit) -> Result<Page, Failure> {
@@ -69,16 +97,23 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
         .into_iter()
         .rev()
         .filter_map(|id| journal.recorded(id).map_err(|e| damaged.push(e)).ok()?);
+    let running_moves = running_moves(visit).await?;
     let (mut all, mut json) = (Vec::new(), Vec::new());
     for recorded in entries.filter(&belongs) {
         json.push(rows::recorded(&recorded));
         let Recorded { mut entry, user, .. } = recorded;
         let count = entry.edits.len();
+        let status = status(&entry, &running_moves);
         // All of them together may be large.
         entry.edits = entry.edits.drain(..1).collect();
-        all.push((entry, count, user));
+        all.push(Row {
+            entry,
+            count,
+            user,
+            status,
+        });
     }
-    let columns: [Column<(Entry, usize, Option<String>)>; 6] = [
+    let columns: [Column<Row>; 6] = [
         ("Change", None),
         ("Time (UTC)", None),
         ("By", None),
@@ -86,14 +121,15 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
         ("Status", None),
         ("Summary", None),
     ];
-    let cells = |(entry, count, user): &(Entry, usize, Option<String>)| {
+    let cells = |row: &Row| {
+        let Row { entry, count, .. } = row;
         html! {
             th scope="row" { a href=(visit.url("entry", &[("id", &entry.id)])) { "Change " (entry.id) } }
             td.time { (parts::time(Some(entry.time_ms))) }
-            td { (parts::known(user.as_ref())) }
+            td { (parts::known(row.user.as_ref())) }
             td { (entry.command()) }
-            td { (status(entry.status)) }
-            td.wrap.long { code { (wording::line(&entry.edits[0])) } @if *count > 1 { span.dim { " and " (parts::amount(count - 1)) " more" } } }
+            td { (row.status) }
+            td.wrap.long { code { (parts::edits::line(&entry.edits[0])) } @if *count > 1 { span.dim { " and " (parts::amount(count - 1)) " more" } } }
         }
     };
     let nothing = parts::empty(
@@ -111,12 +147,13 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
 
 pub async fn one(visit: &Visit) -> Result<Page, Failure> {
     let Recorded { entry, user, .. } = recorded(visit).await?;
+    let status = status(&entry, &running_moves(visit).await?);
     let outcomes = Vec::from_iter(entry.edits.iter().map(|edit| Outcome {
         edit: edit.clone(),
         error: None,
     }));
     let body = html! {
-        p.lead { (status(entry.status)) " " code { (entry.command()) } " at " (parts::time(Some(entry.time_ms))) span.utc { " UTC" } @if let Some(user) = user { " by " (user) } }
+        p.lead { (status) " " code { (entry.command()) } " at " (parts::time(Some(entry.time_ms))) span.utc { " UTC" } @if let Some(user) = user { " by " (user) } }
         (parts::edits::edits("Changes", &outcomes))
     };
     let may_come_back = entry.status != Status::Undone && entry.edits.iter().any(|edit| edit.loss().is_none());

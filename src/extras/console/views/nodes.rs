@@ -14,7 +14,7 @@ use crate::visit::Visit;
 #[derive(Debug, Deserialize)]
 pub struct Node {
     pub node: i32,
-    running: bool,
+    pub running: bool,
     pub controller: bool,
     pub leaders: usize,
     #[serde(skip)]

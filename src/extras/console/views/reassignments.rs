@@ -27,16 +27,21 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
             }
         }
     };
+    let run = visit.cluster.run.lock().clone();
+    let is_driven_here = run.as_ref().is_some_and(|run| !run.state.lock().has_ended);
     let now = match moving.is_empty() {
         true => parts::empty(
             "Nothing is moving",
             "Plan a reassignment to drain, add or balance brokers.",
         ),
         false => {
-            html! { (parts::table("Moves", &["Partition", "Adding", "Removing", "#Left to copy", "Progress"], rows)) (links) }
+            html! {
+                (parts::table("Moves", &["Partition", "Adding", "Removing", "#Left to copy", "Progress"], rows))
+                (links)
+                @if !is_driven_here { div.actions { (form::button(visit, "reassignments/cancel", &[], "", html! { "Stop" })) } }
+            }
         }
     };
-    let run = visit.cluster.run.lock().clone();
     let body = html! {
         div { @if let Some(run) = run { (progress(visit, &run)) } }
         (section("Moving now", now))
