@@ -66,7 +66,7 @@ async function apply() {
 const audit = (name) => auditPage(page, name);
 
 test("the overview, by keyboard", async () => {
-  await says("All is well");
+  await says("The cluster is well, but not every group is consuming");
   assert.ok(!page.url().includes("token"));
   await row("Groups furthest behind", "billing").getByRole("cell", { name: "105", exact: true }).waitFor();
   assert.equal(await row("Brokers", "Running").count(), 3);
@@ -241,6 +241,68 @@ test("a row opens in place, and gives columns, filters and the history of its ke
   await link("Analysis").click();
   await row("Findings", "Tombstones").waitFor();
   await audit("analysis");
+});
+
+const open = (address) => page.goto(new URL(`/c/embedded/${address}`, page.url()).href);
+const numbers = (from, count) => Array.from({ length: count }, (_, n) => `n${from + n}`);
+
+test("a tail shows every record of a batch and of a pause", async () => {
+  const produce = (from, count) => kt("produce ticks -K :", numbers(from, count).map((n) => `${n}:${n}\n`).join(""));
+  kt("topics create ticks --partitions 3");
+  await open("records?topic=ticks&order=live");
+  await says("Live: 0 records");
+  produce(0, 60);
+  await says("Live: 60 records");
+
+  await button("Stop").click();
+  produce(60, 140);
+  await button("Continue").click();
+  await says("Live: 200 records");
+
+  await table("Records").getByRole("button").first().click();
+  await says("Paused: 200 records");
+  produce(200, 200);
+  await button("Continue").click();
+  await says("Live: 400 records");
+  const shown = await table("Records").locator("tbody > tr > td.value").allTextContents();
+  assert.deepEqual(shown.sort(), numbers(0, 400).sort());
+
+  produce(400, 2000);
+  await says("Live: 2,400 records, of which the newest 500 are shown");
+});
+
+test("a search from an offset does not warn of the order, and a failed export says why", async () => {
+  kt("topics create steps");
+  const lines = numbers(0, 5).map((value, n) => `${JSON.stringify({ value, timestamp: Date.now() - 9000 + n * 1000 })}\n`);
+  kt("produce steps --input-format jsonl", lines.join(""));
+  await open("records?topic=steps&partition=0&offset=2");
+  await says("3 records, and there are no more");
+  assert.deepEqual(await table("Records").locator("td.value").allTextContents(), numbers(2, 3));
+  assert.equal(await page.getByRole("alert").count(), 0);
+
+  await open("records?topic=steps&value_as=long");
+  await link("Export").click();
+  await page.getByRole("alert").filter({ hasText: /The export has failed: .*do not fit the decoder/ }).waitFor();
+});
+
+test("a reloaded form keeps what was entered, and nothing else", async () => {
+  kt("topics create drafts --config retention.ms=86400000");
+  await open("topic/change?topic=drafts");
+  await fill({ Partitions: "2" });
+  kt("configs set drafts retention.ms=172800000");
+  await page.reload();
+  assert.equal(await field("retention.ms").inputValue(), "172800000");
+  await button("Show the plan").click();
+  await row("Plan", "partitions").waitFor();
+  assert.equal(await row("Plan", "retention.ms").count(), 0);
+
+  await open("records/produce?topic=drafts");
+  const keyFormat = page.locator("select[name=key_format]");
+  const tombstone = field("Send a tombstone in place of the value");
+  await keyFormat.selectOption("long", { force: true });
+  await tombstone.check();
+  await page.reload();
+  assert.deepEqual([await keyFormat.inputValue(), await tombstone.isChecked()], ["long", true]);
 });
 
 test("dead letters are listed and replayed", async () => {
@@ -467,6 +529,17 @@ test("nodes are killed, restarted and isolated", async () => {
   await orders("Out of sync").nth(2).waitFor();
   await act("Reconnect node 3");
   await orders("In sync").nth(5).waitFor();
+});
+
+test("a tail is not live while its broker is down", async () => {
+  kt("topics create alone --replica-assignment 3");
+  await open("records?topic=alone&order=live");
+  await says("Live: 0 records");
+  kt("broker-ctl kill 3");
+  await says("No broker responds for alone-0");
+  kt("broker-ctl restart 3");
+  kt("produce alone", "back\n");
+  await says("Live: 1 record");
 });
 
 test("a cluster that is away says so, and the others go on", async () => {

@@ -1,5 +1,6 @@
 //! `kt ui` over HTTP. tests/console has the journeys in a browser.
 
+mod apache_kafka;
 mod details;
 mod every_front;
 mod guards;
@@ -7,6 +8,7 @@ mod moves;
 #[cfg(feature = "sql")]
 mod query;
 mod records;
+mod refusals;
 mod same;
 mod stale;
 mod team;
@@ -15,6 +17,7 @@ mod team_config;
 mod team_login;
 #[cfg(feature = "schemas")]
 mod team_masks;
+mod verdicts;
 
 use fancy_regex::Regex;
 use serde_json::Value;
@@ -84,6 +87,16 @@ impl Console {
     fn post(&self, page: &str, form: &str) -> (u16, String) {
         let answer = self.ask("POST", page, form);
         (answer.status, text(&answer))
+    }
+
+    /// Plans a change and applies it. Returns the page of its plan.
+    #[track_caller]
+    fn change(&self, page: &str, form: &str) -> String {
+        let (_, planned) = self.post(page, form);
+        let (status, applied) = self.post(page, &plan(&planned));
+
+        assert!(matches!(status, 200 | 303), "{page}: {applied}");
+        planned
     }
 }
 

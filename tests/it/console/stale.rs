@@ -70,3 +70,42 @@ fn a_harm_is_refused_until_its_box_is_ticked() {
     assert_eq!(console.post("entry/undo", &plan(&page)).0, 200);
     assert_eq!(user.succeed("kt configs get t retention.ms"), "86400000\n");
 }
+
+#[test]
+fn a_deletion_is_planned_again_if_it_would_lose_far_more() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("seq 5 | kt produce t");
+    let console = Console::of(&user, "");
+
+    let (_, page) = console.post("topic/delete", "topic=t");
+    user.succeed("seq 10000 | kt produce t");
+    let (status, answer) = console.post("topic/delete", &plan(&page));
+    assert!(
+        status >= 400 && answer.contains("lose 10005 records instead of 5"),
+        "{answer}"
+    );
+
+    let (_, page) = console.post("topic/delete", "topic=t");
+    user.succeed("seq 500 | kt produce t");
+    assert_eq!(console.post("topic/delete", &plan(&page)).0, 200);
+}
+
+#[test]
+fn a_purge_reads_as_a_deletion_and_spares_later_records() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("seq 27 | kt produce t");
+    let console = Console::of(&user, "");
+
+    let (_, page) = console.post("topic/purge", "topic=t");
+    let expected = [
+        "delete",
+        "records of t-0",
+        "starts at offset 0",
+        "starts at offset 27 deletes 27",
+    ];
+    assert_eq!(super::same::rows(&page, "Plan"), [expected]);
+
+    user.succeed("echo later | kt produce t");
+    console.post("topic/purge", &plan(&page));
+    assert_eq!(user.succeed("kt consume t"), "later\n");
+}
