@@ -50,7 +50,7 @@ pub(super) struct Signed<'a> {
     algorithm: AnyRef<'a>,
     issuer: AnyRef<'a>,
     pub validity: Validity<'a>,
-    subject: AnyRef<'a>,
+    pub subject: AnyRef<'a>,
     public_key: AnyRef<'a>,
     #[asn1(context_specific = "1", tag_mode = "IMPLICIT", optional = "true")]
     issuer_id: Option<BitStringRef<'a>>,

@@ -22,6 +22,9 @@ pub struct Attribute<'a> {
     pub content: &'a [u8],
 }
 
+/// The identifiers and values of a relative distinguished name, in a fixed order.
+type Part<'a> = Vec<(&'a [u8], Vec<u8>)>;
+
 impl<'a> Name<'a> {
     pub fn subject_of(certificate: &'a [u8]) -> Option<Self> {
         Some(Certificate::parse(certificate)?.subject())
@@ -46,6 +49,18 @@ impl<'a> Name<'a> {
         String::from_utf8(last.content.to_vec()).ok()
     }
 
+    /// What counts if two names are compared: not the case, the spaces or the type of their strings (RFC 5280, 7.1).
+    pub(super) fn canonical(self) -> Option<Vec<Part<'a>>> {
+        let mut parts = Vec::new();
+
+        for part in self.parts()? {
+            let mut attributes: Vec<_> = part.iter().map(Attribute::canonical).collect();
+            attributes.sort();
+            parts.push(attributes);
+        }
+        Some(parts)
+    }
+
     /// The attributes without the types of their strings, which Java ignores as well.
     pub(super) fn comparable(self) -> Option<Vec<(Vec<u8>, Vec<u8>)>> {
         let attributes = self.parts()?.into_iter().flatten();
@@ -58,8 +73,8 @@ impl<'a> Name<'a> {
 }
 
 impl<'a> Attribute<'a> {
-    /// What counts if a name is compared with a constraint (Java: `X500Principal.CANONICAL`).
-    pub(super) fn canonical(&self) -> (&'a [u8], Vec<u8>) {
+    /// What counts if two attributes are compared (Java: `X500Principal.CANONICAL`).
+    fn canonical(&self) -> (&'a [u8], Vec<u8>) {
         let is_text = matches!(
             Tag::from_der_partial(self.encoded),
             Ok((Tag::Utf8String | Tag::PrintableString, _))

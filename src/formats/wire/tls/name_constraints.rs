@@ -8,7 +8,7 @@ use der::oid::db::rfc3280::EMAIL_ADDRESS;
 use der::{Sequence, Tag, Tagged};
 
 use super::certificate::{Certificate, DIRECTORY_NAME, DNS_NAME, EMAIL, IP_ADDRESS};
-use super::name::{Attribute, Name};
+use super::name::Name;
 use super::path::Violation;
 
 /// `GeneralSubtrees`. Each is a name, and maybe two limits that nobody uses.
@@ -43,7 +43,7 @@ impl Constraints<'_> {
         }
         for name in names {
             self.check(DIRECTORY_NAME, |base| {
-                Some(canonical(name)?.starts_with(&canonical(Name::parse(base)?)?))
+                Some(name.canonical()?.starts_with(&Name::parse(base)?.canonical()?))
             })?;
         }
 
@@ -100,20 +100,6 @@ impl Constraints<'_> {
         }
         Ok(())
     }
-}
-
-/// The identifiers and values of a relative distinguished name, in a fixed order.
-type Part<'a> = Vec<(&'a [u8], Vec<u8>)>;
-
-fn canonical(name: Name<'_>) -> Option<Vec<Part<'_>>> {
-    let mut parts = Vec::new();
-
-    for part in name.parts()? {
-        let mut attributes: Vec<_> = part.iter().map(Attribute::canonical).collect();
-        attributes.sort();
-        parts.push(attributes);
-    }
-    Some(parts)
 }
 
 fn lowercase(bytes: &[u8]) -> Option<String> {

@@ -73,11 +73,12 @@ impl Rules<'_> {
     ) -> Result<(), CertificateError> {
         let chain = Chain::new(end_entity, intermediates);
         let parsed = EndEntityCert::try_from(&chain.end_entity).map_err(certificate_error)?;
-        let anchors: Vec<_> = self.issuers.roots.iter().map(for_webpki).collect();
+        let roots = chain.with_aliases(&self.issuers.roots);
+        let anchors: Vec<_> = roots.iter().map(for_webpki).collect();
 
         let violation = Cell::new(None);
         let check = |path: &VerifiedPath<'_>| {
-            let mut originals = anchors.iter().zip(&self.issuers.roots);
+            let mut originals = anchors.iter().zip(&roots);
             let anchor = originals.find(|(copy, _)| std::ptr::eq(*copy, path.anchor()));
             let (_, anchor) = anchor.ok_or(webpki::Error::UnknownIssuer)?;
 

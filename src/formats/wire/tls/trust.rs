@@ -34,7 +34,7 @@ pub(super) fn may_issue(certificate: &[u8]) -> bool {
 mod tests {
     use super::super::{client_verifier, server_verifier};
     use super::*;
-    use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
+    use rcgen::{BasicConstraints, CertificateParams, DnType, DnValue, IsCa, Issuer, KeyPair, KeyUsagePurpose};
     use rustls::Error;
     use rustls::client::danger::ServerCertVerifier;
     use rustls::pki_types::ServerName;
@@ -84,6 +84,46 @@ mod tests {
             let [trusted, issued] = issue(is_ca, usages);
             assert_eq!(verify(&trusted, &trusted), [Ok(()), Ok(())], "{case}");
             assert_eq!(verify(&trusted, &issued), [expected.clone(), expected], "{case}");
+        }
+    }
+
+    #[test]
+    fn a_renewed_ca_may_encode_its_name_differently() {
+        let ca = |name: DnValue| {
+            let mut params = CertificateParams::default();
+            params.distinguished_name.push(DnType::CommonName, name);
+            params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+            params
+        };
+        let printable = |name: &str| DnValue::PrintableString(name.try_into().unwrap());
+        let [root_key, team_key, broker_key, other_key] = [(); 4].map(|()| KeyPair::generate().unwrap());
+
+        let old_root = Issuer::new(ca("Shop Root".into()), &root_key);
+        let old_team = Issuer::new(ca("Team".into()), &team_key);
+        let broker = CertificateParams::new(vec!["localhost".to_owned()]).unwrap();
+        let broker = broker.signed_by(&broker_key, &old_team).unwrap();
+
+        for (root_name, root_key, team_name, team_key, is_accepted) in [
+            ("Shop Root", &root_key, "Team", &team_key, true),
+            ("shop  root", &root_key, "TEAM", &team_key, true),
+            ("Shop Root", &other_key, "Team", &team_key, false),
+            ("Shop Root", &root_key, "Team", &other_key, false),
+            ("Other Root", &root_key, "Team", &team_key, false),
+            ("Shop Root", &root_key, "Other Team", &team_key, false),
+        ] {
+            let root = ca(printable(root_name)).self_signed(root_key).unwrap();
+            let team = ca(printable(team_name)).signed_by(team_key, &old_root).unwrap();
+            let trusted = [root.der().clone()];
+            let sent = [team.der().clone()];
+
+            let host = ServerName::try_from("localhost").unwrap();
+            let client = server_verifier(&trusted, true).unwrap();
+            let by_client = client.verify_server_cert(broker.der(), &sent, &host, &[], UnixTime::now());
+            assert_eq!(by_client.is_ok(), is_accepted, "{root_name}, {team_name}");
+
+            let server = client_verifier(&trusted, true).unwrap();
+            let by_server = server.verify_client_cert(broker.der(), &sent, UnixTime::now());
+            assert_eq!(by_server.is_ok(), is_accepted, "{root_name}, {team_name}");
         }
     }
 
