@@ -28,6 +28,8 @@ pub use kt_formats::wire::SecurityProtocol;
 use kt_formats::wire::login;
 use kt_formats::wire::sasl::{OAUTHBEARER, ScramMechanism};
 use kt_formats::wire::tls::TlsMaterial;
+#[doc(hidden)]
+pub use modules::has_jaas_file;
 
 /// The credentials for a SASL mechanism.
 pub type Credentials = login::Credentials<TokenSource>;
@@ -92,15 +94,17 @@ fn credentials(props: &Properties, environment: &Environment) -> Result<Credenti
         ));
     }
 
-    let entry = modules::find(props, mechanism, &environment.system)?;
+    let modules = modules::find(props, mechanism, &environment.system)?;
     classes::check(props, mechanism)?;
 
+    // Only a Kerberos login can fail and fall back to another module.
+    let (_, entry) = &modules[0];
     let option = |key: &str| entry.option(key).unwrap_or_default().to_string();
     Ok(match (mechanism, ScramMechanism::by_name(mechanism)) {
-        (OAUTHBEARER, _) => Credentials::OauthBearer(TokenSource::shared(&entry, props, environment)?),
-        (kerberos::GSSAPI, _) => Credentials::Other(Arc::new(kerberos::Kerberos::new(&entry, props, environment)?)),
+        (OAUTHBEARER, _) => Credentials::OauthBearer(TokenSource::shared(entry, props, environment)?),
+        (kerberos::GSSAPI, _) => Credentials::Other(Arc::new(kerberos::Kerberos::new(&modules, props, environment)?)),
         (aws::AWS_MSK_IAM, _) => {
-            let iam: Arc<aws::Iam> = shared::login(&entry, props, || aws::Iam::new(&entry, props, environment))?;
+            let iam: Arc<aws::Iam> = shared::login(entry, props, || aws::Iam::new(entry, props, environment))?;
             Credentials::Other(iam)
         }
         (_, Some(mechanism)) => Credentials::Scram {

@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use kt_formats::wire::jaas::{JaasEntry, JaasError, file};
+use kt_formats::wire::jaas::file::{self, ControlFlag};
+use kt_formats::wire::jaas::{JaasEntry, JaasError};
 use kt_formats::wire::system_properties::SystemProperties;
 
 use super::classes::{self, simple_name};
@@ -21,20 +22,29 @@ const MODULES: [(&str, &[&str]); 5] = [
     ("IAMLoginModule", &["AWS_MSK_IAM"]),
 ];
 
-/// Returns the first login module that serves `mechanism`.
-pub(super) fn find(props: &Properties, mechanism: &str, system: &SystemProperties) -> Result<JaasEntry, ApiError> {
+/// Returns the login modules that serve `mechanism`, of which there is at least one.
+pub(super) fn find(
+    props: &Properties,
+    mechanism: &str,
+    system: &SystemProperties,
+) -> Result<Vec<(ControlFlag, JaasEntry)>, ApiError> {
     let entries = match props.get("sasl.jaas.config") {
-        Some(config) => vec![JaasEntry::parse(config)?],
+        // A single module has to succeed, whatever its flag.
+        Some(config) => vec![(ControlFlag::Required, JaasEntry::parse(config)?)],
         // A command that prints tokens needs no JAAS configuration, so the module is implied.
         None if props.contains_key(crate::oauth::TOKEN_COMMAND) => {
-            vec![JaasEntry::parse("OAuthBearerLoginModule required;")?]
+            vec![(
+                ControlFlag::Required,
+                JaasEntry::parse("OAuthBearerLoginModule required;")?,
+            )]
         }
         None => read_jaas_file(system)?,
     };
 
-    let serves_mechanism = |entry: &&JaasEntry| mechanisms_of(entry).is_some_and(|served| served.contains(&mechanism));
-    if let Some(entry) = entries.iter().find(serves_mechanism) {
-        return Ok(entry.clone());
+    let mut serving = entries.clone();
+    serving.retain(|(_, entry)| mechanisms_of(entry).is_some_and(|served| served.contains(&mechanism)));
+    if !serving.is_empty() {
+        return Ok(serving);
     }
 
     // No module serves the mechanism. The rest only finds the most helpful error.
@@ -44,8 +54,9 @@ pub(super) fn find(props: &Properties, mechanism: &str, system: &SystemPropertie
              OAUTHBEARER, GSSAPI or AWS_MSK_IAM"
         )));
     }
-    let module = &entries[0].login_module;
-    Err(match mechanisms_of(&entries[0]) {
+    let (_, first) = &entries[0];
+    let module = &first.login_module;
+    Err(match mechanisms_of(first) {
         Some(served) => {
             let default = if props.contains_key("sasl.mechanism") {
                 ""
@@ -75,13 +86,20 @@ fn file_in_home(system: &SystemProperties) -> Option<PathBuf> {
     path.exists().then_some(path)
 }
 
+/// Whether a client without `sasl.jaas.config` would read its login modules from a file.
+pub fn has_jaas_file() -> bool {
+    let system = SystemProperties::from_env();
+
+    system.get(file::PROPERTY).is_some() || file_in_home(&system).is_some()
+}
+
 /// Reads the `KafkaClient` section of the JAAS file. Returns at least one module.
-fn read_jaas_file(system: &SystemProperties) -> Result<Vec<JaasEntry>, ApiError> {
+fn read_jaas_file(system: &SystemProperties) -> Result<Vec<(ControlFlag, JaasEntry)>, ApiError> {
     let unusable = |e: JaasError| ApiError::with_class("java.lang.SecurityException", format!("JAAS file {e}"));
     let path = file::path(system).map_err(unusable)?.or_else(|| file_in_home(system));
 
     let entries = match path {
-        Some(path) => file::section(&path, SECTION, system).map_err(unusable)?,
+        Some(path) => file::modules(&path, SECTION, system).map_err(unusable)?,
         None => Vec::new(),
     };
     if entries.is_empty() {

@@ -112,7 +112,7 @@ fn parse_all(config: &str) -> Result<Vec<JaasEntry>, JaasError> {
                     "Login module control flag not specified in JAAS config".into(),
                 ));
             }
-            Some(Token::Text(flag)) if is_flag(&flag) => {}
+            Some(Token::Text(flag)) if file::ControlFlag::parse(&flag).is_some() => {}
             Some(Token::Text(flag)) => {
                 return Err(JaasError(format!(
                     "Invalid login module control flag '{flag}' in JAAS config"
@@ -140,12 +140,6 @@ fn parse_all(config: &str) -> Result<Vec<JaasEntry>, JaasError> {
         entries.push(JaasEntry { login_module, options });
     }
     Ok(entries)
-}
-
-fn is_flag(flag: &str) -> bool {
-    ["required", "requisite", "sufficient", "optional"]
-        .iter()
-        .any(|f| f.eq_ignore_ascii_case(flag))
 }
 
 /// Splits like Java's `StreamTokenizer` with its default syntax, both kinds of comment, and `-`, `_`, `$` in words.

@@ -50,8 +50,6 @@ const INTEGRITY: u32 = 32;
 const FLAGS: u32 = MUTUAL_AUTHENTICATION | IN_SEQUENCE | INTEGRITY;
 /// Requests the default lifetime for a credential or a context.
 const DEFAULT_LIFETIME: u32 = 0;
-/// The minor status `KRB5_KDC_UNREACH`.
-const KDC_UNREACHABLE: u32 = (-1_765_328_228_i32).cast_unsigned();
 
 /// An opaque pointer to a name, a credential, a context or an OID.
 type Handle = *mut c_void;
@@ -137,14 +135,44 @@ api! {
 #[derive(Debug)]
 pub(super) struct Error {
     pub text: String,
-    pub is_kdc_unreachable: bool,
+    pub cause: Cause,
+}
+
+/// The kinds of error that need their own advice or backoff.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    KdcUnreachable,
+    /// `krb5.conf` is malformed, or lacks the default realm or a realm's KDC.
+    Config,
+    WrongKey,
+    Revoked,
+    ClockSkew,
+    Other,
+}
+
+impl Cause {
+    fn of(minor_status: u32) -> Self {
+        match minor_status.cast_signed() {
+            // KRB5_KDC_UNREACH
+            -1_765_328_228 => Self::KdcUnreachable,
+            // KRB5_CONFIG_BADFORMAT, KRB5_CONFIG_NODEFREALM, KRB5_REALM_UNKNOWN and KRB5_REALM_CANT_RESOLVE
+            -1_765_328_248 | -1_765_328_160 | -1_765_328_230 | -1_765_328_164 => Self::Config,
+            // KRB5KDC_ERR_PREAUTH_FAILED, and KRB5KRB_AP_ERR_BAD_INTEGRITY for a principal without preauthentication
+            -1_765_328_360 | -1_765_328_353 => Self::WrongKey,
+            // KRB5KDC_ERR_CLIENT_REVOKED
+            -1_765_328_366 => Self::Revoked,
+            // KRB5KRB_AP_ERR_SKEW
+            -1_765_328_347 => Self::ClockSkew,
+            _ => Self::Other,
+        }
+    }
 }
 
 impl Error {
     fn new(text: impl ToString) -> Self {
         Self {
             text: text.to_string(),
-            is_kdc_unreachable: false,
+            cause: Cause::Other,
         }
     }
 }
@@ -225,7 +253,7 @@ impl Api {
             text: String::from_utf8_lossy(&self.take_buffer(text))
                 .trim_end_matches('\0')
                 .to_owned(),
-            is_kdc_unreachable: minor == KDC_UNREACHABLE,
+            cause: Cause::of(minor),
         })
     }
 
@@ -293,13 +321,13 @@ impl Api {
         let mut credential = Credential {
             api: self,
             handle: null_mut(),
+            seconds_left: 0,
         };
-        let mut seconds_left = 0;
 
         // SAFETY: the name and the strings outlive the call.
         self.checked_call(|minor| unsafe {
             let out = &raw mut credential.handle;
-            let left = &raw mut seconds_left;
+            let left = &raw mut credential.seconds_left;
             (self.gss_acquire_cred_from)(
                 minor,
                 name,
@@ -313,7 +341,7 @@ impl Api {
             )
         })?;
 
-        if seconds_left == 0 {
+        if credential.seconds_left == 0 {
             return Err(Error::new("Ticket expired"));
         }
         Ok(credential)
@@ -328,6 +356,8 @@ pub(super) struct Name {
 pub(super) struct Credential {
     api: &'static Api,
     handle: Handle,
+    /// How long the ticket-granting ticket is still valid.
+    pub seconds_left: u32,
 }
 
 /// The security context for authenticating to one service.

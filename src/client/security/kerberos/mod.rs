@@ -1,14 +1,19 @@
-//! The SASL mechanism GSSAPI (RFC 4752), with the options of Java's `Krb5LoginModule`. This file reads the options and
-//! runs the SASL exchange, and `gssapi` wraps the Kerberos library.
+//! The SASL mechanism GSSAPI (RFC 4752), with the options of Java's `Krb5LoginModule`.
+//!
+//! This file names the broker's principal and runs the SASL exchange. `module` reads the login modules, `keytab` renews
+//! the tickets of a keytab, `config` reads `krb5.conf`, and `gssapi` wraps the Kerberos library.
 
+mod config;
 mod gssapi;
+mod keytab;
+mod module;
 
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::ffi::OsString;
 use std::net::IpAddr;
 use std::path::Path;
 
-use kt_formats::wire::file_url;
 use kt_formats::wire::jaas::JaasEntry;
+use kt_formats::wire::jaas::file::ControlFlag;
 use kt_formats::wire::login::{Conversation, Mechanism};
 use kt_formats::wire::sasl::SaslError;
 use kt_formats::wire::system_properties::SystemProperties;
@@ -17,11 +22,11 @@ use parking_lot::Mutex;
 use super::{Environment, classes};
 use crate::error::ApiError;
 use crate::props::Properties;
-use gssapi::{Api, Context, Credential, Name};
+use config::Config;
+use gssapi::{Api, Cause, Context, Credential, Name};
+use module::Module;
 
 pub(super) const GSSAPI: &str = "GSSAPI";
-
-const CONFIG_PROPERTY: &str = "java.security.krb5.conf";
 
 /// The bit for the SASL security layer "none". Kafka protects its data with TLS or not at all.
 const NO_SECURITY_LAYER: u8 = 1;
@@ -29,34 +34,33 @@ const NO_SECURITY_LAYER: u8 = 1;
 /// Lets only one thread at a time contact the KDC, so that the other threads find its tickets in the cache.
 static KDC_LOCK: Mutex<()> = Mutex::new(());
 
-/// Returns the environment variable that replaces `-Djava.security.krb5.conf` in `KAFKA_OPTS`, if that is set. The
-/// Kerberos library reads only the variable. The caller has to set it, because that is only safe before any threads
-/// start.
+/// Returns the value of `KRB5_CONFIG` with which the Kerberos library reads the same configuration as Java, if the
+/// variable has to change. That is the file of `-Djava.security.krb5.conf` in `KAFKA_OPTS`, or a trimmed copy of an
+/// indented file. The caller has to set the variable, because that is only safe before any threads start.
 pub fn kerberos_variable() -> Option<(&'static str, String)> {
-    Some((
-        "KRB5_CONFIG",
-        SystemProperties::from_env().get(CONFIG_PROPERTY)?.to_owned(),
-    ))
+    let property = SystemProperties::from_env().get(config::PROPERTY).map(str::to_owned);
+    let files = property
+        .clone()
+        .map(OsString::from)
+        .or(std::env::var_os(config::VARIABLE));
+
+    let config = Config::read(files.as_deref());
+    let copy = config.indented_file.as_ref().and_then(|_| config.trimmed_copy());
+    Some((config::VARIABLE, copy.or(property)?))
 }
 
 pub(super) struct Kerberos {
     service: String,
-    principal: Option<String>,
-    /// `None` without `useTicketCache`.
-    cache: Option<TicketCache>,
-    /// The path of the keytab. `None` without `useKeyTab`.
-    keytab: Option<String>,
-}
-
-/// Where `kinit` has stored the user's ticket.
-#[derive(Debug, PartialEq, Eq)]
-enum TicketCache {
-    Default,
-    Named(String),
+    modules: Vec<Module>,
+    config: Config,
 }
 
 impl Kerberos {
-    pub fn new(entry: &JaasEntry, props: &Properties, environment: &Environment) -> Result<Self, ApiError> {
+    pub fn new(
+        entries: &[(ControlFlag, JaasEntry)],
+        props: &Properties,
+        environment: &Environment,
+    ) -> Result<Self, ApiError> {
         // A custom callback handler is a Java class, which kt cannot run. So only Kafka's default is accepted.
         let handlers = ["DefaultLoginCallbackHandler"];
         classes::known_class(
@@ -66,107 +70,94 @@ impl Kerberos {
             classes::advice(GSSAPI),
         )?;
 
-        let is_on = |key: &str| {
-            entry
-                .option(key)
-                .is_some_and(|value| value.eq_ignore_ascii_case("true"))
-        };
-        let file = |key: &str| {
-            entry
-                .option(key)
-                .map(|name| file_url::path(name).unwrap_or(name.to_owned()))
-        };
+        let service_option = entries.iter().find_map(|(_, entry)| entry.option("serviceName"));
+        let service = service_name(service_option, props)?;
 
-        let principal = environment
-            .system
-            .get("sun.security.krb5.principal")
-            .or(entry.option("principal"));
-        let cache = file("ticketCache").map_or(TicketCache::Default, TicketCache::Named);
-        let login = Self {
-            service: service_name(entry, props)?,
-            principal: principal.map(str::to_owned),
-            cache: is_on("useTicketCache").then_some(cache),
-            keytab: is_on("useKeyTab").then(|| file("keyTab").unwrap_or_else(|| default_keytab(environment))),
-        };
+        let config = Config::of(environment);
+        let modules: Vec<Module> = entries
+            .iter()
+            .map(|(flag, entry)| Module::new(*flag, entry, environment, &config))
+            .collect();
 
         let invalid = |text: String| Err(ApiError::with_class("javax.security.auth.login.LoginException", text));
-        let can_use_keytab = login.keytab.is_some() && login.principal.is_some();
-        if login.cache.is_none() && !can_use_keytab {
-            return invalid(
-                "Krb5LoginModule needs useTicketCache=true and a ticket from kinit, or useKeyTab=true, \
-                 keyTab and principal"
-                    .into(),
-            );
+        if !modules.iter().any(Module::has_source) {
+            return invalid(module::NO_SOURCE.to_owned());
         }
-        match environment.system.get(CONFIG_PROPERTY) {
-            Some(path) if !Path::new(path).exists() => invalid(format!("-D{CONFIG_PROPERTY}={path}: no such file")),
-            _ => Ok(login),
+        if let Some(path) = environment.system.get(config::PROPERTY)
+            && !Path::new(path).exists()
+        {
+            return invalid(format!("-D{}={path}: no such file", config::PROPERTY));
         }
+
+        Ok(Self {
+            service,
+            modules,
+            config,
+        })
     }
 
-    /// Uses the ticket in the cache, or else gets a ticket with the keytab. The library renews a keytab's ticket by
-    /// itself.
     fn credential(&self, api: &'static Api) -> Result<Credential, SaslError> {
-        let principal = self.principal.as_deref().map(|name| api.principal(name)).transpose()?;
-        let mut reasons = Vec::new();
+        let log_in = |module: &Module| (module.flag, module.credential(api, &self.config));
 
-        if let Some(cache) = &self.cache {
-            let store = match cache {
-                TicketCache::Default => Vec::new(),
-                TicketCache::Named(name) => vec![("ccache", name.as_str())],
-            };
-            match api.credential(principal.as_ref(), &store) {
-                Ok(credential) => return Ok(credential),
-                Err(e) => reasons.push(format!("no valid ticket in the cache: {}. Get one with kinit", e.text)),
-            }
-        }
-
-        if let (Some(keytab), Some(principal)) = (&self.keytab, &principal) {
-            match self.credential_from_keytab(api, keytab, principal) {
-                Ok(credential) => return Ok(credential),
-                Err(why) => reasons.push(format!("no ticket with keytab {keytab}: {why}")),
-            }
-        }
-
-        let who = self
-            .principal
-            .as_ref()
-            .map(|name| format!(" as {name}"))
-            .unwrap_or_default();
-        Err(SaslError(format!("Kerberos login{who} failed: {}", reasons.join("; "))))
+        module::first_login(self.modules.iter().map(log_in)).map_err(SaslError)
     }
 
-    fn credential_from_keytab(&self, api: &'static Api, keytab: &str, principal: &Name) -> Result<Credential, String> {
-        // A keytab that cannot be read is reported with the system's error.
-        std::fs::File::open(keytab).map_err(|e| e.to_string())?;
+    /// Returns the principal of the brokers on a host. Its realm is that of `[domain_realm]`, or else the default realm.
+    fn principal_on(&self, host: &str) -> String {
+        match self.config.realm_of(host) {
+            Some(realm) => format!("{}/{host}@{realm}", self.service),
+            None => format!("{}/{host}", self.service),
+        }
+    }
 
-        // As in Java, the user's cache stays untouched. The ticket goes into an in-memory cache for this keytab and
-        // principal.
-        let mut hash = DefaultHasher::new();
-        (keytab, &self.principal).hash(&mut hash);
-        let cache = format!("MEMORY:kt-{:x}", hash.finish());
+    /// Returns the broker's principal as Java names it, and the names to try for it, in order.
+    ///
+    /// Java's name comes first. The rules of MIT's library come last, because they follow DNS aliases, which may lead
+    /// to another principal's name.
+    fn names_of(&self, api: &'static Api, host: &str) -> (String, Vec<Result<Name, gssapi::Error>>) {
+        let name = host_name(host);
 
-        let keytab = format!("FILE:{keytab}");
-        let store = [("client_keytab", keytab.as_str()), ("ccache", cache.as_str())];
-        api.credential(Some(principal), &store).map_err(with_advice)
+        let mut principals = Vec::new();
+        if self.config.canonicalizes_host_names()
+            && let Some(qualified) = with_domain(&name)
+        {
+            principals.push(self.principal_on(&qualified));
+        }
+        principals.push(self.principal_on(&name));
+
+        let mut candidates: Vec<_> = principals.iter().map(|principal| api.principal(principal)).collect();
+        candidates.push(api.service(&self.service, &name));
+        if name != host {
+            candidates.push(api.service(&self.service, host));
+        }
+        (principals.swap_remove(0), candidates)
     }
 }
 
-fn with_advice(e: gssapi::Error) -> String {
-    let advice = if e.is_kdc_unreachable {
-        "Check that the KDC is up, and its address in krb5.conf"
-    } else {
-        "Check principal in sasl.jaas.config against `klist -k`"
+/// Returns the library's text, and what the user can do. `otherwise` is the advice if the cause has none of its own.
+fn with_advice(e: &gssapi::Error, config: &Config, otherwise: &str) -> String {
+    if let (Cause::Config, Some(file)) = (e.cause, &config.indented_file) {
+        return format!(
+            "{}. Remove the indentation of the section headers in {}",
+            e.text,
+            file.display()
+        );
+    }
+
+    let advice = match e.cause {
+        Cause::KdcUnreachable => "Check that the KDC is up, and its address in krb5.conf",
+        Cause::Config => "Check default_realm and [realms] in krb5.conf",
+        Cause::WrongKey => "The keytab lacks the principal's current key, as after a key change. Get a new keytab",
+        Cause::Revoked => "The account is locked or disabled. Ask the realm's administrator to enable it",
+        Cause::ClockSkew => "Set this machine's clock to the KDC's time",
+        Cause::Other => otherwise,
     };
     format!("{}. {advice}", e.text)
 }
 
-fn service_name(entry: &JaasEntry, props: &Properties) -> Result<String, ApiError> {
+fn service_name(option: Option<&str>, props: &Properties) -> Result<String, ApiError> {
     let invalid = |text: String| Err(ApiError::with_class("java.lang.IllegalArgumentException", text));
-    match (
-        entry.option("serviceName"),
-        props.get("sasl.kerberos.service.name").map(str::trim),
-    ) {
+    match (option, props.get("sasl.kerberos.service.name").map(str::trim)) {
         (Some(option), Some(setting)) if option != setting => invalid(format!(
             "Conflicting serviceName values found in JAAS and Kafka configs value in JAAS file {option}, \
              value in Kafka config {setting}"
@@ -177,20 +168,6 @@ fn service_name(entry: &JaasEntry, props: &Properties) -> Result<String, ApiErro
                 .into(),
         ),
     }
-}
-
-fn default_keytab(environment: &Environment) -> String {
-    if let Some(name) = environment.variable("KRB5_KTNAME") {
-        return name.trim_start_matches("FILE:").to_owned();
-    }
-
-    if let Some(home) = environment.system.get("user.home") {
-        let path = format!("{home}/krb5.keytab");
-        if Path::new(&path).exists() {
-            return path;
-        }
-    }
-    "/etc/krb5.keytab".to_owned()
 }
 
 impl From<gssapi::Error> for SaslError {
@@ -210,18 +187,12 @@ impl Mechanism for Kerberos {
     }
 
     /// Gets a service ticket for the broker, trying several names for its principal.
-    ///
-    /// The first name is Java's: the host name as it is, or the name that an IP address resolves to. The rules of MIT's
-    /// library come second. They know the realms of other domains, but they follow DNS aliases, which may lead to
-    /// another principal's name.
     fn begin(&self, host: &str) -> Result<(Vec<u8>, Box<dyn Conversation>), SaslError> {
+        const CHECK_NAME: &str =
+            "Check sasl.kerberos.service.name, and that the broker is called by the name in its principal";
+
         let api = gssapi::api().map_err(SaslError)?;
-        let name = host_name(host);
-        let principal = format!("{}/{name}", self.service);
-        let mut candidates = vec![api.principal(&principal), api.service(&self.service, &name)];
-        if name != host {
-            candidates.push(api.service(&self.service, host));
-        }
+        let (principal, candidates) = self.names_of(api, host);
 
         let _kdc_lock = KDC_LOCK.lock();
         let mut first_error = None;
@@ -240,22 +211,35 @@ impl Mechanism for Kerberos {
                     };
                     return Ok((token, Box::new(exchange)));
                 }
-                // An unreachable KDC does not mean that the name is wrong, so no other name is tried.
-                Err(e) if e.is_kdc_unreachable => {
-                    return Err(SaslError(format!(
-                        "No Kerberos ticket for {principal}: {}",
-                        with_advice(e)
-                    )));
+                Err(e) => {
+                    // An unreachable KDC does not mean that the name is wrong, so no other name is tried.
+                    if e.cause == Cause::KdcUnreachable {
+                        first_error = Some(e);
+                        break;
+                    }
+                    first_error.get_or_insert(e);
                 }
-                Err(e) => first_error = first_error.or(Some(e.text)),
             }
         }
+
+        let reason = first_error.map(|e| with_advice(&e, &self.config, CHECK_NAME));
         Err(SaslError(format!(
-            "No Kerberos ticket for {principal}: {}. Check sasl.kerberos.service.name, and that the broker is called \
-             by the name in its principal",
-            first_error.unwrap_or_default()
+            "No Kerberos ticket for {principal}: {}",
+            reason.unwrap_or_default()
         )))
     }
+}
+
+/// Completes a host name that has no domain, such as `kafka1` to `kafka1.data.example`. Like Java, it ignores a canonical
+/// name that does not begin with the short name.
+fn with_domain(host: &str) -> Option<String> {
+    if host.contains(['.', ':']) {
+        return None;
+    }
+
+    let ip = dns_lookup::lookup_host(host).ok()?.next()?;
+    let canonical = host_name(&ip.to_string());
+    canonical.starts_with(&format!("{host}.")).then_some(canonical)
 }
 
 /// Returns a host's name in lower case and without a final dot. An IP address is resolved to its name, if it has one.
@@ -302,6 +286,7 @@ impl Conversation for Exchange {
 
 #[cfg(test)]
 mod tests {
+    use super::module::TicketCache;
     use super::*;
 
     fn read(options: &str, service: Option<&str>) -> Result<Kerberos, String> {
@@ -311,7 +296,7 @@ mod tests {
             .into_iter()
             .collect();
         let environment = Environment::of(&[("KRB5_KTNAME", "FILE:/own.keytab")]);
-        Kerberos::new(&entry, &props, &environment).map_err(|e| e.text().to_owned())
+        Kerberos::new(&[(ControlFlag::Required, entry)], &props, &environment).map_err(|e| e.text().to_owned())
     }
 
     #[test]
@@ -322,13 +307,17 @@ mod tests {
         )
         .unwrap();
         assert_eq!(
-            (login.service.as_str(), login.keytab.as_deref(), login.cache),
-            ("b", Some("/a.keytab"), None)
+            (
+                login.service.as_str(),
+                login.modules[0].keytab.as_deref(),
+                &login.modules[0].cache
+            ),
+            ("b", Some("/a.keytab"), &None)
         );
         let login = read("useTicketCache=TRUE useKeyTab=true", Some("kafka")).unwrap();
         assert_eq!(
-            (login.keytab.as_deref(), login.cache),
-            (Some("/own.keytab"), Some(TicketCache::Default))
+            (login.modules[0].keytab.as_deref(), &login.modules[0].cache),
+            (Some("/own.keytab"), &Some(TicketCache::Default))
         );
         for (options, service, start) in [
             ("useTicketCache=true", None, "No serviceName defined"),

@@ -2,12 +2,34 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{JaasEntry, JaasError, Token, is_flag, tokenize};
+use super::{JaasEntry, JaasError, Token, tokenize};
 use crate::text::CURLY_QUOTES;
 use crate::wire::system_properties::SystemProperties;
 
 /// The system property with the file's path or `file:` URL.
 pub const PROPERTY: &str = "java.security.auth.login.config";
+
+/// What a login module's result means for the whole login.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ControlFlag {
+    Required,
+    Requisite,
+    Sufficient,
+    Optional,
+}
+
+impl ControlFlag {
+    pub(super) fn parse(word: &str) -> Option<Self> {
+        match word.to_ascii_lowercase().as_str() {
+            "required" => Some(Self::Required),
+            "requisite" => Some(Self::Requisite),
+            "sufficient" => Some(Self::Sufficient),
+            "optional" => Some(Self::Optional),
+            _ => None,
+        }
+    }
+}
 
 /// Returns the file that [`PROPERTY`] names.
 ///
@@ -29,6 +51,21 @@ pub fn path(properties: &SystemProperties) -> Result<Option<PathBuf>, JaasError>
 /// # Errors
 /// The file is unreadable or malformed. The text has its name, and never a value from it.
 pub fn section(path: &Path, name: &str, properties: &SystemProperties) -> Result<Vec<JaasEntry>, JaasError> {
+    let modules = modules(path, name, properties)?;
+
+    Ok(modules.into_iter().map(|(_, entry)| entry).collect())
+}
+
+/// Like [`section`], with the flag of each module.
+///
+/// # Errors
+/// Those of [`section`].
+#[doc(hidden)]
+pub fn modules(
+    path: &Path,
+    name: &str,
+    properties: &SystemProperties,
+) -> Result<Vec<(ControlFlag, JaasEntry)>, JaasError> {
     let in_file = |why: String| JaasError(format!("{}: {why}", path.display()));
     let text = crate::text::read_settings_or_windows_1252(path).map_err(|e| in_file(e.to_string()))?;
     parse(&text, name, properties).map_err(|e| in_file(e.0))
@@ -40,7 +77,7 @@ fn not_set(name: String) -> JaasError {
     ))
 }
 
-fn parse(text: &str, wanted: &str, properties: &SystemProperties) -> Result<Vec<JaasEntry>, JaasError> {
+fn parse(text: &str, wanted: &str, properties: &SystemProperties) -> Result<Vec<(ControlFlag, JaasEntry)>, JaasError> {
     let mut parser = Parser::new(text);
     let mut found = Vec::new();
     while parser.at < parser.tokens.len() {
@@ -54,7 +91,7 @@ fn parse(text: &str, wanted: &str, properties: &SystemProperties) -> Result<Vec<
         }
         parser.expect(';')?;
     }
-    for (_, value) in found.iter_mut().flat_map(|entry| &mut entry.options) {
+    for (_, value) in found.iter_mut().flat_map(|(_, entry)| &mut entry.options) {
         *value = properties.expand(value).map_err(not_set)?;
     }
     Ok(found)
@@ -75,13 +112,14 @@ impl Parser {
         Self { chars, tokens, at: 0 }
     }
 
-    fn entry(&mut self) -> Result<JaasEntry, JaasError> {
+    fn entry(&mut self) -> Result<(ControlFlag, JaasEntry), JaasError> {
         let login_module = self.text("a login module or '}'")?;
         const FLAG: &str = "'required', 'requisite', 'sufficient' or 'optional'";
-        if !is_flag(&self.text(FLAG)?) {
+        let Some(flag) = ControlFlag::parse(&self.text(FLAG)?) else {
             self.at -= 1;
             return Err(self.expected(FLAG));
-        }
+        };
+
         let mut options = Vec::new();
         while !self.skip(';') {
             let key = self.text("an option or ';'")?;
@@ -93,7 +131,7 @@ impl Parser {
             };
             options.push((key, value));
         }
-        Ok(JaasEntry { login_module, options })
+        Ok((flag, JaasEntry { login_module, options }))
     }
 
     fn text(&mut self, what: &str) -> Result<String, JaasError> {
@@ -159,7 +197,7 @@ mod tests {
         );
     }
 
-    fn client(text: &str) -> Result<Vec<JaasEntry>, JaasError> {
+    fn client(text: &str) -> Result<Vec<(ControlFlag, JaasEntry)>, JaasError> {
         parse(text, "KafkaClient", &SystemProperties::parse("-Duser.home=/home/a"))
     }
 
@@ -168,7 +206,8 @@ mod tests {
         let text = "\u{feff}KafkaClient {\r\n # old\r\n a.A required // };\r\n keyTab=\"${user.home}/k\" x=true;\r\n \
                     b.B optional; };\r\nKafkaServer { c.C required principal=* y=\"${unset}\"; };\r\n\
                     inner.KafkaClient { d.D required; };";
-        let entries = client(text).unwrap();
+        let (flags, entries): (Vec<_>, Vec<_>) = client(text).unwrap().into_iter().unzip();
+        assert_eq!(flags, [ControlFlag::Required, ControlFlag::Optional]);
         let modules: Vec<_> = entries.iter().map(|entry| entry.login_module.as_str()).collect();
         assert_eq!(modules, ["a.A", "b.B"]);
         assert_eq!(entries[0].option("keyTab"), Some("/home/a/k"));
