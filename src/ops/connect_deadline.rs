@@ -94,7 +94,8 @@ impl Watch {
         })
     }
 
-    /// Watches the cluster, and returns only if it never works. A later outage is reported, and waited out.
+    /// Watches the cluster, and returns only if it never works, or if its tunnel may not be opened again. Any other
+    /// outage is reported, and waited out.
     pub async fn run(&mut self, notify: Tell<'_>) -> GaveUp {
         let servers = loop {
             if let Some(Report::Started(servers)) = self.reports.recv().await {
@@ -193,7 +194,7 @@ impl Watch {
 
     /// Waits until a connection fails or an outage is suspected, and reports the outage once. Returns when the cluster
     /// has responded again and [`FAILURE_COOLDOWN`] has passed. Gives up only if the brokers have never been reachable,
-    /// which suggests a wrong configuration.
+    /// which suggests a wrong configuration, or if the tunnel or proxy has rejected a password.
     async fn report_outage(
         &mut self,
         servers: &Servers,
@@ -222,6 +223,10 @@ impl Watch {
                 Finding::Down(_) => false,
             };
             *outage.last_unreachable.lock() = Some(Instant::now());
+
+            if let Some(rejection) = self.observer.route().rejection() {
+                return Err(GaveUp(vec![format!("cannot connect to the cluster: {rejection}")]));
+            }
 
             if reported.is_empty() {
                 reported = finding.lines();

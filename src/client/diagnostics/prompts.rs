@@ -31,8 +31,8 @@ pub(crate) struct Output {
 }
 
 impl Output {
-    /// Starts a thread that reads the pipe. `observe` gets all output, even after the returned value has been dropped.
-    pub fn follow(mut pipe: impl Read + Send + 'static, observe: impl Fn(&[u8]) + Send + 'static) -> Self {
+    /// Starts a thread that reads the pipe. It goes on after the returned value has been dropped.
+    pub fn follow(mut pipe: impl Read + Send + 'static) -> Self {
         let (sender, chunks) = mpsc::channel();
 
         // The thread reads chunks and not lines, because a prompt need not end with a line break.
@@ -43,7 +43,6 @@ impl Output {
                     Err(e) if e.kind() == ErrorKind::Interrupted => {}
                     Ok(0) | Err(_) => return,
                     Ok(length) => {
-                        observe(&buffer[..length]);
                         let _ = sender.send(buffer[..length].to_vec());
                     }
                 }

@@ -83,7 +83,7 @@ fn output_of(command: &mut Command) -> io::Result<Output> {
         .stderr(Stdio::piped());
     let mut child = command.spawn()?;
 
-    let mut stderr = prompts::Output::follow(child.stderr.take().expect("it is piped"), |_| {});
+    let mut stderr = prompts::Output::follow(child.stderr.take().expect("it is piped"));
     let running = std::thread::spawn(move || child.wait_with_output());
 
     // Wait for the program to exit, not for the end of its stderr, which a browser that it has started may keep open.

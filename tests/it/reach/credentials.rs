@@ -41,7 +41,7 @@ fn prompts_of_ssh_and_token_commands_are_shown_while_they_wait() {
     let user = User::of("127.0.0.1:1");
     user.write(
         "ssh",
-        "#!/bin/sh\nprintf 'enter the code A1B2: ' >&2\nread -r line < answer\nexit 1\n",
+        "#!/bin/sh\n[ \"$1\" = -G ] && exit\nprintf 'enter the code A1B2: ' >&2\nread -r line < answer\nexit 1\n",
     );
     user.write(
         "client",

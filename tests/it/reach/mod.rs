@@ -3,5 +3,6 @@
 mod credentials;
 mod protection;
 mod proxy;
+mod tunnel_failures;
 mod tunnels;
 mod wrong_address;

@@ -11,7 +11,7 @@ pub const HOST: &str = "kafka-0.brokers.shop.svc.invalid";
 /// ssh finds its configuration by the user's account, not by `HOME`.
 const SSH: &str = r#"#!/bin/sh
 home=${0%/bin/ssh}
-echo $$ >> "$home/pids"
+[ "$1" = -G ] || echo $$ >> "$home/pids"
 exec /usr/bin/ssh -F "$home/ssh_config" "$@"
 "#;
 

@@ -9,13 +9,18 @@ use std::io;
 use std::net::IpAddr;
 use std::process::Command;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 
-use super::program::{LastOutput, Program, StartError, Tunnel};
+use super::program::{LocalPort, Program, START_TIMEOUT, StartError, Tunnel};
 use crate::config::Address;
 use crate::security::system::stdout_of;
 use crate::tie;
+
+/// How long connections must keep failing before a forward is replaced. kubectl keeps running after it has lost its
+/// streams to the pod, and a new forward costs little.
+const STALE_AFTER: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub(super) struct Kubectl {
@@ -35,8 +40,15 @@ impl Kubectl {
     }
 
     /// Returns the local port that is forwarded to `target`, and starts kubectl if necessary.
-    pub fn port(&self, target: &Address) -> io::Result<u16> {
-        let tunnel = self.tunnels.lock().entry(target.clone()).or_default().clone();
+    pub fn port(&self, target: &Address) -> io::Result<LocalPort> {
+        let new_tunnel = || Arc::new(Tunnel::new(STALE_AFTER));
+        let tunnel = self
+            .tunnels
+            .lock()
+            .entry(target.clone())
+            .or_insert_with(new_tunnel)
+            .clone();
+
         tunnel.port(|| self.start(target))
     }
 
@@ -75,7 +87,7 @@ impl Kubectl {
         forward.args(["--", &resource, &format!(":{}", target.port)]);
         tie::leave_terminal(&mut forward);
 
-        Program::start(forward, LastOutput::default(), forwarded_port)
+        Program::start(forward, START_TIMEOUT, str::to_owned, forwarded_port)
     }
 }
 

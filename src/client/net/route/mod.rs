@@ -7,8 +7,11 @@
 //! A route only yields TCP connections. TLS and SASL run on top, and use the server's advertised name.
 //!
 //! `map` has the rewriting rules, and `via` parses the URL of `kt.via`. `proxy` implements SOCKS5 and HTTP CONNECT.
-//! `ssh` and `kubectl` run those programs as tunnels, and `program` starts and restarts them.
+//! `ssh` and `kubectl` run those programs as tunnels, and `program` starts and restarts them. `health` recognizes a
+//! tunnel that forwards nothing, for kubectl with the help of `first_response`.
 
+mod first_response;
+mod health;
 mod kubectl;
 mod map;
 mod program;
@@ -115,10 +118,15 @@ impl Route {
         }
     }
 
-    /// Whether a proxy has rejected the password, so that no connection can succeed any more.
+    /// Whether a proxy or an ssh host has rejected the password, so that no connection can succeed any more.
     pub(crate) fn is_rejected(&self) -> bool {
-        let login = self.via.as_deref().and_then(Via::login);
-        login.is_some_and(proxy::Login::is_rejected)
+        self.rejection().is_some()
+    }
+
+    /// The error message, once a proxy or an ssh host has rejected the password.
+    #[doc(hidden)]
+    pub fn rejection(&self) -> Option<String> {
+        self.via.as_ref()?.rejection()
     }
 
     /// The address that this machine connects to for a server. `None` if the connection goes through a tunnel or proxy.

@@ -43,8 +43,8 @@ impl Login {
         }
     }
 
-    pub fn is_rejected(&self) -> bool {
-        self.rejection.get().is_some()
+    pub fn rejection(&self) -> Option<&str> {
+        self.rejection.get().map(String::as_str)
     }
 
     /// Runs an attempt to connect, unless the proxy has already rejected the password. Until the proxy has accepted the
@@ -109,28 +109,68 @@ pub(super) async fn http(mut proxy: TcpStream, login: Option<&Login>, target: &A
     }
     proxy.write_all((request + "\r\n").as_bytes()).await?;
 
-    let mut head = Vec::new();
+    let mut received = Vec::new();
+    // The final response begins here. Interim responses, such as `100 Continue`, may come before it.
+    let mut start = 0;
+
     // In Kafka's protocol, TLS and HTTP, the client speaks first, so this loop cannot consume bytes from the target.
-    while head.len() < MAX_HEAD_BYTES && proxy.read_buf(&mut head).await? > 0 {
+    loop {
         let mut headers = [httparse::EMPTY_HEADER; 64];
         let mut response = httparse::Response::new(&mut headers);
-        match response.parse(&head) {
-            Ok(httparse::Status::Complete(_)) => {}
-            Ok(httparse::Status::Partial) => continue,
+        match response.parse(&received[start..]) {
+            Ok(httparse::Status::Complete(length)) => start += length,
+            Ok(httparse::Status::Partial) => {
+                if received.len() >= MAX_HEAD_BYTES || proxy.read_buf(&mut received).await? == 0 {
+                    break;
+                }
+                continue;
+            }
             Err(_) => break,
         }
 
         let Some(code) = response.code else { break };
-        if (200..300).contains(&code) {
-            return Ok(proxy);
-        }
-
         let status = format!("{code} {}", response.reason.unwrap_or_default());
-        let is_unauthorized = matches!(code, 401 | 407);
-        return Err(match login {
-            Some(login) if is_unauthorized => login.reject(status),
-            _ => io::Error::other(format!("it responded with {status}")),
-        });
+        match (code, login) {
+            (100 | 102..200, _) => {}
+            (200..300, _) => return Ok(proxy),
+            (401 | 407, Some(login)) => return Err(login.reject(status)),
+            _ => return Err(io::Error::other(format!("it responded with {status}"))),
+        }
     }
     Err(io::Error::other("it does not respond as an HTTP proxy"))
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    async fn connect_with_response(response: &str) -> Result<(), String> {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let (mut proxy, _) = listener.accept().await.unwrap();
+        proxy.write_all(response.as_bytes()).await.unwrap();
+        proxy.shutdown().await.unwrap();
+
+        let target = Address {
+            host: "kafka.invalid".to_owned(),
+            port: 9092,
+        };
+        http(client, None, &target).await.map(drop).map_err(|e| e.to_string())
+    }
+
+    #[tokio::test]
+    async fn interim_responses_are_skipped() {
+        let interim = "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 102 Processing\r\nVia: a\r\n\r\n";
+
+        for (last, expected) in [
+            ("HTTP/1.1 200 OK\r\n\r\n", Ok(())),
+            ("HTTP/1.1 403 Forbidden\r\n\r\n", Err("it responded with 403 Forbidden")),
+            ("", Err("it does not respond as an HTTP proxy")),
+        ] {
+            let result = connect_with_response(&format!("{interim}{last}")).await;
+            assert_eq!(result, expected.map_err(str::to_owned));
+        }
+    }
 }

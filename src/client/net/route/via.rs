@@ -12,10 +12,11 @@ use percent_encoding::percent_decode_str;
 use tokio::net::TcpStream;
 use url::Url;
 
+use super::health::Health;
 use super::kubectl::Kubectl;
 use super::proxy::{self, Login};
 use super::ssh::Ssh;
-use super::{connect_directly, is_plain_host};
+use super::{connect_directly, first_response, is_plain_host};
 use crate::config::Address;
 use crate::error::ApiError;
 
@@ -30,6 +31,13 @@ pub(super) enum Via {
     Http(Address, Option<Login>),
     Ssh(Ssh),
     Kubectl(Kubectl),
+}
+
+/// Where a connection goes first.
+pub(super) struct Entrance {
+    address: Address,
+    /// The health of the tunnel program. Nobody reads that of a proxy, which kt cannot restart.
+    health: Health,
 }
 
 /// The open tunnels and proxies, by URL. The clients of a command share them, so that the user authenticates to a
@@ -91,24 +99,46 @@ impl Via {
         })
     }
 
-    pub fn login(&self) -> Option<&Login> {
+    fn login(&self) -> Option<&Login> {
         match self {
             Self::Socks(_, login) | Self::Http(_, login) => login.as_ref(),
             Self::Ssh(_) | Self::Kubectl(_) => None,
         }
     }
 
-    /// Returns the address to connect to in order to reach `target`: the proxy, or the local port of a tunnel. Blocks
-    /// while ssh or kubectl starts.
-    pub fn entrance(&self, target: &Address) -> io::Result<Address> {
+    /// The error message, once the proxy or the ssh host has rejected a password.
+    pub fn rejection(&self) -> Option<String> {
+        match self {
+            Self::Socks(proxy, login) | Self::Http(proxy, login) => {
+                let reason = login.as_ref()?.rejection()?;
+                Some(format!("through the proxy {proxy}: {reason}"))
+            }
+            Self::Ssh(ssh) => ssh.rejection(),
+            Self::Kubectl(_) => None,
+        }
+    }
+
+    /// Returns where to connect to in order to reach `target`: the proxy, or the local port of a tunnel. Blocks while
+    /// ssh or kubectl starts.
+    pub fn entrance(&self, target: &Address) -> io::Result<Entrance> {
         let port = match self {
-            Self::Socks(proxy, _) | Self::Http(proxy, _) => return Ok(proxy.clone()),
+            Self::Socks(proxy, _) | Self::Http(proxy, _) => {
+                return Ok(Entrance {
+                    address: proxy.clone(),
+                    health: Health::default(),
+                });
+            }
             Self::Ssh(ssh) => ssh.port()?,
             Self::Kubectl(kubectl) => kubectl.port(target)?,
         };
-        Ok(Address {
+
+        let address = Address {
             host: "127.0.0.1".to_owned(),
-            port,
+            port: port.number,
+        };
+        Ok(Entrance {
+            address,
+            health: port.health,
         })
     }
 
@@ -120,17 +150,8 @@ impl Via {
             .await
             .map_err(|e| io::Error::other(ApiError::from(e).text()))??;
 
-        let connecting = async {
-            let stream = connect_directly(&entrance).await?;
-            match &**self {
-                Self::Socks(_, login) => proxy::socks(stream, login.as_ref(), target).await,
-                Self::Http(_, login) => proxy::http(stream, login.as_ref(), target).await,
-                Self::Ssh(_) => proxy::socks(stream, None, target).await,
-                Self::Kubectl(_) => Ok(stream),
-            }
-        };
-
         // `guard` keeps concurrent connections from all trying a wrong password.
+        let connecting = self.connect_through(&entrance, target);
         let connected = match self.login() {
             Some(login) => login.guard(connecting).await,
             None => connecting.await,
@@ -138,11 +159,29 @@ impl Via {
 
         connected.map_err(|e| {
             io::Error::other(match &**self {
-                Self::Socks(..) | Self::Http(..) => format!("through the proxy {entrance}: {e}"),
-                Self::Ssh(ssh) => ssh.refusal(),
+                Self::Socks(proxy, _) | Self::Http(proxy, _) => format!("through the proxy {proxy}: {e}"),
+                Self::Ssh(_) => e.to_string(),
                 Self::Kubectl(_) => format!("through kubectl: {e}"),
             })
         })
+    }
+
+    async fn connect_through(&self, entrance: &Entrance, target: &Address) -> io::Result<TcpStream> {
+        let trial = entrance.health.begin(target);
+        let stream = match connect_directly(&entrance.address).await {
+            Ok(stream) => stream,
+            Err(e) => {
+                trial.fail();
+                return Err(e);
+            }
+        };
+
+        match self {
+            Self::Socks(_, login) => proxy::socks(stream, login.as_ref(), target).await,
+            Self::Http(_, login) => proxy::http(stream, login.as_ref(), target).await,
+            Self::Ssh(ssh) => ssh.connect(stream, target, trial).await,
+            Self::Kubectl(_) => first_response::observe(stream, trial),
+        }
     }
 }
 
