@@ -44,6 +44,11 @@ impl Cluster {
 
     /// Runs a line that starts with a tool or with a script. `$B` is the broker, and input follows ` < `.
     fn run(&self, line: &str) -> Outcome {
+        self.run_with_output("", line)
+    }
+
+    /// Like [`Cluster::run`], with the output of a release of Kafka. An empty one is the default.
+    fn run_with_output(&self, release: &str, line: &str) -> Outcome {
         let line = line.replace("$B", self.broker.bootstrap());
         let (line, stdin) = line.split_once(" < ").unwrap_or((&line, ""));
         let mut words = line.split_whitespace().peekable();
@@ -59,6 +64,7 @@ impl Cluster {
             .args(words)
             .current_dir(self.dir.path())
             .env("KT_CONFIG", self.dir.path().join("config.toml"))
+            .env("KT_KAFKA_OUTPUT", release)
             .env("KT_BOOTSTRAP_SERVER", self.broker.bootstrap());
         Process::start(&mut command, stdin.as_bytes()).wait(Duration::from_secs(120))
     }

@@ -1,4 +1,4 @@
-//! By the scripts' names, the tools print what Kafka 4.3.1's scripts print on real brokers of these releases.
+//! With `KT_KAFKA_OUTPUT=4.3`, the scripts print what those of Kafka 4.3.1 print on real brokers of these releases.
 
 use super::Cluster;
 
@@ -8,10 +8,10 @@ fn check(release: &str, expected: &[(&str, i32, &str)]) {
     cluster.succeed("consumer-groups reset-offsets billing --topic t --to-earliest --execute");
     for (line, exit, text) in expected {
         let (script, rest) = line.split_once(' ').expect("a script and its options");
-        let done = cluster.run(&format!(
-            "kafka-{script}.sh {}",
-            rest.replace("$S", "--bootstrap-server $B")
-        ));
+        let done = cluster.run_with_output(
+            "4.3",
+            &format!("kafka-{script}.sh {}", rest.replace("$S", "--bootstrap-server $B")),
+        );
         let printed = done.out() + &done.err();
         let text = text.replace("$B", cluster.broker.bootstrap());
         assert!(
@@ -113,9 +113,10 @@ fn topics_are_described_by_id_from_3_1_on() {
         let cluster = Cluster::start(&format!("--as-version {release} --topic t:1"));
         let described = cluster.succeed("topics describe t");
         let id = described.split_whitespace().nth(3).expect("the id");
-        let done = cluster.run(&format!(
-            "kafka-topics.sh --bootstrap-server $B --describe --topic-id={id}"
-        ));
+        let done = cluster.run_with_output(
+            "4.3",
+            &format!("kafka-topics.sh --bootstrap-server $B --describe --topic-id={id}"),
+        );
         assert!(done.out().contains(expected), "{release}: {}", done.out());
     }
 }
