@@ -77,8 +77,7 @@ pub struct Topic {
     pub schemas: Option<Vec<Schema>>,
 }
 
-/// The crate's further fields of a [`Topic`]. They are separate, because a new field in that public struct would break
-/// the code that constructs it.
+/// Further facts about a [`Topic`], which a manifest stores beside it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct TopicDetails {
     /// The cleanup policy. `None` if the source does not report it.

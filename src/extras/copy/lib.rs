@@ -32,7 +32,6 @@ mod options;
 mod planning;
 #[cfg(feature = "schemas")]
 pub mod registry;
-mod released;
 pub mod restore;
 mod transfer;
 
@@ -43,18 +42,12 @@ pub use catalog::SchemaTranslator;
 pub use cluster::restore_groups;
 pub use error::Error;
 pub use hazards::Hazard;
-pub use inventory::Snapshot;
-pub use inventory::{Inventory, Schema, Topic, With};
+pub use inventory::{Inventory, Schema, Snapshot, Topic, With};
 pub use kt_ops::progress::Watcher;
-pub use options::{Handover, JobOptions, NewerKeys};
-pub use options::{Options, Start};
-pub use planning::job::Destination;
+pub use options::{Handover, NewerKeys, Options, Start};
 pub use planning::job::{Job, Target};
-pub use released::{Report, Result};
 pub use transfer::mask::Mask;
-pub use transfer::read_loop::Count;
-pub use transfer::read_loop::{Ending, Summary};
-pub use transfer::shape::SchemaIds;
+pub use transfer::read_loop::{Count, Ending, Summary};
 pub use transfer::source::{Cluster, Source};
 
 /// Where schema registries keep their state.

@@ -30,6 +30,7 @@ impl Start {
     }
 }
 
+/// Everything that a job is told to do.
 #[derive(Debug)]
 pub struct Options {
     /// The name in the target for each topic of the inventory.
@@ -50,12 +51,6 @@ pub struct Options {
     /// Whether to keep copying new records after the end of the source is reached.
     pub follows: bool,
     pub is_dry_run: bool,
-}
-
-/// Everything that a job is told to do. It extends [`Options`], which cannot get new fields, because it is released.
-#[derive(Debug)]
-pub struct JobOptions {
-    pub options: Options,
     /// Set if this job takes over from another job. It then resumes exactly where that job stopped, reads new topics
     /// and partitions from their beginning, and adds missing partitions to the target.
     pub handover: Option<Handover>,
@@ -76,10 +71,10 @@ pub struct JobOptions {
     pub configs: BTreeMap<String, String>,
 }
 
-impl JobOptions {
+impl Options {
     /// The end time, if it is relative to the present.
     pub(crate) fn moving_until(&self) -> Option<i64> {
-        if self.until_moves { self.options.until } else { None }
+        if self.until_moves { self.until } else { None }
     }
 }
 

@@ -7,11 +7,13 @@ mod side;
 mod topics;
 mod verify;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chrono::{DateTime, TimeDelta, Utc};
 use kt_copy::backup::Recipient;
-use kt_copy::{Mask, Options, Start, With};
+use kt_copy::meter::Gauge;
+use kt_copy::{Mask, NewerKeys, Options, Start, With};
 use kt_frame::args::configs::pairs;
 use kt_frame::args::time;
 use kt_frame::args::tool::Purpose;
@@ -226,7 +228,7 @@ impl Args {
         Vec::from_iter(single.chain(repeated)).join(" ")
     }
 
-    /// Without the names and the decoders, which need the source.
+    /// Without what needs the two sides, such as the names and the decoders.
     fn options(&self, now: DateTime<Utc>) -> CliResult<Options> {
         let at = |option: &str, text: &str| {
             time::parse_time(text, now).map_err(|why| CliError::usage(format!("--{option}: {why}")))
@@ -275,6 +277,19 @@ impl Args {
             rate: self.rate.map(i64::unsigned_abs),
             follows: self.follow,
             is_dry_run: self.dry_run,
+            handover: None,
+            start_moves: self.last.is_some() || is_relative(self.from_time.as_deref(), now),
+            until_moves: is_relative(self.until_time.as_deref(), now),
+            translates: false,
+            gauge: Gauge::default(),
+            newer_keys: match self.newer_keys.as_deref() {
+                Some("keep") => NewerKeys::Keep,
+                None if !self.restart => NewerKeys::Refuse,
+                Some(_) | None => NewerKeys::Overwrite,
+            },
+            offline: BTreeSet::new(),
+            replication_factor: self.replication_factor,
+            configs: BTreeMap::new(),
         })
     }
 }
@@ -321,7 +336,11 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let configs = pairs::parse(ui, &args.config)?.into_iter().collect();
     let registries = Registries::new(&args, &from, &to)?;
     if args.verify {
-        return verify::run(ui, &args, args.options(started)?, &configs, [&from, &to], &registries).await;
+        let options = Options {
+            configs,
+            ..args.options(started)?
+        };
+        return verify::run(ui, &args, options, [&from, &to], &registries).await;
     }
     run::Run::new(&args, started, configs, from, to, &registries)
         .run(ui)

@@ -104,7 +104,8 @@ impl Registries {
         if let Some(from) = &self.from {
             topics
                 .iter_mut()
-                .try_for_each(|topic| kt_copy::registry::read(from, topic))?;
+                .try_for_each(|topic| kt_copy::registry::read(from, topic))
+                .map_err(copy_failed)?;
         }
         if self.is_target_unknown && !self.keeps_ids && (self.source.is_some() || topics.iter().any(has_schemas)) {
             progress::tell("schema ids stay as they are; --to-registry would translate them");

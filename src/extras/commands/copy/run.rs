@@ -8,10 +8,7 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use kt_copy::backup::BackupOptions;
 use kt_copy::meter::Gauge;
-use kt_copy::{
-    Destination, Ending, Handover, Job, JobOptions, NewerKeys, SCHEMAS_TOPIC, SchemaTranslator, Shortfall, Source,
-    Summary,
-};
+use kt_copy::{Ending, Handover, Job, Options, SCHEMAS_TOPIC, SchemaTranslator, Shortfall, Source, Summary, Target};
 use kt_frame::cluster::{changes, connect_deadline};
 use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::ui::edits;
@@ -21,7 +18,7 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::records::Pattern;
 use serde_json::json;
 
-use super::{Args, COPIED, Registries, Side, is_relative};
+use super::{Args, COPIED, Registries, Side};
 use crate::errors::copy_failed;
 
 /// How long a backup waits for the leader of a partition before it continues without it, unless `--wait` is given.
@@ -209,23 +206,15 @@ impl<'a> Run<'a> {
 
         let source = self.from.source(&self.args.keys).await?;
         let names = self.choose_topics(&source, true).await?;
-        let job_options = self.job_options(&names, None)?;
+        let options = self.options(&names, None)?;
         let inventory = source
             .survey(&names, self.args.with(), &progress::tell)
             .await
             .map_err(copy_failed)?;
 
-        let gaps = kt_copy::restore_groups(
-            &source,
-            inventory,
-            groups,
-            target,
-            &job_options,
-            &state,
-            &progress::tell,
-        )
-        .await
-        .map_err(copy_failed)?;
+        let gaps = kt_copy::restore_groups(&source, inventory, groups, target, &options, &state, &progress::tell)
+            .await
+            .map_err(copy_failed)?;
         edits::fail_with(texts(&gaps), "not all offsets were set")
     }
 
@@ -245,7 +234,7 @@ impl<'a> Run<'a> {
         Ok(names)
     }
 
-    fn job_options(&self, names: &[String], handover: Option<Handover>) -> CliResult<JobOptions> {
+    fn options(&self, names: &[String], handover: Option<Handover>) -> CliResult<Options> {
         let args = self.args;
         let is_first = handover.is_none();
 
@@ -256,30 +245,19 @@ impl<'a> Run<'a> {
             options.selection.decoders.extend(self.registries.decoder()?);
         }
 
-        let newer_keys = match args.newer_keys.as_deref() {
-            Some("keep") => NewerKeys::Keep,
-            None if !args.restart => NewerKeys::Refuse,
-            Some(_) | None => NewerKeys::Overwrite,
-        };
-
-        Ok(JobOptions {
-            options,
+        Ok(Options {
             handover,
-            start_moves: args.last.is_some() || is_relative(args.from_time.as_deref(), self.started),
-            until_moves: is_relative(args.until_time.as_deref(), self.started),
             translates: self.registries.translates(),
             gauge: self.gauge.clone(),
-            newer_keys,
-            offline: BTreeSet::new(),
-            replication_factor: args.replication_factor,
             configs: self.configs.clone(),
+            ..options
         })
     }
 
-    fn destination(&self, state: Option<PathBuf>) -> CliResult<Destination> {
+    fn target(&self, state: Option<PathBuf>) -> CliResult<Target> {
         Ok(match self.to.clone() {
-            Side::Cluster(cluster) => Destination::Cluster { cluster, state },
-            Side::Backup(place) => Destination::Backup(BackupOptions {
+            Side::Cluster(cluster) => Target::Cluster { cluster, state },
+            Side::Backup(place) => Target::Backup(BackupOptions {
                 place,
                 compresses: self.args.compress.as_ref().map(|codec| codec != "none"),
                 recipients: self.args.recipients()?,
@@ -296,24 +274,24 @@ impl<'a> Run<'a> {
                 .await?;
             let names = self.choose_topics(&source, handover.is_none()).await?;
 
-            let mut job_options = self.job_options(&names, handover.clone())?;
+            let mut options = self.options(&names, handover.clone())?;
             if self.to.is_backup() {
                 let limit = connect_deadline::given(&ui.common)?.unwrap_or(LEADER_LIMIT);
-                job_options.offline = ui
+                options.offline = ui
                     .waiting("asking the source", source.offline_partitions(&names, limit))
                     .await;
-                job_options
+                options
                     .offline
                     .retain(|offline| self.args.partition.is_none_or(|only| only == offline.partition));
             }
 
             let tell = |line: &str| self.tell_once(line);
-            let snapshot = source.snapshot(&names, self.args.with(), &job_options, &tell);
+            let snapshot = source.snapshot(&names, self.args.with(), &options, &tell);
             let job = match ui.waiting("asking the source", snapshot).await {
                 Ok(mut snapshot) => {
                     self.registries.read(&mut snapshot.inventory.topics)?;
-                    let target = self.destination(state.clone())?;
-                    ui.waiting("checking", Job::prepare(source, snapshot, target, job_options, &tell))
+                    let target = self.target(state.clone())?;
+                    ui.waiting("checking", Job::prepare(source, snapshot, target, options, &tell))
                         .await
                 }
                 Err(e) => Err(e),

@@ -1,6 +1,6 @@
 //! `kt copy --verify`: compares the two sides, and changes neither.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use kt_copy::compare::{Comparison, Verdict};
 use kt_copy::{Options, With};
@@ -32,7 +32,6 @@ pub(super) async fn run(
     ui: &mut Ui,
     args: &Args,
     mut options: Options,
-    configs: &BTreeMap<String, String>,
     [from, to]: [&Side; 2],
     registries: &Registries,
 ) -> CliResult {
@@ -71,15 +70,10 @@ pub(super) async fn run(
         topics: &topics,
         target: &target,
         options: &options,
-        configs,
-        replication_factor: args.replication_factor,
         translator: translator.as_deref(),
         watcher: &bar,
     };
-    let verdicts = comparison
-        .run_with_groups(with, args.group.clone())
-        .await
-        .map_err(copy_failed)?;
+    let verdicts = comparison.run(with, args.group.clone()).await.map_err(copy_failed)?;
     drop(bar);
 
     let mut sheet = Sheet::new(&COMPARED);

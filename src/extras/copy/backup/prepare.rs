@@ -402,7 +402,7 @@ fn record_plan(manifest: &mut Manifest, names: &[String], read_plan: &ReadPlan) 
     }
 
     // An offline partition that has never been read must not look empty. A goal above 0 marks it as incomplete.
-    let is_offline = |partition: &SourcePartition| read_plan.job.offline.contains(&partition.named(topics));
+    let is_offline = |partition: &SourcePartition| read_plan.options.offline.contains(&partition.named(topics));
     for offline in SourcePartition::all(topics).filter(is_offline) {
         let stored = manifest.topics.entry(names[offline.topic].clone()).or_default();
         let partition = &mut stored.partitions[offline.number as usize];

@@ -77,7 +77,7 @@ impl Backup {
         run_blocking(move || Self::open_blocking(place, keys)).await
     }
 
-    pub(crate) fn open_blocking(place: Place, keys: Keys) -> Result<Self> {
+    fn open_blocking(place: Place, keys: Keys) -> Result<Self> {
         let store = place.open()?;
         let missing = || refused(format!("{place} is not a backup: there is no manifest.json in it"));
         let (manifest, revision) = Manifest::read(&*store)?.ok_or_else(missing)?;

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Topic, TopicDetails};
-use crate::options::JobOptions;
+use crate::options::Options;
 
 pub(crate) const MAX_BYTES: &str = "max.message.bytes";
 pub(crate) const MIN_ISR: &str = "min.insync.replicas";
@@ -196,7 +196,7 @@ pub(super) fn plan(
     topic: &Topic,
     details: &TopicDetails,
     target: &TargetTopic<'_>,
-    job: &JobOptions,
+    options: &Options,
     notify: &dyn Fn(&str),
 ) -> Result<ConfigPlan> {
     // The permissive values that an interrupted run has left are not the topic's real configs.
@@ -204,7 +204,7 @@ pub(super) fn plan(
     before.extend(target.deferred.clone());
 
     let mut plan = ConfigPlan {
-        replication_factor: choose_replication_factor(topic, details, target, job, notify),
+        replication_factor: choose_replication_factor(topic, details, target, options, notify),
         ..ConfigPlan::default()
     };
 
@@ -213,7 +213,7 @@ pub(super) fn plan(
         plan.unknown = desired.keys().filter(|key| !known.contains(*key)).cloned().collect();
         desired.retain(|key, _| known.contains(key));
     }
-    desired.retain(|key, _| !job.configs.contains_key(key));
+    desired.retain(|key, _| !options.configs.contains_key(key));
 
     if target.exists {
         keep_longer_retention(&mut desired, &before, target.name, notify);
@@ -221,7 +221,7 @@ pub(super) fn plan(
         add_requirements(&mut desired, topic, &before);
     }
     fit_min_isr(&mut desired, target, plan.replication_factor, &before, notify);
-    desired.extend(job.configs.clone());
+    desired.extend(options.configs.clone());
 
     plan.goal = before;
     for (key, value) in &desired {
@@ -233,7 +233,7 @@ pub(super) fn plan(
     }
 
     plan.removable = removable_rejections(topic, details, target, &plan);
-    for key in configs_to_defer(&desired, target, &plan, job)? {
+    for key in configs_to_defer(&desired, target, &plan, options)? {
         let permissive = permissive_value(&key);
         let Some(goal) = plan.goal.get(&key) else { continue };
         if goal.value == permissive && !target.deferred.contains_key(&key) {
@@ -259,7 +259,7 @@ fn choose_replication_factor(
     topic: &Topic,
     details: &TopicDetails,
     target: &TargetTopic<'_>,
-    job: &JobOptions,
+    options: &Options,
     notify: &dyn Fn(&str),
 ) -> Option<i16> {
     let name = target.name;
@@ -272,10 +272,10 @@ fn choose_replication_factor(
 
     if let Some(existing) = target.existing_factor {
         let brokers = i16::try_from(target.brokers).unwrap_or(i16::MAX);
-        let expected = job.replication_factor.or(of_source);
+        let expected = options.replication_factor.or(of_source);
 
         if let Some(expected) = expected
-            && (existing < expected || (job.replication_factor.is_some() && existing != expected))
+            && (existing < expected || (options.replication_factor.is_some() && existing != expected))
         {
             let advice = if expected <= brokers {
                 format!("; to change that, use 'kt topics alter {name} --replication-factor {expected}' there")
@@ -289,8 +289,8 @@ fn choose_replication_factor(
         }
         return None;
     }
-    if job.replication_factor.is_some() {
-        return job.replication_factor;
+    if options.replication_factor.is_some() {
+        return options.replication_factor;
     }
 
     let of_source = of_source?;
@@ -443,7 +443,7 @@ fn configs_to_defer(
     desired: &Configs,
     target: &TargetTopic<'_>,
     plan: &ConfigPlan,
-    job: &JobOptions,
+    options: &Options,
 ) -> Result<BTreeSet<String>> {
     let mut keys: BTreeSet<_> = target.deferred.keys().cloned().collect();
 
@@ -468,7 +468,7 @@ fn configs_to_defer(
 
     // Other configs are relaxed only after a rejection, because that needs the permission AlterConfigs.
     for rejection in &plan.removable {
-        let handover = job.handover.as_ref();
+        let handover = options.handover.as_ref();
         if handover.is_some_and(|handover| handover.has_rejected(target.name, *rejection)) {
             keys.extend(rejection.configs().map(str::to_owned));
         }

@@ -16,7 +16,7 @@ use super::survey;
 use crate::accounting::shortfall::Shortfall;
 use crate::error::{Result, refused};
 use crate::inventory::{Inventory, Topic, TopicDetails};
-use crate::options::JobOptions;
+use crate::options::Options;
 use crate::transfer::sink::SourcePartition;
 use crate::transfer::source::{Cluster, Source};
 
@@ -33,15 +33,15 @@ pub async fn restore_groups(
     mut inventory: Inventory,
     named_groups: &[String],
     target: &Cluster,
-    job: &JobOptions,
+    options: &Options,
     ledger_dir: &Path,
     notify: &dyn Fn(&str),
 ) -> Result<Vec<Shortfall>> {
     let mut details = source.facts(&inventory.topics).await?;
     select_groups(&mut inventory.topics, &mut details, named_groups)?;
 
-    let names = &job.options.names;
-    let ledger = history::open_ledger(target, &inventory, job, ledger_dir).await?;
+    let names = &options.names;
+    let ledger = history::open_ledger(target, &inventory, options, ledger_dir).await?;
     let responses = target.admin.describe_topics(names, false).await;
     let described: Vec<_> = responses.into_iter().map(|(_, topic)| topic.ok()).collect();
     let target_topics = survey::copies(&target.admin, names, &described).await?;
@@ -53,7 +53,7 @@ pub async fn restore_groups(
         ledger_dir,
         (source, &inventory),
         (target, target_topics),
-        job,
+        options,
         &discard_notes,
     )
     .await?;
@@ -91,7 +91,7 @@ pub async fn restore_groups(
         }
     }
 
-    let remarks = translation.apply(&target.admin, job.options.is_dry_run).await?;
+    let remarks = translation.apply(&target.admin, options.is_dry_run).await?;
     report_moves(&remarks, notify);
     Ok(remarks.gaps.into_iter().map(Shortfall::Groups).collect())
 }

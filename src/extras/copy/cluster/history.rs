@@ -29,7 +29,7 @@ use crate::accounting::ranges::{Ranges, overlap};
 use crate::accounting::shortfall::restart_advice;
 use crate::error::{Result, refused};
 use crate::inventory::{Inventory, Topic};
-use crate::options::JobOptions;
+use crate::options::Options;
 use crate::planning::read_plan::{OffsetsToRead, Present, ReadPlan};
 use crate::transfer::sink::{ResumePoint, SourcePartition};
 use crate::transfer::source::{Cluster, Kind, Source};
@@ -98,21 +98,21 @@ pub(crate) struct History {
 pub(super) async fn open_ledger(
     target: &Cluster,
     inventory: &Inventory,
-    job: &JobOptions,
+    options: &Options,
     dir: &Path,
 ) -> Result<Ledger> {
     let target_id = cluster_id(target).await?;
-    let description = format!("{} to {target_id} {}", inventory.origin, job.options.settings);
+    let description = format!("{} to {target_id} {}", inventory.origin, options.settings);
 
     let mut source_topics = BTreeSet::new();
-    for (topic, target_name) in inventory.topics.iter().zip(&job.options.names) {
+    for (topic, target_name) in inventory.topics.iter().zip(&options.names) {
         source_topics.insert(TopicNames {
             source: topic.name.clone(),
             target: target_name.clone(),
         });
     }
 
-    if job.options.is_dry_run {
+    if options.is_dry_run {
         ledgers::preview(dir, &description, source_topics)
     } else {
         ledgers::claim(dir, &description, source_topics)
@@ -136,7 +136,7 @@ impl History {
         dir: &Path,
         (source, inventory): (&Source, &Inventory),
         (target, target_topics): (&Cluster, Vec<Topic>),
-        job: &JobOptions,
+        options: &Options,
         notify: &dyn Fn(&str),
     ) -> Result<Self> {
         let source_topics = &inventory.topics;
@@ -146,7 +146,7 @@ impl History {
         let resume_states = source_topics
             .iter()
             .zip(&target_topics)
-            .map(|(topic, target_topic)| resume_state(&ledger, topic, target_topic, job))
+            .map(|(topic, target_topic)| resume_state(&ledger, topic, target_topic, options))
             .collect();
         let mut history = Self {
             resume_states,
@@ -175,14 +175,18 @@ impl History {
             };
 
             for other in ledgers::list(dir, may_be_related)? {
-                let related_copy = RelatedCopy::load(other, direction, &sides, &job.options, notify).await?;
+                let related_copy = RelatedCopy::load(other, direction, &sides, &options, notify).await?;
                 history.related_copies.extend(related_copy);
             }
         }
 
         // `handover` is set if this job takes over from another job, which has already shown the notes of
         // `check_contents`.
-        let notify = if job.handover.is_none() { notify } else { &|_: &str| {} };
+        let notify = if options.handover.is_none() {
+            notify
+        } else {
+            &|_: &str| {}
+        };
         history.check_contents(source_topics, notify)?;
         Ok(history)
     }
@@ -661,7 +665,7 @@ impl History {
 }
 
 /// Decides how this run relates to the earlier runs from `topic` to `target_topic`.
-fn resume_state(ledger: &Ledger, topic: &Topic, target_topic: &Topic, job: &JobOptions) -> ResumeState {
+fn resume_state(ledger: &Ledger, topic: &Topic, target_topic: &Topic, options: &Options) -> ResumeState {
     // Several pairs can have these names, if the target's topic was recreated. `current` is the pair for the topic that
     // exists now.
     let mut has_pair_with_names = false;
@@ -678,12 +682,12 @@ fn resume_state(ledger: &Ledger, topic: &Topic, target_topic: &Topic, job: &JobO
 
     // A job that takes over from another job ignores `--restart`. It starts over only if the source's topic was
     // recreated.
-    let restarts = match &job.handover {
+    let restarts = match &options.handover {
         Some(handover) => {
             let has_new_source_id = current.is_some_and(|(_, pair)| topic.differs_from(pair.source_id));
-            handover.is_recreated(&topic.name) || (has_new_source_id && job.options.follows)
+            handover.is_recreated(&topic.name) || (has_new_source_id && options.follows)
         }
-        None => job.options.restarts,
+        None => options.restarts,
     };
 
     let pair_number = current.map(|(number, _)| number);

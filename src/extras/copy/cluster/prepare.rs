@@ -34,7 +34,7 @@ use super::ledger::{Ledger, OffsetMapping};
 use super::survey::{self, setting};
 use crate::error::{Result, refused};
 use crate::inventory::{Snapshot, Topic};
-use crate::options::JobOptions;
+use crate::options::Options;
 use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
 use crate::transfer::source::{Cluster, Source};
 
@@ -137,13 +137,11 @@ async fn describe_target_topics(
     admin: &Admin,
     topics: &[Topic],
     ledger: &Ledger,
-    job: &JobOptions,
+    options: &Options,
     notify: &dyn Fn(&str),
 ) -> Result<Vec<Option<TopicDescription>>> {
     let with_authorized_operations = true;
-    let described = admin
-        .describe_topics(&job.options.names, with_authorized_operations)
-        .await;
+    let described = admin.describe_topics(&options.names, with_authorized_operations).await;
 
     let mut existing_topics = Vec::new();
     for (topic, (_, target)) in topics.iter().zip(described) {
@@ -154,7 +152,7 @@ async fn describe_target_topics(
 
                 // Only a copy that follows its source adds partitions, to keep up with a topic that has grown.
                 // `handover` is set if this job takes over from one that has seen the source change.
-                let may_grow = job.handover.is_some() || (job.options.follows && was_copied_before);
+                let may_grow = options.handover.is_some() || (options.follows && was_copied_before);
                 check_existing_topic(topic, &target, may_grow, notify)?;
                 existing_topics.push(Some(target));
             }
@@ -239,14 +237,15 @@ impl Prepared {
         cluster: Cluster,
         source: &Source,
         snapshot: &Snapshot,
-        job: &JobOptions,
+        options: &Options,
         ledger_dir: &Path,
         notify: &dyn Fn(&str),
     ) -> Result<Self> {
         let inventory = &snapshot.inventory;
-        let names = &job.options.names;
-        let ledger = history::open_ledger(&cluster, inventory, job, ledger_dir).await?;
-        let existing_topics = describe_target_topics(&cluster.admin, &inventory.topics, &ledger, job, notify).await?;
+        let names = &options.names;
+        let ledger = history::open_ledger(&cluster, inventory, options, ledger_dir).await?;
+        let existing_topics =
+            describe_target_topics(&cluster.admin, &inventory.topics, &ledger, options, notify).await?;
 
         let existing_names: Vec<_> = existing_topics
             .iter()
@@ -264,7 +263,7 @@ impl Prepared {
                 ledger_dir,
                 (source, inventory),
                 (&cluster, target_topics?),
-                job,
+                options,
                 notify,
             )
             .await?,
@@ -274,13 +273,13 @@ impl Prepared {
             temporary_configs: Plans::default(),
             deferred: Vec::new(),
             removable: Vec::new(),
-            follows: job.options.follows,
+            follows: options.follows,
             limits: Vec::new(),
             cleanups: Vec::new(),
             are_configs_hidden: Vec::new(),
         };
         prepared
-            .plan(snapshot, job, &existing_topics, existing_configs, notify)
+            .plan(snapshot, options, &existing_topics, existing_configs, notify)
             .await?;
         Ok(prepared)
     }
@@ -292,7 +291,7 @@ impl Prepared {
     async fn plan(
         &mut self,
         snapshot: &Snapshot,
-        job: &JobOptions,
+        options: &Options,
         existing_topics: &[Option<TopicDescription>],
         existing_configs: Vec<Result<Vec<ConfigEntry>, ApiError>>,
         notify: &dyn Fn(&str),
@@ -319,7 +318,7 @@ impl Prepared {
         let mut existing_configs = existing_configs.into_iter();
         for (index, existing) in existing_topics.iter().enumerate() {
             let topic = &topics[index];
-            let name = &job.options.names[index];
+            let name = &options.names[index];
 
             let mut target = TargetTopic {
                 name,
@@ -341,7 +340,7 @@ impl Prepared {
                 target.respect_later_changes();
             }
 
-            let plan = configs::plan(topic, &snapshot.details[index], &target, job, notify)?;
+            let plan = configs::plan(topic, &snapshot.details[index], &target, options, notify)?;
             match existing {
                 Some(existing) => changes.update_topic(topic, existing, &plan),
                 None => changes.create_topic(topic, name, &plan),

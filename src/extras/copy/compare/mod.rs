@@ -16,7 +16,7 @@ mod keys;
 mod mirrored;
 mod settings;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
 use futures_util::FutureExt;
@@ -68,10 +68,6 @@ pub struct Comparison<'a> {
     pub topics: &'a [Topic],
     pub target: &'a Source,
     pub options: &'a Options,
-    /// The configs that the user has chosen for the target, in place of the source's.
-    pub configs: &'a BTreeMap<String, String>,
-    /// Likewise for the replication factor.
-    pub replication_factor: Option<i16>,
     /// Translates the schema ids. It must be in dry-run mode, so that it registers nothing.
     pub translator: Option<&'a dyn SchemaTranslator>,
     pub watcher: &'a dyn Watcher,
@@ -113,17 +109,12 @@ impl Source {
 }
 
 impl<'a> Comparison<'a> {
-    /// Returns a verdict for each topic.
+    /// Returns a verdict for each topic. If any groups are named, it compares only those. The user then needs no
+    /// permission to describe other groups.
     ///
     /// # Errors
     /// One side cannot be read in full, so the comparison would prove nothing.
-    pub fn run(self, with: With) -> LocalBoxFuture<'a, Result<Vec<Verdict>>> {
-        self.run_with_groups(with, Vec::new())
-    }
-
-    /// Like [`Self::run`], but compares only these groups, if any are named. The user then needs no permission to
-    /// describe other groups.
-    pub fn run_with_groups(self, with: With, named_groups: Vec<String>) -> LocalBoxFuture<'a, Result<Vec<Verdict>>> {
+    pub fn run(self, with: With, named_groups: Vec<String>) -> LocalBoxFuture<'a, Result<Vec<Verdict>>> {
         async move {
             let names_in_target = self.target.list_topics().await?;
             let sides = [self.source, self.target];

@@ -68,7 +68,7 @@ async fn config_differences(
         in_source.insert(MAX_BYTES.to_owned(), bytes.to_string());
     }
 
-    in_source.extend(comparison.configs.clone());
+    in_source.extend(comparison.options.configs.clone());
 
     let overrides = topic
         .configs
@@ -78,7 +78,7 @@ async fn config_differences(
     let mut overrides: BTreeSet<_> = overrides
         .filter(|key| !is_never_copied(key) && !restricts_writes(key))
         .collect();
-    overrides.extend(comparison.configs.keys());
+    overrides.extend(comparison.options.configs.keys());
     let known_on_both_sides: BTreeSet<_> = in_source.keys().filter(|key| in_target.contains_key(*key)).collect();
 
     let mut differences = Vec::new();
@@ -89,7 +89,7 @@ async fn config_differences(
             continue;
         }
 
-        let is_chosen = comparison.configs.contains_key(key);
+        let is_chosen = comparison.options.configs.contains_key(key);
         let origin = if is_chosen { "by --config" } else { "in the source" };
         let mut text = format!(
             "{key} is {} {origin}, and {} in the target",
@@ -139,7 +139,7 @@ async fn replication_difference(
         replication_factor(target, target_topic)
     )?;
     let brokers = i16::try_from(target.cluster().await?.nodes.len()).unwrap_or(i16::MAX);
-    let required = comparison.replication_factor.unwrap_or(in_source.min(brokers));
+    let required = comparison.options.replication_factor.unwrap_or(in_source.min(brokers));
 
     Ok((in_source != in_target).then(|| Difference {
         text: format!("the replication factor is {in_source} in the source, and {in_target} in the target"),

@@ -133,7 +133,7 @@ async fn expired_on_arrival(read_plan: &ReadPlan, before_ms: i64) -> Result<Vec<
         .map(|topic| read_plan.topics[topic].clone())
         .collect();
 
-    let selection = &read_plan.job.options.selection;
+    let selection = &read_plan.options.selection;
     let first_kept = read_plan
         .source
         .starts(&topics, Start::Time(before_ms), selection)
@@ -171,11 +171,11 @@ pub(crate) async fn of_cluster(
     let shapers = shapers_with_offsets(read_plan);
     let mut overlaps = find_overlaps(read_plan, &shapers, target, foreign);
     hazards.extend(stop_at_open_transactions(target, &mut overlaps).await?);
-    hazards.extend(repeats::check(&read_plan.job, &overlaps).await?);
+    hazards.extend(repeats::check(&read_plan.options, &overlaps).await?);
 
     // A topic whose configs cannot be described may be compacted. `--newer-keys keep` assumes that it is, and the other
     // modes only warn.
-    let keeps_newer_keys = read_plan.job.newer_keys == NewerKeys::Keep;
+    let keeps_newer_keys = read_plan.options.newer_keys == NewerKeys::Keep;
     if !keeps_newer_keys {
         hazards.extend(unknown_policies(read_plan, target, &overlaps));
     }
@@ -186,7 +186,7 @@ pub(crate) async fn of_cluster(
         target.cleanups[topic].is_compacted || (keeps_newer_keys && target.are_configs_hidden[topic])
     });
 
-    let outdated = newer_keys::check(&read_plan.job, &overlaps, &mut hazards, notify).await?;
+    let outdated = newer_keys::check(&read_plan.options, &overlaps, &mut hazards, notify).await?;
     for (partition, offsets) in outdated {
         skip_records(&mut read_plan.to_read, partition, &offsets);
     }
@@ -199,7 +199,7 @@ fn unknown_policies(read_plan: &ReadPlan, target: &cluster::Prepared, overlaps: 
     topics
         .into_iter()
         .filter(|topic| target.are_configs_hidden[*topic])
-        .map(|topic| Hazard::UnknownPolicy(read_plan.job.options.names[topic].clone()))
+        .map(|topic| Hazard::UnknownPolicy(read_plan.options.names[topic].clone()))
         .collect()
 }
 
@@ -303,7 +303,7 @@ fn shapers_with_offsets(read_plan: &ReadPlan) -> Vec<Shaper<'_>> {
 
 /// Finds what the target's retention and compaction would do to the copied records.
 async fn cleanup_hazards(read_plan: &ReadPlan, target: &cluster::Prepared) -> Result<Vec<Hazard>> {
-    let name = |topic: usize| read_plan.job.options.names[topic].clone();
+    let name = |topic: usize| read_plan.options.names[topic].clone();
 
     // A sample is a short range of the records to copy. Only topics with a retention time in the target need one.
     let mut samples = read_plan.samples();

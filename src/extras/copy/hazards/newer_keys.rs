@@ -14,7 +14,7 @@ use kt_ops::words::count;
 use super::{Hazard, Overlap};
 use crate::accounting::ranges::Ranges;
 use crate::error::{Error, Result, refused};
-use crate::options::{JobOptions, NewerKeys};
+use crate::options::{NewerKeys, Options};
 use crate::transfer::sink::SourcePartition;
 
 /// The number of keys that are held in memory at once, in a table of 17 MiB. With more keys, both logs are read once
@@ -41,16 +41,16 @@ struct Conflicts {
 /// Checks the overlaps of compacted topics, and acts on the conflicts as `--newer-keys` says. Returns the offsets of
 /// the source that the copy has to skip.
 pub(super) async fn check(
-    job: &JobOptions,
+    options: &Options,
     overlaps: &[Overlap<'_>],
     hazards: &mut Vec<Hazard>,
     notify: &dyn Fn(&str),
 ) -> Result<Vec<(SourcePartition, Ranges)>> {
-    let keeps_newer = job.newer_keys == NewerKeys::Keep;
+    let keeps_newer = options.newer_keys == NewerKeys::Keep;
     let mut skipped = Vec::new();
 
     for topic_overlaps in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
-        let topic = job.options.names[topic_overlaps[0].partition.topic].clone();
+        let topic = options.names[topic_overlaps[0].partition.topic].clone();
         let mut keys = 0;
 
         for overlap in topic_overlaps {
@@ -73,7 +73,7 @@ pub(super) async fn check(
         if keys == 0 {
             continue;
         }
-        match job.newer_keys {
+        match options.newer_keys {
             NewerKeys::Keep => notify(&format!(
                 "skipping the records of {} with newer values in topic {topic} of the target",
                 count(keys, "key")

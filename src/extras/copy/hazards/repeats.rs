@@ -9,31 +9,31 @@ use std::collections::HashSet;
 use super::{Hazard, Overlap};
 use crate::compare::digests::Log;
 use crate::error::{Error, Result, refused};
-use crate::options::{JobOptions, Start};
+use crate::options::{Options, Start};
 use crate::planning::look_ahead::SAMPLE;
 
 /// How many partitions of each topic are sampled.
 const SAMPLED_PARTITIONS: usize = 3;
 
 /// Returns a hazard for each topic that would get duplicates. For a copy from the beginning, that is an error instead.
-pub(super) async fn check(job: &JobOptions, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
+pub(super) async fn check(options: &Options, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
     let mut hazards = Vec::new();
     // `--restart` copies records again on purpose. `handover` is set if this job takes over from another job, and
     // resumes exactly where that one stopped.
-    if job.options.restarts || job.handover.is_some() {
+    if options.restarts || options.handover.is_some() {
         return Ok(hazards);
     }
 
     for topic_overlaps in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
         if has_common_record(topic_overlaps).await? {
             hazards.push(Hazard::Repeats(
-                job.options.names[topic_overlaps[0].partition.topic].clone(),
+                options.names[topic_overlaps[0].partition.topic].clone(),
             ));
         }
     }
 
     // Ranges such as `--last 1h` may overlap on purpose, so only a copy from the beginning is refused.
-    if matches!(job.options.start, Start::First)
+    if matches!(options.start, Start::First)
         && let Some(hazard) = hazards.first()
     {
         return Err(refused(format!(

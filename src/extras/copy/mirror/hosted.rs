@@ -23,7 +23,8 @@ use super::shift::AssignedPartition;
 use super::survey::TopicSurvey;
 use super::trouble::Warnings;
 use super::{Flow, Rewritten, flow, heartbeats};
-use crate::{Error, Result};
+use crate::Error;
+use crate::mirror::Result;
 
 /// Which of MirrorMaker 2's three connectors to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

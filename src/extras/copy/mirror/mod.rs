@@ -56,7 +56,8 @@ pub use {
     share::{Share, watch_work},
 };
 
-use crate::Result;
+/// The errors that leave this module have become text, with the name of their flow.
+type Result<T = ()> = std::result::Result<T, kt_client::ApiError>;
 
 /// How long the flows wait for the first heartbeats. Those create the heartbeats topics, which the flows mirror.
 const FIRST_HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -118,5 +119,3 @@ pub async fn run(config: &Config, stop: impl Future<Output = ()>) -> Result {
 pub async fn dry_run(flow: &Flow) -> Result<Vec<Listed>> {
     survey::list(flow).await.map_err(|e| flow.with_name(&e))
 }
-
-pub use crate::released::mirror::*;

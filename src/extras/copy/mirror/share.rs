@@ -84,7 +84,7 @@ pub async fn watch_work<'a>(
     config: &'a Properties,
     host: Host,
     found: &'a dyn Fn(Vec<String>),
-) -> crate::Result<Infallible> {
+) -> super::Result<Infallible> {
     let flow = &Flow::of_connector(role, config, host)?;
     if !flow.is_enabled {
         found(Vec::new());

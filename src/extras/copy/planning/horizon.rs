@@ -29,7 +29,7 @@ struct Horizon {
 impl ReadPlan {
     /// Shortens each range to its horizon, and reports the older records that have to wait behind it.
     pub async fn stop_at_horizon(&mut self, tell: &dyn Fn(&str)) -> Result {
-        let Some(until) = self.job.moving_until() else {
+        let Some(until) = self.options.moving_until() else {
             return Ok(());
         };
         let horizons = self.find_horizons(until).await?;
@@ -69,7 +69,7 @@ impl ReadPlan {
     /// Reads the newest records of each range. A partition without a record that is too new has no horizon.
     async fn find_horizons(&self, until: i64) -> Result<HashMap<SourcePartition, Horizon>> {
         // A lookup by timestamp saves reading the records that are certainly older than the end time.
-        let selection = &self.job.options.selection;
+        let selection = &self.options.selection;
         let starts = self.source.starts(&self.topics, Start::Time(until), selection).await?;
 
         let mut newest_ranges = self.to_read.ranges.clone();

@@ -22,35 +22,22 @@ use crate::catalog::SchemaTranslator;
 use crate::error::{Error, Result, about, refused};
 use crate::hazards::{self, Hazard};
 use crate::inventory::{Inventory, Snapshot, Topic};
-use crate::options::JobOptions;
+use crate::options::Options;
 use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
 use crate::transfer::read_loop::{ReadLoop, Summary};
 use crate::transfer::sink::{ResumePoint, Sink, SourcePartition};
 use crate::transfer::source::{Cluster, Kind, Source};
 use crate::{backup, cluster};
 
-/// Where a job copies to, as [`Job::prepare`] takes it. Unlike [`Target`], it has all the settings of a backup.
+/// Where a job copies to.
 #[derive(Debug)]
-pub enum Destination {
+pub enum Target {
     Cluster {
         cluster: Box<Cluster>,
         /// The directory for the ledgers. With `None`, the copy cannot be resumed.
         state: Option<PathBuf>,
     },
     Backup(backup::BackupOptions),
-}
-
-/// Where a job copies to, in the released API. Its fields cannot change, so it is converted to a `Destination`, which
-/// has more settings.
-#[derive(Debug)]
-#[allow(clippy::large_enum_variant, reason = "a copy has one, and its fields are released")]
-pub enum Target {
-    Cluster {
-        cluster: Cluster,
-        /// The directory for the ledgers, which record how far the copy has come. With `None`, it cannot be resumed.
-        state: Option<PathBuf>,
-    },
-    Backup(PathBuf),
 }
 
 /// A target that has been checked, but not changed.
@@ -76,14 +63,12 @@ pub struct Job {
     pub(crate) read_plan: ReadPlan,
     pub(crate) target: Prepared,
     hazards: Vec<Hazard>,
-    /// The messages of the plan's shortfalls, which [`Job::gaps`] lends out.
-    gap_texts: Vec<String>,
     /// Holds the ledger of a copy that cannot be resumed.
     _temporary_ledger_dir: Option<tempfile::TempDir>,
 }
 
 /// Checks that the names in the target are valid and distinct, and that nothing would be both read and written.
-async fn check_no_collisions(source: &Source, target: &Destination, inventory: &Inventory, names: &[String]) -> Result {
+async fn check_no_collisions(source: &Source, target: &Target, inventory: &Inventory, names: &[String]) -> Result {
     let mut sources_by_target = HashMap::new();
     for (topic, name) in inventory.topics.iter().zip(names) {
         kt_formats::topic_name::validate(name).map_err(refused)?;
@@ -98,7 +83,7 @@ async fn check_no_collisions(source: &Source, target: &Destination, inventory: &
     }
 
     match (&source.0, target) {
-        (Kind::Cluster(from), Destination::Cluster { cluster: to, .. }) => {
+        (Kind::Cluster(from), Target::Cluster { cluster: to, .. }) => {
             if from.admin.cluster().await?.cluster_id != to.admin.cluster().await?.cluster_id {
                 return Ok(());
             }
@@ -114,7 +99,7 @@ async fn check_no_collisions(source: &Source, target: &Destination, inventory: &
             }
             Ok(())
         }
-        (Kind::Backup(from), Destination::Backup(to)) if from.place.is_same(&to.place) => {
+        (Kind::Backup(from), Target::Backup(to)) if from.place.is_same(&to.place) => {
             Err(refused("the source and the target are the same directory"))
         }
         _ => Ok(()),
@@ -161,23 +146,22 @@ impl Job {
     pub fn prepare(
         source: Source,
         snapshot: Snapshot,
-        target: Destination,
-        job_options: JobOptions,
+        target: Target,
+        options: Options,
         tell: &dyn Fn(&str),
     ) -> LocalBoxFuture<'_, Result<Self>> {
-        Self::plan_and_check(source, snapshot, target, job_options, tell).boxed_local()
+        Self::plan_and_check(source, snapshot, target, options, tell).boxed_local()
     }
 
     async fn plan_and_check(
         source: Source,
         snapshot: Snapshot,
-        target: Destination,
-        mut job_options: JobOptions,
+        target: Target,
+        mut options: Options,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
         let began_ms = kt_java::lang::now_ms();
         let inventory = &snapshot.inventory;
-        let options = &job_options.options;
 
         check_no_collisions(&source, &target, inventory, &options.names).await?;
 
@@ -192,22 +176,22 @@ impl Job {
         let mut temporary_ledger_dir = None;
 
         let target = match target {
-            Destination::Backup(backup_options) => {
-                let mut target = backup::Prepared::new(backup_options, inventory, options, tell).await?;
+            Target::Backup(backup_options) => {
+                let mut target = backup::Prepared::new(backup_options, inventory, &options, tell).await?;
                 target
                     .set_aside_replaced_topics(&source, &inventory.topics, tell)
                     .await?;
-                job_options.options.names = target.names().to_vec();
+                options.names = target.names().to_vec();
 
                 for damage in &target.damage {
                     to_read.gaps.push(Shortfall::DamagedTarget(damage.clone()));
                 }
-                for partition in &job_options.offline {
+                for partition in &options.offline {
                     to_read.gaps.push(Shortfall::Offline(partition.clone()));
                 }
                 Prepared::Backup(Box::new(target))
             }
-            Destination::Cluster { cluster, state } => {
+            Target::Cluster { cluster, state } => {
                 let ledger_dir = match state {
                     Some(dir) => dir,
                     None => {
@@ -217,7 +201,7 @@ impl Job {
                 };
 
                 let mut target =
-                    cluster::Prepared::new(*cluster, &source, &snapshot, &job_options, &ledger_dir, tell).await?;
+                    cluster::Prepared::new(*cluster, &source, &snapshot, &options, &ledger_dir, tell).await?;
                 to_read.present = target.history.present()?;
                 limits = Some(target.limits.clone());
                 Prepared::Cluster(Box::new(target))
@@ -236,7 +220,7 @@ impl Job {
             topics: snapshot.inventory.topics,
             facts: snapshot.details,
             held_back: snapshot.held_back,
-            job: job_options,
+            options,
             to_read,
             limits,
             began_ms,
@@ -245,7 +229,6 @@ impl Job {
             read_plan,
             target,
             hazards: Vec::new(),
-            gap_texts: Vec::new(),
             _temporary_ledger_dir: temporary_ledger_dir,
         };
 
@@ -258,7 +241,6 @@ impl Job {
             Prepared::Cluster(target) => hazards::of_cluster(&mut job.read_plan, target, tell).await?,
             Prepared::Backup(target) => hazards::of_backup(&job.read_plan, target).await?,
         };
-        job.gap_texts = job.read_plan.to_read.gaps.iter().map(ToString::to_string).collect();
         Ok(job)
     }
 
@@ -277,7 +259,7 @@ impl Job {
 
     /// The name in the target for each topic.
     pub fn names(&self) -> &[String] {
-        &self.read_plan.job.options.names
+        &self.read_plan.options.names
     }
 
     /// The source's names of the topics that the target backup has, and that this job does not copy.
@@ -299,11 +281,6 @@ impl Job {
             Prepared::Cluster(target) => target.edits(),
             Prepared::Backup(_) => Vec::new(),
         }
-    }
-
-    /// Messages about what should be copied, but is already known to be missing.
-    pub fn gaps(&self) -> &[String] {
-        &self.gap_texts
     }
 
     /// For each topic, the number of offsets to read. Fewer records may be copied, for example because of filters or
@@ -338,7 +315,7 @@ impl Job {
             } = self;
             let topics = &read_plan.topics;
             let to_read = &read_plan.to_read;
-            let options = &read_plan.job.options;
+            let options = &read_plan.options;
 
             let sink = match target {
                 Prepared::Cluster(target) => Sink::Cluster(Box::new(target.start(topics, to_read).await?)),

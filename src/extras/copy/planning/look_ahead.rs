@@ -57,7 +57,7 @@ impl Job {
     ) -> LocalBoxFuture<'a, Result<Vec<Shortfall>>> {
         async move {
             let Self { read_plan, target, .. } = self;
-            let options = &read_plan.job.options;
+            let options = &read_plan.options;
             let mut gaps = read_plan.to_read.gaps.clone();
 
             let has_rules = !options.masks.is_empty() || !options.selection.filters.is_empty();
@@ -143,7 +143,7 @@ impl ReadPlan {
     /// stops as soon as there is a record to copy and each mask has matched.
     async fn check_sizes_and_masks(&self) -> Result {
         let shapers = self.shapers(None);
-        let masks = &self.job.options.masks;
+        let masks = &self.options.masks;
 
         let may_be_too_large = |topic: usize| {
             self.topics[topic]
@@ -193,7 +193,7 @@ impl ReadPlan {
         let shapers = self.shapers(None);
         let mut scan = self.source.scan(ranges, &self.topics)?;
         let candidates: BTreeSet<_> = ranges.iter().map(|range| range.partition.topic).collect();
-        let mut mask_hits = vec![false; self.job.options.masks.len()];
+        let mut mask_hits = vec![false; self.options.masks.len()];
 
         let mut found = BTreeSet::new();
         while found != candidates
@@ -226,7 +226,7 @@ impl ReadPlan {
     /// restore resumes at offset 900, so the target never gets the offsets 0 to 499.
     async fn check_older_backup(&mut self, target: &mut cluster::Prepared) -> Result {
         let is_from_backup = self.source.admin().is_none();
-        let starts_at_first = matches!(self.job.options.start, Start::First);
+        let starts_at_first = matches!(self.options.start, Start::First);
         if !(is_from_backup && starts_at_first && self.to_read.is_resumed) {
             return Ok(());
         }

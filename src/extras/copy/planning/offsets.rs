@@ -55,7 +55,7 @@ impl Job {
         self.read_plan.to_read.is_resumed = !resume_points.is_empty();
 
         // A job that takes over from another job in the same process would only repeat that job's reports.
-        let takes_over = self.read_plan.job.handover.is_some();
+        let takes_over = self.read_plan.options.handover.is_some();
         if !takes_over {
             self.read_plan.report_earlier_runs(&resume_points, tell);
         }
@@ -172,10 +172,10 @@ impl Job {
     /// Fails if the topic was recreated, or if this run would treat its schema ids differently than the last one.
     fn check_topic(&self, partition: SourcePartition, resume_point: &ResumePoint) -> Result {
         let topic = &self.read_plan.topics[partition.topic];
-        let job = &self.read_plan.job;
+        let options = &self.read_plan.options;
         let name = &topic.name;
 
-        let was_seen_recreated = job
+        let was_seen_recreated = options
             .handover
             .as_ref()
             .is_some_and(|handover| handover.is_recreated(name));
@@ -184,7 +184,7 @@ impl Job {
             return Err(self.cannot_resume(partition, &why));
         }
 
-        if resume_point.account.ids == Some(Ids::Translated) && !job.translates {
+        if resume_point.account.ids == Some(Ids::Translated) && !options.translates {
             return Err(refused(format!(
                 "the last run has translated the schema ids of topic {name}, and this one would mix in those of the \
                  source; name both registries, and omit --keep-schema-ids"
@@ -250,14 +250,14 @@ impl Job {
 impl ReadPlan {
     /// Returns the partitions that `--partition` selects, without those that are offline.
     fn selected_partitions(&self) -> Result<Vec<SourcePartition>> {
-        let selected = self.job.options.partition;
+        let selected = self.options.partition;
         for topic in &self.topics {
             topic.check_partition(selected)?;
         }
 
         Ok(SourcePartition::all(&self.topics)
             .filter(|partition| selected.is_none_or(|number| number == partition.number))
-            .filter(|partition| !self.job.offline.contains(&partition.named(&self.topics)))
+            .filter(|partition| !self.options.offline.contains(&partition.named(&self.topics)))
             .collect())
     }
 
@@ -292,7 +292,7 @@ impl ReadPlan {
             .collect();
         let requested_starts = self
             .source
-            .starts(&new_topics, self.start_option(), &self.job.options.selection)
+            .starts(&new_topics, self.start_option(), &self.options.selection)
             .await?;
 
         for partition in partitions {
@@ -316,8 +316,8 @@ impl ReadPlan {
             // A relative start time stays what it was in the topic's first run, so that no records in between are
             // skipped.
             account.from_ms = match topic_account {
-                Some(earlier) if self.job.start_moves => earlier.from_ms,
-                _ => self.job.options.start.time(),
+                Some(earlier) if self.options.start_moves => earlier.from_ms,
+                _ => self.options.start.time(),
             };
 
             // The records that their application has purged are not wanted.
@@ -331,10 +331,10 @@ impl ReadPlan {
     /// Where new topics start. A job that takes over from another job, because the followed source has gained a topic
     /// or a partition, reads everything new from its beginning.
     fn start_option(&self) -> Start {
-        if self.job.handover.is_some() {
+        if self.options.handover.is_some() {
             Start::First
         } else {
-            self.job.options.start
+            self.options.start
         }
     }
 
@@ -367,7 +367,7 @@ impl ReadPlan {
         let log_start = partition.offsets(&self.topics).start;
 
         // A copy of selected records does not continue another copy.
-        let options = &self.job.options;
+        let options = &self.options;
         if options.until.is_some() || !options.selection.filters.is_empty() {
             return log_start;
         }
@@ -405,7 +405,7 @@ impl ReadPlan {
 
         // A copy from a backup inherits what that backup has lost.
         if let Kind::Backup(backup) = &self.source.0 {
-            let from = match self.job.options.start {
+            let from = match self.options.start {
                 Start::Offset(offset) => offset,
                 _ => 0,
             };
@@ -436,7 +436,7 @@ impl ReadPlan {
     /// Reports that the copy resumes, and repeats what earlier runs have lost.
     fn report_earlier_runs(&self, resume_points: &ResumePoints, tell: &dyn Fn(&str)) {
         if self.to_read.is_resumed {
-            let is_relative = self.job.start_moves || matches!(self.job.options.start, Start::Last(_));
+            let is_relative = self.options.start_moves || matches!(self.options.start, Start::Last(_));
             let more = if is_relative {
                 ", so that nothing in between is skipped"
             } else {

@@ -12,7 +12,7 @@ use crate::accounting::ranges::Ranges;
 use crate::accounting::shortfall::Shortfall;
 use crate::catalog::SchemaTranslator;
 use crate::inventory::{Topic, TopicDetails};
-use crate::options::JobOptions;
+use crate::options::Options;
 use crate::transfer::shape::Shaper;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::Source;
@@ -26,7 +26,7 @@ pub(crate) struct ReadPlan {
     pub facts: Vec<TopicDetails>,
     /// See [`crate::Snapshot::held_back`].
     pub held_back: Vec<TopicPartition>,
-    pub job: JobOptions,
+    pub options: Options,
     pub to_read: OffsetsToRead,
     /// For each topic, the size of the largest batch that the target cluster accepts. `None` if the target is a backup.
     pub limits: Option<Vec<usize>>,
@@ -42,7 +42,7 @@ impl ReadPlan {
     /// Creates a [`Shaper`] for each topic, which applies the copy's filters, masks and size limit to its batches.
     pub fn shapers<'a>(&'a self, translator: Option<&'a dyn SchemaTranslator>) -> Vec<Shaper<'a>> {
         let mut shapers: Vec<_> = (0..self.topics.len())
-            .map(|topic| Shaper::of(&self.job.options, topic, translator))
+            .map(|topic| Shaper::of(&self.options, topic, translator))
             .collect();
 
         // Only a target cluster has limits, and it also assigns its own offsets.

@@ -143,7 +143,7 @@ impl<'a> ReadLoop<'a> {
     ) -> Self {
         // The previous job has handed over the topics that were deleted in the source. This job copies those that exist
         // again, and passes on only those that are still missing.
-        let mut handover = read_plan.job.handover.clone().unwrap_or_default();
+        let mut handover = read_plan.options.handover.clone().unwrap_or_default();
         for topic in &read_plan.topics {
             handover.recreated.remove(&topic.name);
         }
@@ -192,8 +192,8 @@ impl<'a> ReadLoop<'a> {
 
         // The gauge holds the metrics, and polls the source's end offsets. A copy that follows its source needs those
         // even if no metrics are served, to know up to which time it is complete.
-        let gauge = &read_plan.job.gauge;
-        let polls_end_offsets = read_plan.job.options.follows || gauge.is_shown();
+        let gauge = &read_plan.options.gauge;
+        let polls_end_offsets = read_plan.options.follows || gauge.is_shown();
         let mut ending = tokio::select! {
             biased;
             () = stop => Ending::Stopped,
@@ -235,18 +235,21 @@ impl<'a> ReadLoop<'a> {
 
     fn init_metrics(&self) {
         let ReadPlan {
-            topics, to_read, job, ..
+            topics,
+            to_read,
+            options,
+            ..
         } = self.read_plan;
 
         let ranges = to_read
             .ranges
             .iter()
             .map(|range| (range.partition.named(topics), Some(range.offsets.clone())));
-        job.gauge.assign(ranges);
+        options.gauge.assign(ranges);
 
         // The minimum is `None` if any partition has never been complete.
         let complete_ms = self.accounts.values().map(|account| account.complete_ms).min();
-        job.gauge.complete(complete_ms.flatten());
+        options.gauge.complete(complete_ms.flatten());
     }
 
     /// Waits for the batches in flight, and sends no others.
@@ -275,7 +278,7 @@ impl<'a> ReadLoop<'a> {
 
     /// Reads, shapes and writes records, and takes the periodic checkpoints.
     async fn copy_records(&mut self, mut scan: Scan) -> Result<Ending> {
-        let options = &self.read_plan.job.options;
+        let options = &self.read_plan.options;
 
         // Pieces wait in `shaped` until the rate limit allows them, at `allowed_at`.
         let mut shaped = VecDeque::<(SourcePartition, Piece)>::new();
@@ -343,8 +346,8 @@ impl<'a> ReadLoop<'a> {
 
     /// Turns fetched batches into pieces, and updates the account of their partition.
     fn shape_and_account(&mut self, from: SourcePartition, fetched: &FetchedBatches) -> Result<Vec<Piece>> {
-        let job = &self.read_plan.job;
-        let mut mask_hits = vec![false; job.options.masks.len()];
+        let options = &self.read_plan.options;
+        let mut mask_hits = vec![false; options.masks.len()];
         let pieces = self.shapers[from.topic].shape(fetched, &mut mask_hits)?;
 
         let mut account = self.accounts[&from].clone();
@@ -359,7 +362,7 @@ impl<'a> ReadLoop<'a> {
                 self.add_shortfall(Shortfall::MixedSchemaIds(fetched.partition.clone()));
             }
             account.ids = Some(Ids::Translated);
-        } else if !job.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
+        } else if !options.translates && pieces.iter().any(|piece| piece.batch.is_some()) {
             account.ids = Some(Ids::Kept);
         }
 
@@ -420,7 +423,7 @@ impl<'a> ReadLoop<'a> {
             Change::Deleted(_) => {
                 // If the topic is created again later, its stored offsets no longer apply, as for a recreated one.
                 self.handover.recreated.insert(details.topic.to_string());
-                self.read_plan.job.gauge.remove_topic(&details.topic);
+                self.read_plan.options.gauge.remove_topic(&details.topic);
                 return None;
             }
         }
@@ -464,8 +467,8 @@ impl<'a> ReadLoop<'a> {
     /// Records a shortfall for the summary. A copy that follows its source also shows it at once, because it may never
     /// end.
     fn add_shortfall(&mut self, shortfall: Shortfall) {
-        self.read_plan.job.gauge.count_errors(1);
-        if self.read_plan.job.options.follows {
+        self.read_plan.options.gauge.count_errors(1);
+        if self.read_plan.options.follows {
             self.watcher.tell(&shortfall.to_string());
         }
         self.shortfalls.push(shortfall);
@@ -480,7 +483,7 @@ impl<'a> ReadLoop<'a> {
 
     /// Adds written pieces to the counts, the metrics and the progress display.
     fn count_written(&mut self, pieces: impl IntoIterator<Item = Written>) {
-        let gauge = &self.read_plan.job.gauge;
+        let gauge = &self.read_plan.options.gauge;
 
         for written in pieces {
             let added = Count {
@@ -509,16 +512,19 @@ impl<'a> ReadLoop<'a> {
 
     /// Takes a periodic checkpoint. A copy that follows its source also copies the offsets of groups.
     async fn checkpoint(&mut self) -> Result {
-        let job = &self.read_plan.job;
-        let complete_ms = if job.options.follows {
-            job.gauge.reached_ms()
+        let options = &self.read_plan.options;
+        let complete_ms = if options.follows {
+            options.gauge.reached_ms()
         } else {
             None
         };
 
         for range in &self.read_plan.to_read.ranges {
             // The gauge drops a deleted topic, which then keeps the last time at which it was complete.
-            if job.gauge.has_partition(&range.partition.named(&self.read_plan.topics)) {
+            if options
+                .gauge
+                .has_partition(&range.partition.named(&self.read_plan.topics))
+            {
                 self.set_complete_until(range.partition, complete_ms)?;
             }
         }
@@ -528,15 +534,15 @@ impl<'a> ReadLoop<'a> {
         let may_prune = self.reread_configs().await;
 
         let mut problems = Vec::new();
-        if job.options.follows {
+        if options.follows {
             problems = self.copy_groups_if_due(complete_ms).await;
         }
 
         let is_last = false;
         self.store_progress(may_prune, is_last).await?;
-        job.gauge.complete(complete_ms);
+        options.gauge.complete(complete_ms);
 
-        if job.options.follows {
+        if options.follows {
             if let Err(e) = self.read_groups_again().await {
                 problems.push(format!("cannot copy the groups: {e}"));
             }
@@ -545,7 +551,7 @@ impl<'a> ReadLoop<'a> {
             }
         }
 
-        job.gauge.count_errors(problems.len());
+        options.gauge.count_errors(problems.len());
         for problem in problems {
             self.tell_once(problem);
         }
@@ -558,7 +564,7 @@ impl<'a> ReadLoop<'a> {
 
         // A partition that has reached its end has all that the source had when it was surveyed or backed up. With a
         // relative end time, it is complete only up to that time.
-        let until = read_plan.job.moving_until().unwrap_or(i64::MAX);
+        let until = read_plan.options.moving_until().unwrap_or(i64::MAX);
         for range in &read_plan.to_read.ranges {
             let as_of = match &read_plan.source.0 {
                 Kind::Cluster(_) => Some(read_plan.began_ms),
@@ -571,7 +577,7 @@ impl<'a> ReadLoop<'a> {
 
         // The progress is stored first, so that an unreachable cluster cannot hold it up. A backup that follows its
         // source prunes only at periodic checkpoints, which refresh the configs first.
-        let may_prune = !read_plan.job.options.follows;
+        let may_prune = !read_plan.options.follows;
         let is_last = true;
         self.store_progress(may_prune, is_last).await?;
 
@@ -600,17 +606,17 @@ impl<'a> ReadLoop<'a> {
 
     /// Whether a partition that was skipped as offline can be read now.
     async fn is_offline_partition_back(&self) -> bool {
-        let job = &self.read_plan.job;
+        let options = &self.read_plan.options;
         let Some(admin) = self.read_plan.source.admin() else {
             return false;
         };
-        if !job.options.follows || job.offline.is_empty() {
+        if !options.follows || options.offline.is_empty() {
             return false;
         }
 
         let admin = admin.with_timeout(PROBE_TIMEOUT);
-        let still_offline = survey::offline(&admin, &job.offline).await;
-        still_offline != job.offline
+        let still_offline = survey::offline(&admin, &options.offline).await;
+        still_offline != options.offline
     }
 
     /// Refreshes the configs of a backup that follows its source. Returns false if they may be stale, because they
@@ -621,7 +627,7 @@ impl<'a> ReadLoop<'a> {
             return true;
         };
         let admin = match self.read_plan.source.admin() {
-            Some(admin) if self.read_plan.job.options.follows => admin.with_timeout(REFRESH_TIMEOUT),
+            Some(admin) if self.read_plan.options.follows => admin.with_timeout(REFRESH_TIMEOUT),
             _ => return true,
         };
         if self.configs_read_at.elapsed() < CONFIGS_INTERVAL_PER_TOPIC * self.topics.len() as u32 {

@@ -32,14 +32,6 @@ const LARGE_BYTES: usize = 128 << 10;
 /// target.
 const MAX_UNJOINED_BATCHES: usize = 4;
 
-/// Maps schema ids of the source's registry to those of the target's. A map is `None` if the keys or values have no
-/// subject.
-#[derive(Clone, Debug, Default)]
-pub struct SchemaIds {
-    pub key: Option<HashMap<u32, u32>>,
-    pub value: Option<HashMap<u32, u32>>,
-}
-
 /// Applies the rules of a copy to the records of one topic.
 #[derive(Debug)]
 pub(crate) struct Shaper<'a> {

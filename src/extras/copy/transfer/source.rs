@@ -27,7 +27,7 @@ use crate::backup::{self, Backup, Damage};
 use crate::cluster::survey;
 use crate::error::{Result, refused};
 use crate::inventory::{Inventory, Snapshot, Topic, TopicDetails, With};
-use crate::options::{JobOptions, Start};
+use crate::options::{Options, Start};
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 
 const READ_COMMITTED: &str = "read_committed";
@@ -327,15 +327,15 @@ impl Source {
         &self,
         topics: &[String],
         with: With,
-        job: &JobOptions,
+        options: &Options,
         tell: &dyn Fn(&str),
     ) -> Result<Snapshot> {
         let request = survey::Request {
             names: topics,
             with,
-            offline: &job.offline,
+            offline: &options.offline,
             // A job that follows its source keeps the offsets of groups back until it has their records.
-            waits_for_transactions: !job.options.follows,
+            waits_for_transactions: !options.follows,
         };
         self.read_snapshot(request, tell).await
     }

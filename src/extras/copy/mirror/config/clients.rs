@@ -10,7 +10,7 @@ use kt_client::{ApiError, ClientConfig, ConnectConfig};
 use kt_formats::record::Compression;
 
 use super::keys::Keys;
-use crate::Result;
+use crate::mirror::Result;
 use crate::mirror::hosted::Host;
 
 /// The default of `fetch.max.bytes`. A consumer holds about three responses in memory.

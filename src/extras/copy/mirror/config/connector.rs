@@ -4,7 +4,7 @@ use kt_client::props::Properties;
 
 use super::Flow;
 use super::keys::{Keys, is_for_workers};
-use crate::Result;
+use crate::mirror::Result;
 use crate::mirror::hosted::{Host, Role};
 
 impl Flow {

@@ -13,7 +13,7 @@ use kt_client::{config_def, java_class};
 use kt_java::regex::JavaRegex;
 
 use super::{DEFAULT_POLICY, IDENTITY_POLICY, Interval};
-use crate::Result;
+use crate::mirror::Result;
 
 const BYTE_CONVERTER: &[&str] = &["org.apache.kafka.connect.converters.ByteArrayConverter"];
 

@@ -22,8 +22,8 @@ use self::keys::{Keys, Scope};
 use super::hosted::Host;
 use super::names::{Filter, Names};
 use super::share::Share;
-use crate::Result;
 use crate::meter::Gauge;
+use crate::mirror::Result;
 
 const DEFAULT_POLICY: &str = "org.apache.kafka.connect.mirror.DefaultReplicationPolicy";
 const IDENTITY_POLICY: &str = "org.apache.kafka.connect.mirror.IdentityReplicationPolicy";

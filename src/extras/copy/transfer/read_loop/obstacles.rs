@@ -25,7 +25,7 @@ impl ReadLoop<'_> {
             return Err(error);
         };
 
-        let options = &self.read_plan.job.options;
+        let options = &self.read_plan.options;
         let target_name = &options.names[topic];
         if writer.can_remove(topic, rejection) {
             let key = (target_name.clone(), rejection);
