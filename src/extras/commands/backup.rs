@@ -12,8 +12,9 @@ use kt_frame::server::backup::KeyArgs;
 use kt_frame::ui::progress::Work;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::{OutputArgs, edits};
-use kt_frame::{CliError, CliResult, Ui};
+use kt_frame::{CliResult, Ui};
 use kt_java::lang::now_ms;
+use kt_ops::plan::Reviewer;
 use serde_json::{Value, json};
 
 use crate::errors::copy_failed;
@@ -47,7 +48,7 @@ pub(crate) static COMMAND: definition::Command = definition::Command {
         Subcommand {
             exit_codes: [
                 "The backup is intact.",
-                "It has gaps or damaged files, or cannot be read.",
+                "It has gaps or damaged files, may have missed tombstones, or cannot be read.",
             ],
             ..Subcommand::printing("backup verify", &[&CHECKED])
         },
@@ -84,8 +85,8 @@ enum Command {
     },
     /// Delete the files whose records are all older than an age
     ///
-    /// The records that a compacted topic still has are only pruned if --topic names it, because an old record may be the
-    /// current one of its key.
+    /// The records that a compacted topic still has are never pruned, because an old record may be the current one of its
+    /// key.
     Prune {
         #[command(flatten)]
         which: Which,
@@ -321,18 +322,17 @@ async fn prune(ui: &mut Ui, which: Which, age: Duration, is_dry_run: bool, is_ag
     if !plan.spared.is_empty() {
         let topics = wording::list("topic", &plan.spared);
         ui.print_err(&format!(
-            "skipping {topics}, whose old records may be the current ones of their keys; --topic prunes them anyway"
+            "skipping {topics}, whose old records may be the current ones of their keys"
         ))?;
     }
     if is_dry_run {
         return Ok(());
     }
-    let question = format!(
-        "Delete these records from before {}?",
-        time::describe_time(before_ms, now_ms())
-    );
-    if !(sheet.is_empty() || is_agreed || ui.confirm(&question)?) {
-        return Err(CliError::failed("nothing was changed"));
-    }
-    ui.waiting("deleting", plan.apply()).await.map_err(copy_failed)
+
+    let reviewer = Reviewer {
+        ask: ui.person().filter(|_| !is_agreed),
+        ..Reviewer::default()
+    };
+    ui.out().flush()?;
+    ui.waiting("deleting", plan.apply(&reviewer)).await.map_err(copy_failed)
 }

@@ -7,7 +7,7 @@
 //! A schema is *retired* if records may need it, although it is not a live version of its subject, for example because
 //! that version was deleted from the registry.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug};
 
 use kt_formats::record::Record;
@@ -81,6 +81,9 @@ pub(crate) struct Usage {
     pub ids: BTreeSet<(Side, u32)>,
     /// The subject and id of each retired schema. Records may need it, but it must not become a version of its subject.
     pub retired: BTreeSet<(String, u32)>,
+    /// The compatibility level that applies to each subject, if the source tells it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub levels: BTreeMap<String, String>,
 }
 
 /// The schemas of one topic.
@@ -133,6 +136,7 @@ impl Catalog {
 
         self.update_retired(&latest);
         self.usage.ids.extend(latest.usage.ids);
+        self.usage.levels.extend(latest.usage.levels);
         Ok(())
     }
 

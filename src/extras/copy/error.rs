@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use kt_client::{ApiError, producer};
 use kt_formats::TopicPartition;
 use kt_formats::record::RecordError;
-use kt_ops::storage;
+use kt_ops::{harm, operations, storage};
 
 pub(crate) type Result<T = (), E = Error> = std::result::Result<T, E>;
 
@@ -63,6 +63,9 @@ pub enum Error {
     /// name.
     #[error("{}", .0.values().cloned().collect::<Vec<_>>().join("\n"))]
     Topics(BTreeMap<String, String>),
+    /// The copy would do a harm that the user has not accepted.
+    #[error(transparent)]
+    Harm(#[from] harm::Refused),
     /// The requested copy conflicts with the source, the target or an earlier run. The text says what to do.
     #[error("{0}")]
     Refused(String),
@@ -100,6 +103,16 @@ impl Error {
 impl From<producer::Error> for Error {
     fn from(e: producer::Error) -> Self {
         Self::Storage(e.into())
+    }
+}
+
+impl From<operations::Error> for Error {
+    fn from(e: operations::Error) -> Self {
+        match e {
+            operations::Error::Request(cause) => Self::Kafka(cause),
+            operations::Error::Harm(refusal) => Self::Harm(refusal),
+            other => refused(other.to_string()),
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 //! types.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{Not, Range};
 
 use kt_client::admin::AccessControlEntry;
 use kt_formats::TopicPartition;
@@ -19,6 +19,8 @@ pub struct With {
     pub acls: bool,
     pub groups: bool,
     pub schemas: bool,
+    /// Also copies the other parts, as far as the source has them and the user is authorized.
+    pub all: bool,
 }
 
 /// The topics of a source that a copy is about.
@@ -97,6 +99,25 @@ pub(crate) struct TopicDetails {
     /// defaults. They are recorded whenever configs are.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub inherited_configs: BTreeMap<String, String>,
+    /// The effective cleanup policy and its limits, whether they are set on the topic or come from the broker.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub cleanup_configs: BTreeMap<String, String>,
+    /// `None` if the source's ACLs were not looked at.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub access: Option<Access>,
+    /// Whether the user was not authorized to see all groups.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub may_lack_groups: bool,
+}
+
+/// Who can use a topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Access {
+    /// Everybody who can connect.
+    Open,
+    /// An authorizer keeps some users out, or the user cannot see that it does not.
+    Restricted,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -114,6 +135,20 @@ impl TopicDetails {
 
     pub fn tombstone_ms(&self) -> Option<i64> {
         self.cleanup?.tombstone_ms
+    }
+
+    /// What is known of [`Self::cleanup_configs`]. Up to version 4, a manifest has only the policy.
+    pub fn known_cleanup_configs(&self) -> BTreeMap<String, String> {
+        let mut configs = self.cleanup_configs.clone();
+
+        let policy = match (self.tombstone_ms(), self.expires()) {
+            (Some(_), true) => "compact,delete",
+            (Some(_), false) => "compact",
+            (None, true) => "delete",
+            (None, false) => return configs,
+        };
+        configs.entry("cleanup.policy".to_owned()).or_insert(policy.to_owned());
+        configs
     }
 }
 
@@ -159,18 +194,22 @@ impl Topic {
     /// Drops the configs, ACLs and groups that `with` does not select. Schemas are never dropped. Fails with the name
     /// of a selected part that is missing, such as `"acls"` for a backup that was made without them.
     pub(crate) fn keep(&mut self, with: With) -> Result<(), &'static str> {
-        fn keep_part<T>(part: &mut Option<T>, is_selected: bool, name: &'static str) -> Result<(), &'static str> {
-            if !is_selected {
-                *part = None;
-            } else if part.is_none() {
+        let required = [
+            ("configs", with.configs, self.configs.is_some()),
+            ("acls", with.acls, self.acls.is_some()),
+            ("groups", with.groups, self.groups.is_some()),
+        ];
+        for (name, is_selected, is_present) in required {
+            if is_selected && !is_present {
                 return Err(name);
             }
-            Ok(())
         }
 
-        keep_part(&mut self.configs, with.configs, "configs")?;
-        keep_part(&mut self.acls, with.acls, "acls")?;
-        keep_part(&mut self.groups, with.groups, "groups")?;
+        if !with.all {
+            self.configs.take_if(|_| !with.configs);
+            self.acls.take_if(|_| !with.acls);
+            self.groups.take_if(|_| !with.groups);
+        }
 
         if with.schemas && self.schemas.is_none() {
             return Err("schemas");

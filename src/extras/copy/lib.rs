@@ -41,7 +41,6 @@ pub use accounting::shortfall::Shortfall;
 pub use catalog::SchemaTranslator;
 pub use cluster::restore_groups;
 pub use error::Error;
-pub use hazards::Hazard;
 pub use inventory::{Inventory, Schema, Snapshot, Topic, With};
 pub use kt_ops::progress::Watcher;
 pub use options::{Handover, NewerKeys, Options, Start};

@@ -4,9 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use kt_formats::TopicPartition;
+use kt_ops::harm::{Harm, HarmId};
+use kt_ops::plan::Reviewer;
 use kt_ops::records::Selection;
 
 use crate::cluster::configs::Rejection;
+use crate::error::Result;
+use crate::inventory::With;
 use crate::meter::Gauge;
 use crate::transfer::mask::Mask;
 
@@ -35,6 +39,11 @@ impl Start {
 pub struct Options {
     /// The name in the target for each topic of the inventory.
     pub names: Vec<String>,
+    /// The patterns by which the user has excluded topics, as they were typed.
+    pub exclusions: Vec<String>,
+    pub with: With,
+    /// Knows the harms that the user accepts, and whom to ask before a loss.
+    pub reviewer: Reviewer,
     /// Restricts the copy to this partition of each topic.
     pub partition: Option<i32>,
     pub start: Start,
@@ -72,6 +81,15 @@ pub struct Options {
 }
 
 impl Options {
+    /// Whether it is worth looking for a harm. It is not if the user has accepted it.
+    pub(crate) fn checks(&self, id: HarmId) -> bool {
+        self.reviewer.consent.checks(id)
+    }
+
+    pub(crate) fn permit(&self, harm: Harm) -> Result {
+        Ok(self.reviewer.consent.permit(harm)?)
+    }
+
     /// The end time, if it is relative to the present.
     pub(crate) fn moving_until(&self) -> Option<i64> {
         if self.until_moves { self.until } else { None }
@@ -107,7 +125,7 @@ impl Handover {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NewerKeys {
-    /// Fail before anything is written.
+    /// Treat it as a harm.
     Refuse,
     /// Skip the record, so that the target keeps its newer value.
     Keep,

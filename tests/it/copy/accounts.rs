@@ -78,7 +78,7 @@ fn older_records_do_not_replace_newer_ones_of_a_compacted_topic() {
         "printf 'k:old\\nk:new\\n' | kt produce t -K : && {COPY} --last 1"
     ));
     sides.from.fail(COPY, "compaction would keep the older");
-    sides.copy("--topic t --restart");
+    sides.copy("--topic t --restart --accept compacted-target");
     assert_eq!(sides.copy("--topic t"), 0);
     assert_eq!(sides.to.values("t"), "new old new");
 }
@@ -107,10 +107,6 @@ fn a_restore_looks_at_what_the_target_has() {
     let user = &sides.from;
     user.write_aged("old", 90 * 86_400);
     user.succeed("echo new | kt produce fresh && kt copy --to ./b --include '.*'");
-    user.warn(
-        "kt copy --from ./b --to there --dry-run",
-        "older than the retention.ms of topic t",
-    );
     let restore = "kt copy --from ./b --topic t";
     user.fail(&format!("{restore} --dry-run"), "is the one that was backed up");
     user.succeed(&format!(
@@ -118,9 +114,24 @@ fn a_restore_looks_at_what_the_target_has() {
     ));
     assert_eq!(user.values("t"), "old");
     user.succeed("kt delete-records t --before-offset 2");
-    user.warn(restore, "'--topic t --restart'");
-    user.succeed(&format!("{restore} --restart"));
+    user.warn(restore, "copied again");
+    user.succeed(restore);
     assert_eq!(user.values("t"), "old");
+}
+
+#[test]
+fn a_restore_fails_if_the_target_has_lost_only_its_oldest_records() {
+    let sides = sides();
+    sides
+        .from
+        .succeed("seq 3 | kt produce t && kt backup create b && kt backup restore b --to there");
+    sides.to.succeed("kt delete-records t --before-offset 1");
+
+    sides.from.fail(
+        "kt backup restore b --to there",
+        "has deleted its oldest restored records",
+    );
+    assert_eq!(sides.to.values("t"), "2 3");
 }
 
 #[test]
@@ -141,7 +152,7 @@ fn a_group_is_never_moved_past_a_record_that_it_has_not_read() {
     sides.from.succeed(&copy);
     assert_eq!(sides.to.committed(), [9]);
     sides.to.commit(12);
-    sides.from.warn(&copy, "group 'g' is further");
+    sides.from.fail(&copy, "--accept skipped-input");
 }
 
 #[test]
@@ -171,10 +182,10 @@ fn tombstones_that_compaction_may_have_taken_are_told() {
          echo gone: | kt produce t -K : --null '' && kt broker-ctl compact t && \
          echo kept:2 | kt produce t -K : && kt broker-ctl compact t"
     ));
-    user.warn(COPY, "compaction may have removed tombstones");
+    user.fail(COPY, "the target keeps 1 key that partition t-0 has deleted");
     user.fail(&format!("{COPY} --verify"), "1 keys have another last record");
     sides.to.succeed("echo gone: | kt produce t -K : --null ''");
-    user.succeed(&format!("{COPY} --verify"));
+    user.succeed(&format!("{COPY} && {COPY} --verify"));
 }
 
 #[test]

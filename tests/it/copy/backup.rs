@@ -1,7 +1,7 @@
 //! Backup directories.
 
 use super::{KEEPING, Sides, source};
-use crate::support::user::LIMIT;
+use crate::support::user::{LIMIT, User};
 use crate::support::{copy_dir, tests_dir, wait_until};
 
 #[test]
@@ -9,15 +9,15 @@ fn a_backup_grows_survives_a_kill_and_comes_back_whole() {
     let sides = Sides::new(&source(), KEEPING);
     let user = &sides.from;
     user.make_history();
-    let mut slow = user.start("kt copy --to ./b --topic t --rate 1kB");
+    let mut slow = user.start("kt copy --to ./b --topic t --with nothing --rate 1kB");
     wait_until(LIMIT, "a segment is there", || user.run("ls b/t-*/*.log").exit == 0);
     slow.signal(libc::SIGKILL);
     slow.finish();
     user.fail("kt copy --from ./b --to there --dry-run", "the backup was cut short");
-    user.succeed("kt copy --to ./b --topic t");
+    user.succeed("kt copy --to ./b --topic t --with nothing");
     user.fail(
         "kt copy --from ./b --to there --with groups",
-        "made without '--with groups'",
+        "the backup has no groups",
     );
     user.fill(2000..2030, "");
     assert_eq!(user.rows("kt copy --to ./b --topic t --with groups")[0]["records"], 30);
@@ -93,7 +93,7 @@ fn damage_is_named_and_costs_only_its_file() {
             "manifest.json is damaged",
         ),
         (
-            "sed -i 's/\"version\": 4/\"version\": 99/' bad/manifest.json".to_owned(),
+            "sed -i 's/\"version\": 5/\"version\": 99/' bad/manifest.json".to_owned(),
             "needs a newer kt",
         ),
         ("rm bad/manifest.json".to_owned(), "is not a backup"),
@@ -155,7 +155,10 @@ fn the_writer_of_an_encrypted_backup_cannot_read_it() {
     );
     assert_eq!(sides.to.succeed("kt topics list").trim(), "");
     assert_eq!(user.rows("kt backup verify b --identity ann")[0]["records"], 1010);
-    sides.copy("--from ./b --identity bob");
+
+    user.succeed("kt copy --from ./b --to ./offsite --identity ann");
+    assert_eq!(user.run("grep -r mail offsite").exit, 1);
+    sides.copy("--from ./offsite --identity bob");
     sides.assert_equal("t");
 }
 
@@ -172,6 +175,10 @@ fn pruning_takes_old_files_and_spares_compacted_topics() {
     }
     user.succeed("kt copy --to ./b --topic t,users && touch b/t-0/notes");
     user.warn("kt backup prune b --older-than 30d --dry-run", "skipping topic users");
+    user.warn(
+        "kt backup prune b --older-than 30d --topic users",
+        "skipping topic users",
+    );
     assert_eq!(user.rows("kt backup prune b --older-than 30d")[0]["records"], 1);
     user.succeed("kt copy --to ./b --topic t,users --keep 15d");
     assert_eq!(user.succeed("ls b/t-0 | wc -l"), "3\n");
@@ -217,4 +224,76 @@ fn a_broker_serves_a_backup_with_its_offsets_and_never_changes_it() {
         "{served}"
     );
     user.succeed("diff -r b before");
+}
+
+#[cfg(unix)]
+#[test]
+fn only_its_owner_can_read_a_backup() {
+    let (user, _broker) = User::with_broker("--topic t");
+    user.succeed(
+        "umask 022; mkdir made && echo secret | kt produce t && kt backup create new && kt backup create made",
+    );
+
+    assert_eq!(user.succeed("find new made -perm -o=r ! -name .lock"), "made\n");
+
+    user.succeed("chmod -R go+rX made && kt backup create made");
+    assert_eq!(user.succeed("find made/* -maxdepth 0 -perm -o=r"), "");
+}
+
+#[test]
+fn a_backup_has_all_parts_and_only_a_renamed_topic_gets_no_groups() {
+    let sides = Sides::new("--topic t --topic u", "");
+    let user = &sides.from;
+    user.succeed(
+        "seq 5 | kt produce t && seq 5 | kt produce u && kt groups reset g --topic t --topic u --to-offset 2 --execute && \
+         kt acls add --topic t --allow-principal User:ann --operation Read",
+    );
+
+    user.succeed("kt backup create first --with acls && kt copy --from ./first --to ./b");
+    assert_eq!(
+        user.rows("kt backup list b")[0]["with"],
+        serde_json::json!(["configs", "acls", "groups"])
+    );
+
+    user.succeed("kt backup restore b --to there --rename u=v && kt backup restore b --to there --rename u=v --verify");
+    assert_eq!(sides.to.committed(), [2]);
+    assert!(sides.to.succeed("kt acls list --topic t").contains("User:ann"));
+}
+
+#[test]
+fn a_backup_claims_only_what_its_user_may_read() {
+    let (user, _broker) = User::with_broker(
+        "--topic t --override super.users=User:nobody --override allow.everyone.if.no.acl.found=true",
+    );
+    user.succeed(
+        "echo v | kt produce t && kt acls add --topic t --allow-principal User:ANONYMOUS --operation Read && \
+         kt acls add --group '*' --cluster --allow-principal User:other --operation All",
+    );
+
+    user.warn("kt backup create b", "skipping the configs of topic t");
+
+    let stored = &user.rows("kt backup list b")[0];
+    assert_eq!(stored["records"], 1);
+    assert_eq!(stored["with"], serde_json::json!([]));
+}
+
+#[test]
+fn a_tombstone_that_compaction_has_removed_is_backed_up_all_the_same() {
+    let sides = Sides::new("", "");
+    let user = &sides.from;
+    let nightly = "kt backup create b && kt backup verify b && kt backup restore b --to there";
+    user.succeed(&format!(
+        "kt topics create t --config cleanup.policy=compact --config delete.retention.ms=0 && \
+         printf 'gone:1\\nkept:1\\nquiet:1\\n' | kt produce t -K : && {nightly}"
+    ));
+
+    user.succeed(
+        "echo gone: | kt produce t -K : --null '' && kt broker-ctl compact t && \
+         echo kept:2 | kt produce t -K : && kt broker-ctl compact t",
+    );
+    assert_eq!(user.values("t -f %k,"), "quiet,kept,");
+    user.warn(nightly, "tombstones of 1 key");
+
+    let records = sides.to.succeed(r#"kt consume t --jq '"\(.key)=\(.value)"' | xargs"#);
+    assert_eq!(records, "gone=1 kept=1 quiet=1 gone=null kept=2\n");
 }

@@ -54,17 +54,10 @@ fn holes_around_a_restore_are_reported() {
 }
 
 #[test]
-fn pruning_decrypting_and_a_small_target_are_announced() {
+fn pruning_is_announced() {
     let (user, _broker) = User::with_broker("--topic t");
     user.write_aged("old", 7200);
-    user.succeed(&format!(
-        "kt copy --topic t --to ./b --encrypt-to {}",
-        user.keygen("key")
-    ));
-    user.warn("kt copy --from ./b --identity key --to ./plain", "will be plaintext");
-
-    user.succeed("kt topics create small --config retention.bytes=10");
-    user.warn("kt copy --from ./plain --rename small --dry-run", "retention.bytes");
+    user.succeed("kt copy --topic t --to ./b");
 
     for line in [
         "kt copy --topic t --to ./b --keep 30",
@@ -79,20 +72,20 @@ fn pruning_decrypting_and_a_small_target_are_announced() {
 }
 
 #[test]
-fn a_restart_from_an_older_backup_announces_the_keys_it_replaces() {
+fn a_restart_from_an_older_backup_replaces_no_keys() {
     let (user, _broker) = User::with_broker("--topic t");
     user.succeed("echo a:old | kt produce t -K : && kt copy --topic t --to ./older");
     user.succeed("echo a:new | kt produce t -K : && kt copy --topic t --to ./newer");
-    user.succeed("kt topics create c --config cleanup.policy=compact && kt copy --from ./newer --rename c");
+    user.succeed("kt topics create c --config cleanup.policy=compact && kt copy --from ./newer --rename c --accept compacted-target");
 
-    user.warn(
+    user.fail(
         "kt copy --from ./older --rename c --restart",
         "newer values or tombstones of 1 key",
     );
 }
 
 #[test]
-fn what_cannot_be_compared_in_the_target_is_a_warning() {
+fn what_cannot_be_compared_in_the_target_is_refused() {
     let (user, _broker) = User::with_broker(
         "--topic t --override super.users=User:nobody --override allow.everyone.if.no.acl.found=true",
     );
@@ -100,7 +93,14 @@ fn what_cannot_be_compared_in_the_target_is_a_warning() {
 
     user.succeed("echo a:new | kt produce hidden -K :");
     user.succeed("kt acls add --topic hidden --allow-principal User:ANONYMOUS --operation Read --operation Write");
-    user.warn("kt copy --from ./b --rename hidden", "needs DescribeConfigs");
+    user.fail(
+        "kt copy --from ./b --rename hidden",
+        "newer values or tombstones of 1 key",
+    );
+
+    user.succeed("echo a:new | kt produce closed -K :");
+    user.succeed("kt acls add --topic closed --allow-principal User:ANONYMOUS --operation Write");
+    user.fail("kt copy --from ./b --rename closed", "which you cannot read");
 
     user.succeed("kt topics create open --config cleanup.policy=compact");
     let mut producer = user
@@ -110,9 +110,30 @@ fn what_cannot_be_compared_in_the_target_is_a_warning() {
         .unwrap();
     writeln!(producer.stdin.as_ref().unwrap(), "a:new").unwrap();
     user.succeed("kt consume open -F -n 1 --isolation-level read_uncommitted");
-    user.warn("kt copy --from ./b --rename open", "behind an open transaction");
+    user.fail("kt copy --from ./b --rename open", "behind an open transaction");
     assert!(producer.wait().unwrap().success());
 
     user.succeed("kt topics create short --config retention.ms=604800");
     user.warn("kt copy --from ./b --rename short", "after only 10m");
+}
+
+#[test]
+fn a_mask_is_checked_on_the_first_records_whenever_they_come() {
+    let sides = Sides::new("--topic t", "");
+    let user = &sides.from;
+    let mistyped = "kt copy --to there --topic t --mask value.address";
+    user.succeed(mistyped);
+
+    let mut following = user.start(&format!("{mistyped} --follow"));
+    following.wait_for("resuming");
+    user.succeed(r#"echo '{"email":"secret"}' | kt produce t"#);
+    assert_eq!(following.finish().0, 1);
+    user.fail(mistyped, "--accept unmatched-guard");
+    assert_eq!(sides.to.values("t"), "");
+
+    // Later records may lack the field, but must not have it under another name.
+    let copy = "kt copy --to there --topic t --mask value.email";
+    user.succeed(&format!("{copy} && echo '{{}}' | kt produce t && {copy}"));
+    user.succeed(r#"echo '{"eMail":"secret"}' | kt produce t"#);
+    user.fail(copy, "the field 'eMail'");
 }

@@ -218,7 +218,7 @@ fn records_arrive_unchanged_and_groups_go_on_with_the_same_record() {
         let ahead = sides.from.next_keys("t");
         assert_eq!(sides.to.next_keys("t"), ahead);
         reset("--to-earliest");
-        assert_eq!(sides.copy(everything), 0);
+        assert_eq!(sides.copy(&format!("{everything} --accept skipped-input")), 0);
         assert_eq!(sides.to.next_keys("t"), ahead, "never backwards");
     }
 }
@@ -362,7 +362,7 @@ fn ranges_filters_and_masks_choose_what_arrives() {
 #[test]
 fn a_target_that_cannot_take_the_records_gets_none() {
     let open = "--override super.users= --override allow.everyone.if.no.acl.found=true";
-    let sides = Sides::new(&source(), &format!("{KEEPING} {open}"));
+    let sides = Sides::new(&format!("{} {open}", source()), &format!("{KEEPING} {open}"));
     sides.from.fill(0..300, "");
     sides.from.succeed("head -c 5000 /dev/zero | tr '\\0' x | kt produce t");
     sides.to.succeed(

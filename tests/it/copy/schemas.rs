@@ -84,7 +84,7 @@ fn schema_ids_are_translated_also_through_a_backup() {
     for more in ["--dry-run", ""] {
         user.fail(
             &format!("{copy} {more}"),
-            "offset 2 of partition t-0: its value has schema id 63",
+            "offset 2 of partition t-0: refused, because its value has schema id 63",
         );
     }
     user.fail(&format!("{copy} --keep-schema-ids"), "would mix in those of the source");
@@ -112,9 +112,40 @@ fn old_and_deleted_versions_are_readable_and_never_the_latest() {
     shop.in_source("kt schema config t-value --set NONE");
     shop.in_source("kt schema register t-value unfit.avsc");
     user.fail(&format!("{copy} --verify"), "not compatible");
-    for more in ["--dry-run", "--rename v --dry-run", "--rename v"] {
-        user.fail(&format!("{copy} {more}"), "not compatible");
+    user.fail(&format!("{copy} --dry-run"), "not compatible");
+
+    // A new subject gets the source's level, and all its versions.
+    shop.in_source("kt schema config t-value --set FULL");
+    user.succeed(&format!("{copy} --rename v"));
+    assert!(shop.in_target("kt schema config v-value").contains("FULL"));
+    assert!(!shop.in_target("kt schema get v-value").contains("default"));
+}
+
+#[test]
+fn schemas_are_read_from_their_topic_if_no_registry_is_named() {
+    let shop = Shop::new();
+    let (to, user) = (&shop.to, &shop.sides.from);
+    shop.produce(1);
+    shop.in_source("kt schema config t-value --set FULL");
+    user.succeed(
+        "kt backup create one t && kt backup create all --with nothing && kt backup create bare t --with nothing",
+    );
+
+    let restore = |place: &str| format!("kt backup restore {place} t --to there --rename {place} --restart");
+    for place in ["one", "all"] {
+        user.fail(&restore(place), "--to-registry");
+        user.succeed(&format!("{} --to-registry {to}", restore(place)));
+
+        assert_eq!(shop.read(place), FIRST);
+        assert!(
+            shop.in_target(&format!("kt schema config {place}-value"))
+                .contains("FULL")
+        );
     }
+    user.fail(
+        &format!("{} --to-registry {to}", restore("bare")),
+        "--accept wrong-schema-id",
+    );
 }
 
 #[test]

@@ -53,23 +53,63 @@ fn the_retention_of_an_existing_topic_is_shortened_only_if_asked() {
     user.succeed("kt backup create ./b");
     let restore = "kt backup restore ./b --to there";
 
-    user.warn(
-        &format!("{restore} --dry-run"),
-        "to keep them, add --config retention.ms=-1",
-    );
-    user.succeed(&format!("{restore} --config retention.ms=-1"));
+    user.warn(restore, "topic t gets retention.ms=-1");
     user.warn(restore, "keeps retention.ms=-1");
     user.succeed(&format!("{restore} --verify"));
     sides.to.succeed("kt broker-ctl retain t");
     assert_eq!(sides.to.values("t"), "old");
 
-    user.warn(&format!("{restore} --config retention.ms=1h"), "warning: in the target");
+    user.warn(&format!("{restore} --config retention.ms=1h"), "warning: ");
     assert_eq!(sides.to.overrides("t"), "cleanup.policy=delete retention.ms=3600000");
 
     sides
         .to
         .succeed("kt topics create table --config cleanup.policy=compact");
     user.fail(&format!("{restore} --rename table"), "keeps cleanup.policy=compact");
+}
+
+#[test]
+fn a_new_topic_keeps_records_as_its_source_does() {
+    let sides = Sides::new("--override log.retention.ms=-1 --topic t", "");
+    let user = &sides.from;
+    user.succeed("kt topics create users --config cleanup.policy=compact && kt backup create b");
+
+    sides.copy("--topic t,users");
+    user.succeed("kt backup restore b --to there --rename 'restored.*'");
+
+    for prefix in ["", "restored."] {
+        assert_eq!(sides.to.overrides(&format!("{prefix}t")), "retention.ms=-1");
+        assert_eq!(sides.to.overrides(&format!("{prefix}users")), "cleanup.policy=compact");
+    }
+}
+
+#[test]
+fn a_mirror_keeps_records_as_its_source_does() {
+    let sides = Sides::new(
+        "--override log.retention.ms=-1 --topic t --topic older",
+        "--topic a.older",
+    );
+    let factors = [
+        "",
+        "offset.storage.",
+        "checkpoints.topic.",
+        "heartbeats.topic.",
+        "offset-syncs.topic.",
+    ];
+    let factors = factors.map(|prefix| format!("{prefix}replication.factor=1\n")).concat();
+    sides.from.write(
+        "mm2",
+        format!(
+            "clusters=a,b\na.bootstrap.servers={}\nb.bootstrap.servers={}\na->b.enabled=true\n{factors}",
+            sides.from.servers, sides.to.servers
+        ),
+    );
+
+    let _mirror = sides.from.start("kt mirror mm2");
+    wait_until(LIMIT, "the topic that existed is synced", || {
+        sides.to.overrides("a.older") == "retention.ms=-1"
+    });
+    assert_eq!(sides.to.overrides("a.t"), "retention.ms=-1");
 }
 
 #[test]
@@ -167,7 +207,10 @@ fn a_topic_that_cannot_be_relaxed_does_not_stop_the_others() {
          --operation DescribeConfigs",
     );
 
-    user.fail("kt copy --to there --topic later,t --with groups", "needs AlterConfigs");
+    user.fail(
+        "kt copy --to there --topic later,t --with groups --accept open-topic",
+        "needs AlterConfigs",
+    );
     sides.assert_equal("t");
     assert_eq!(sides.to.committed(), [2]);
 }

@@ -43,7 +43,7 @@ fn each_difference_is_named_and_nothing_is_changed() {
 #[test]
 fn the_rules_of_the_copy_apply_and_what_cannot_be_read_is_no_proof() {
     let open = "--override super.users= --override allow.everyone.if.no.acl.found=true";
-    let sides = Sides::new(&source(), &format!("{KEEPING} {open}"));
+    let sides = Sides::new(&format!("{} {open}", source()), &format!("{KEEPING} {open}"));
     let rules = "--filter 'value.n>10' --mask value.mail";
     sides.from.fill(0..30, "");
     let copied = sides.copy(&format!("--topic t {rules}"));
@@ -66,10 +66,10 @@ fn the_rules_of_the_copy_apply_and_what_cannot_be_read_is_no_proof() {
 fn a_broker_default_fails_only_if_it_keeps_less() {
     let sides = Sides::new(
         &source(),
-        "--override log.retention.ms=3600000 --override log.segment.bytes=9999999",
+        "--override log.retention.ms=3600000 --override log.segment.bytes=9999999 --topic t:3",
     );
     sides.from.succeed("echo a | kt produce t");
-    sides.copy("--topic t --with configs");
+    sides.copy("--topic t");
 
     sides
         .from

@@ -218,15 +218,9 @@ fn shared_spellings_are_translated() {
         ("broker ls", "brokers list"),
         ("topics -o csv", "topics list --output=csv"),
         ("get-offsets a b", "get-offsets --topic=a|b"),
-        (
-            "backup restore b --rename r",
-            "copy --from ./b --with configs --rename r",
-        ),
+        ("backup restore b --rename r", "copy --from ./b --with all --rename r"),
         ("configs set t --config a=b", "configs alter t --add-config=a=b"),
-        (
-            "backups create nightly t",
-            "copy --to ./nightly --with configs,groups --topic t",
-        ),
+        ("backups create nightly t", "copy --to ./nightly --topic t"),
     ] {
         assert_eq!(translated(typed), meant);
     }

@@ -23,6 +23,7 @@ use kt_frame::server::backup::KeyArgs;
 use kt_frame::ui::OutputArgs;
 use kt_frame::ui::table::{self, Shape};
 use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::plan::Reviewer;
 use kt_ops::records::{Filter, Selection};
 
 use self::registry::Registries;
@@ -42,10 +43,7 @@ pub(crate) static COMMAND: Command = Command {
             "kt copy --from SOURCE --to TARGET --topic orders --last 10m",
             "Get some real records",
         ),
-        (
-            "kt copy --to ./backup --topic orders --with configs,groups",
-            "Back up a topic",
-        ),
+        ("kt copy --to ./backup --topic orders", "Back up a topic"),
         ("kt copy --from ./backup --rename NAME", "Restore it under another name"),
         (
             "kt copy --from SOURCE --to TARGET --topic orders --verify",
@@ -99,8 +97,9 @@ pub struct Args {
     /// Hide a field of JSON, such as value.customer.email. May be repeated.
     #[arg(long, value_name = "PATH")]
     mask: Vec<Mask>,
-    /// What to copy in addition to the records, comma-separated.
-    #[arg(long, value_name = "PARTS", value_delimiter = ',', value_parser = ["configs", "acls", "groups", "schemas", "nothing"])]
+    /// What to copy in addition to the records, comma-separated. 'all' is whatever the source has and you may read. It
+    /// always applies to a backup as the target, unless 'nothing' turns it off.
+    #[arg(long, value_name = "PARTS", value_delimiter = ',', value_parser = ["configs", "acls", "groups", "schemas", "all", "nothing"])]
     with: Vec<String>,
     /// A config for the topics in the target, in place of the source's, such as retention.ms=-1. May be repeated.
     #[arg(long, value_name = "KEY=VALUE", conflicts_with = "groups_only")]
@@ -134,8 +133,7 @@ pub struct Args {
     /// Copy everything again, instead of resuming an earlier run.
     #[arg(long)]
     restart: bool,
-    /// What to do if a compacted target has newer values for keys of the source. By default the copy is refused, except with
-    /// --restart.
+    /// What to do if a compacted target has newer values for keys of the source. By default the copy is refused.
     #[arg(long, value_name = "ACTION", value_parser = ["keep", "overwrite"])]
     newer_keys: Option<String>,
     /// Copy no records, and only move these groups, or all, forward to their offsets in the source.
@@ -200,13 +198,14 @@ impl Args {
         self.encrypt_to.iter().map(parse).collect()
     }
 
-    fn with(&self) -> With {
+    fn with(&self, target: &Side) -> With {
         let has = |part: &str| self.with.iter().any(|given| given == part);
         With {
             configs: has("configs"),
             acls: has("acls"),
             groups: has("groups") || self.groups_only.is_some() || !self.group.is_empty(),
             schemas: has("schemas"),
+            all: (has("all") || (target.is_backup() && !self.verify)) && !has("nothing"),
         }
     }
 
@@ -264,6 +263,9 @@ impl Args {
             .map(|filter| Filter::parse(filter).map_err(CliError::usage));
         Ok(Options {
             names: Vec::new(),
+            exclusions: self.topics.exclude.clone(),
+            with: With::default(),
+            reviewer: Reviewer::default(),
             partition: self.partition,
             start,
             until,
@@ -284,8 +286,8 @@ impl Args {
             gauge: Gauge::default(),
             newer_keys: match self.newer_keys.as_deref() {
                 Some("keep") => NewerKeys::Keep,
-                None if !self.restart => NewerKeys::Refuse,
-                Some(_) | None => NewerKeys::Overwrite,
+                Some(_) => NewerKeys::Overwrite,
+                None => NewerKeys::Refuse,
             },
             offline: BTreeSet::new(),
             replication_factor: self.replication_factor,

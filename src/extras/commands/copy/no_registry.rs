@@ -1,7 +1,8 @@
 //! Stands in for `registry.rs` in a build without the feature `schemas`.
 
-use kt_copy::{SchemaTranslator, Source, Topic};
+use kt_copy::{Job, SchemaTranslator, Source, Topic};
 use kt_frame::{CliError, CliResult};
+use kt_ops::harm::Consent;
 use kt_ops::records::Decoder;
 
 use super::{Args, Side};
@@ -19,7 +20,7 @@ impl Registries {
         };
         let is_named =
             args.from_registry.is_some() || args.to_registry.is_some() || has_registry(from) || has_registry(to);
-        match args.with().schemas || (is_named && !args.keep_schema_ids) {
+        match args.with(to).schemas || (is_named && !args.keep_schema_ids) {
             true => Err(CliError::failed(
                 "this kt was built without the feature 'schemas'; copy with --keep-schema-ids",
             )),
@@ -33,8 +34,12 @@ impl Registries {
         Ok(None)
     }
 
-    pub fn read(&self, _: &mut [Topic]) -> CliResult {
-        Ok(())
+    pub fn read(&self, _: &Source, _: &mut [Topic]) -> impl Future<Output = CliResult> + use<> {
+        std::future::ready(Ok(()))
+    }
+
+    pub fn check_ids(&self, _: &Job) -> impl Future<Output = CliResult> + use<> {
+        std::future::ready(Ok(()))
     }
 
     pub fn translates(&self) -> bool {
@@ -44,6 +49,7 @@ impl Registries {
     pub fn translator(
         &self,
         _: &Args,
+        _: Consent,
         _: &Source,
         _: &[Topic],
         _: &[String],

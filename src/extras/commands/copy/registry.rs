@@ -1,13 +1,17 @@
 //! The part of `kt copy` that needs schema registries.
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
 use kt_client::admin::Admin;
 use kt_client::net::route;
 use kt_client::props::Properties;
-use kt_copy::registry::{Route, SchemaCopier};
-use kt_copy::{SchemaTranslator, Source, Topic};
+use kt_copy::registry::{Origin, Route, SchemaCopier, SchemasTopic};
+use kt_copy::{Job, SchemaTranslator, Source, Topic};
 use kt_frame::records::registry::{self, URL};
 use kt_frame::ui::{edits, progress};
 use kt_frame::{CliError, CliResult};
+use kt_ops::harm::Consent;
 use kt_ops::plan::Gate;
 use kt_ops::records::Decoder;
 use kt_ops::records::decode::SchemaDecoder;
@@ -23,6 +27,11 @@ pub struct Registries {
     source: Option<Properties>,
     /// Where schemas are read. A backup has its own.
     from: Option<Client>,
+    /// Whether they are read from the source's `_schemas` topic instead, if it has one.
+    reads_topic: bool,
+    schemas_topic: RefCell<Option<Rc<SchemasTopic>>>,
+    /// Whether both sides are known to use one registry.
+    is_shared: bool,
     /// Where they are registered, and the client whose journal notes that.
     to: Option<(Client, Admin)>,
     /// Whether a target that takes schemas has no known registry.
@@ -47,7 +56,7 @@ impl Registries {
             properties(from, args.from_registry.as_deref()),
             properties(to, args.to_registry.as_deref()),
         );
-        let is_asked_for = args.with().schemas;
+        let is_asked_for = args.with(to).schemas;
         for (side, props, option) in [(from, &source, "from"), (to, &target, "to")] {
             if is_asked_for && side.props().is_some() && props.is_none() {
                 return Err(CliError::usage(format!(
@@ -73,7 +82,15 @@ impl Registries {
             registry::check_protection(target)?;
         }
 
+        // A backup that follows its source would not learn the schemas that the topic gets later.
+        let stores_schemas = to.is_backup() && !from.is_backup() && args.with(to).all && !args.follow && !args.verify;
+        let registers_schemas = !to.is_backup() && goes_along;
+        let has_source_registry = !from.is_backup() && source.is_some();
+
         Ok(Self {
+            reads_topic: !has_source_registry && !args.keep_schema_ids && (stores_schemas || registers_schemas),
+            schemas_topic: RefCell::default(),
+            is_shared: is_shared && target.is_some(),
             from: if from.props().is_some() {
                 connect(&source)?
             } else {
@@ -99,18 +116,39 @@ impl Registries {
         ))))
     }
 
-    pub fn read(&self, topics: &mut [Topic]) -> CliResult {
-        let has_schemas = |topic: &Topic| topic.schemas.as_ref().is_some_and(|all| !all.is_empty());
-        if let Some(from) = &self.from {
-            topics
-                .iter_mut()
-                .try_for_each(|topic| kt_copy::registry::read(from, topic))
-                .map_err(copy_failed)?;
+    fn origin(&self) -> Option<Origin<'_>> {
+        match &self.from {
+            Some(registry) => Some(Origin::Registry(registry)),
+            None => self.schemas_topic.borrow().clone().map(Origin::Topic),
         }
+    }
+
+    /// Call this after the ends of the topics were read, so that the schemas of all their records are found.
+    pub async fn read(&self, source: &Source, topics: &mut [Topic]) -> CliResult {
+        if self.reads_topic {
+            let schemas_topic = SchemasTopic::read(source).await.map_err(copy_failed)?;
+            self.schemas_topic.replace(schemas_topic.map(Rc::new));
+        }
+        if let Some(origin) = self.origin() {
+            for topic in topics.iter_mut() {
+                kt_copy::registry::read(&origin, source, topic).map_err(copy_failed)?;
+            }
+        }
+
+        let has_schemas = |topic: &Topic| topic.schemas.as_ref().is_some_and(|all| !all.is_empty());
         if self.is_target_unknown && !self.keeps_ids && (self.source.is_some() || topics.iter().any(has_schemas)) {
             progress::tell("schema ids stay as they are; --to-registry would translate them");
         }
         Ok(())
+    }
+
+    /// Refuses schema ids that would lose their meaning.
+    pub async fn check_ids(&self, job: &Job) -> CliResult {
+        if self.keeps_ids || self.is_shared {
+            return Ok(());
+        }
+
+        job.check_schema_ids(self.origin().is_some()).await.map_err(copy_failed)
     }
 
     /// Whether records get the ids of the target's registry.
@@ -122,12 +160,14 @@ impl Registries {
     pub fn translator(
         &self,
         args: &Args,
+        consent: Consent,
         source: &Source,
         topics: &[Topic],
         names: &[String],
     ) -> CliResult<Option<Box<dyn SchemaTranslator + '_>>> {
         let route = Route {
-            from: self.from.as_ref(),
+            from: self.origin(),
+            consent,
             to: self.to.as_ref().map(|(client, _)| client),
             gate: self.to.as_ref().and_then(|(_, admin)| admin.attachment::<Gate>()),
             is_dry_run: !args.changes_target(),
@@ -140,7 +180,7 @@ impl Registries {
             },
         };
         let copier = SchemaCopier::new(route, source, topics, names).map_err(copy_failed)?;
-        let is_stored = self.from.is_some() && self.to.is_none();
+        let is_stored = self.origin().is_some() && self.to.is_none();
         Ok((self.translates() || is_stored).then(|| Box::new(copier) as _))
     }
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use kt_copy::backup::BackupOptions;
+use kt_copy::backup::{BackupOptions, Keys};
 use kt_copy::meter::Gauge;
 use kt_copy::{Ending, Handover, Job, Options, SCHEMAS_TOPIC, SchemaTranslator, Shortfall, Source, Summary, Target};
 use kt_frame::cluster::{changes, connect_deadline};
@@ -15,6 +15,7 @@ use kt_frame::ui::edits;
 use kt_frame::ui::progress::{self, Progress, Work};
 use kt_frame::ui::table::Sheet;
 use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::plan::Reviewer;
 use kt_ops::records::Pattern;
 use serde_json::json;
 
@@ -38,6 +39,7 @@ pub(super) struct Run<'a> {
     to: Side,
     registries: &'a Registries,
     gauge: Gauge,
+    reviewer: Reviewer,
     /// By the topics' names in the source.
     rows: BTreeMap<String, Row>,
     /// The topics that the copy continues without, and why.
@@ -96,6 +98,7 @@ impl<'a> Run<'a> {
             to,
             registries,
             gauge: Gauge::default(),
+            reviewer: Reviewer::default(),
             rows: BTreeMap::new(),
             skipped: BTreeMap::new(),
             told: RefCell::default(),
@@ -114,6 +117,12 @@ impl<'a> Run<'a> {
         state = state.or_else(|| Some(scratch.as_ref()?.path().to_owned()));
 
         ui.session().begin_change_with_rows(ui, self.args.dry_run);
+        self.reviewer = Reviewer {
+            consent: ui.consent(),
+            ask: ui.person(),
+            tell: Some(progress::tell),
+            protection: None,
+        };
 
         if let Some(groups) = &self.args.groups_only {
             return self.restore_groups(groups, state).await;
@@ -188,13 +197,8 @@ impl<'a> Run<'a> {
         problems.filter(|problem| seen.insert(problem.clone())).collect()
     }
 
-    /// Whether a line is shown for the first time.
-    fn is_news(&self, line: &str) -> bool {
-        self.told.borrow_mut().insert(line.to_owned())
-    }
-
     fn tell_once(&self, line: &str) {
-        if self.is_news(line) {
+        if self.told.borrow_mut().insert(line.to_owned()) {
             progress::tell(line);
         }
     }
@@ -208,7 +212,7 @@ impl<'a> Run<'a> {
         let names = self.choose_topics(&source, true).await?;
         let options = self.options(&names, None)?;
         let inventory = source
-            .survey(&names, self.args.with(), &progress::tell)
+            .survey(&names, options.with, &progress::tell)
             .await
             .map_err(copy_failed)?;
 
@@ -246,6 +250,8 @@ impl<'a> Run<'a> {
         }
 
         Ok(Options {
+            with: args.with(&self.to),
+            reviewer: self.reviewer.clone(),
             handover,
             translates: self.registries.translates(),
             gauge: self.gauge.clone(),
@@ -261,6 +267,7 @@ impl<'a> Run<'a> {
                 place,
                 compresses: self.args.compress.as_ref().map(|codec| codec != "none"),
                 recipients: self.args.recipients()?,
+                keys: Keys::read(&self.args.keys.identity).map_err(copy_failed)?,
                 keep: self.args.keep,
             }),
         })
@@ -286,10 +293,10 @@ impl<'a> Run<'a> {
             }
 
             let tell = |line: &str| self.tell_once(line);
-            let snapshot = source.snapshot(&names, self.args.with(), &options, &tell);
+            let snapshot = source.snapshot(&names, &options, &tell);
             let job = match ui.waiting("asking the source", snapshot).await {
                 Ok(mut snapshot) => {
-                    self.registries.read(&mut snapshot.inventory.topics)?;
+                    self.registries.read(&source, &mut snapshot.inventory.topics).await?;
                     let target = self.target(state.clone())?;
                     ui.waiting("checking", Job::prepare(source, snapshot, target, options, &tell))
                         .await
@@ -335,28 +342,21 @@ impl<'a> Run<'a> {
         handover: Option<Handover>,
     ) -> CliResult<Planned<'a>> {
         let is_first = handover.is_none();
-        let asks = is_first && !self.args.dry_run && ui.can_ask() && !ui.has_yes();
 
-        let job = self.prepare(ui, state, handover).await?;
+        let mut job = self.prepare(ui, state, handover).await?;
+        ui.waiting("checking", self.registries.check_ids(&job)).await?;
         if is_first {
             self.check_absent_topics(&job).await?;
         }
 
         ui.announce(|ui| job.edits().iter().try_for_each(|edit| ui.print_err(&edits::line(edit))))?;
-        let hazards: Vec<_> = job
-            .hazards()
-            .iter()
-            .filter(|hazard| self.is_news(&hazard.to_string()))
-            .collect();
-        if !edits::review(&hazards, asks) {
-            return Err(CliError::failed("nothing was copied"));
-        }
+        job.review().await.map_err(copy_failed)?;
 
         let names: Vec<String> = job.topics().iter().map(|topic| topic.name.clone()).collect();
         let targets = job.names().to_vec();
         let translator = self
             .registries
-            .translator(self.args, job.source(), job.topics(), &targets)?;
+            .translator(self.args, ui.consent(), job.source(), job.topics(), &targets)?;
 
         for (name, target) in names.iter().zip(targets) {
             self.rows.entry(name.clone()).or_insert(Row {

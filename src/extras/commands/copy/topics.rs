@@ -20,7 +20,7 @@ pub struct TopicArgs {
     include: Option<String>,
     /// Skip the topics whose whole name matches. May be repeated.
     #[arg(long, value_name = "REGEX")]
-    exclude: Vec<String>,
+    pub exclude: Vec<String>,
     /// The name in the target, in which * stands for that in the source. OLD=NEW is for one topic. May be repeated.
     #[arg(long, value_name = "[OLD=]NEW")]
     rename: Vec<String>,

@@ -44,22 +44,37 @@ pub(super) async fn run(
     if !options.selection.filters.is_empty() {
         options.selection.decoders.extend(registries.decoder()?);
     }
-    let usual = With {
-        configs: true,
-        groups: true,
-        ..With::default()
-    };
-    let with = match args.with.is_empty() {
-        true => target.offers(&options.names, source.offers(&names, usual)),
-        false => args.with(),
-    };
+
+    let named = args.with(to);
+    let mut with = With { all: false, ..named };
+    if args.with.is_empty() || named.all {
+        let usual = With {
+            configs: true,
+            groups: true,
+            ..With::default()
+        };
+        let offered = target.offers(&options.names, source.offers(&names, usual));
+
+        with.configs |= offered.configs;
+        with.groups |= offered.groups;
+    }
+
     let mut topics = ui
         .waiting("asking the source", source.survey(&names, with, &progress::tell))
         .await
         .map_err(copy_failed)?
         .topics;
-    registries.read(&mut topics)?;
-    let translator = registries.translator(args, &source, &topics, &options.names)?;
+
+    // A copy with `--with all` gives a renamed topic no groups.
+    if named.all && !named.groups {
+        for (topic, name) in topics.iter_mut().zip(&options.names) {
+            topic.groups.take_if(|_| topic.name != *name);
+        }
+        with.groups &= topics.iter().any(|topic| topic.groups.is_some());
+    }
+
+    registries.read(&source, &mut topics).await?;
+    let translator = registries.translator(args, ui.consent(), &source, &topics, &options.names)?;
     let total = topics
         .iter()
         .flat_map(|topic| &topic.partitions)
@@ -93,7 +108,10 @@ pub(super) async fn run(
         ("configs", with.configs),
         ("ACLs", with.acls),
         ("groups", with.groups),
-        ("schemas", translator.is_some()),
+        (
+            "schemas",
+            translator.is_some() && topics.iter().any(|topic| topic.schemas.is_some()),
+        ),
     ];
     let names_of = |wanted: bool| -> Vec<&str> {
         parts
@@ -105,7 +123,7 @@ pub(super) async fn run(
 
     let mut skipped = names_of(false);
     if with.configs && (from.is_backup() || to.is_backup()) {
-        skipped.extend(["broker defaults", "replication factors"]);
+        skipped.extend(["most broker defaults", "replication factors"]);
     }
     if !args.group.is_empty() {
         skipped.push("other groups");

@@ -71,8 +71,8 @@ pub enum Shortfall {
     )]
     MixedSchemaIds(TopicPartition),
     #[error(
-        "you are not authorized to read the offsets of {}; grant Describe on all groups, or name only the other \
-         parts with --with",
+        "you are not authorized to read the offsets of {}; grant Describe on all groups, or skip all groups with \
+         '--with nothing,configs'",
         wording::list("group", .0)
     )]
     DeniedGroups(Vec<String>),
@@ -100,6 +100,28 @@ pub enum Shortfall {
         wording::list("partition", .0)
     )]
     Overtaken(Vec<TopicPartition>),
+    #[error(
+        "partition {0} was not read within its delete.retention.ms, so compaction may have removed tombstones, and \
+         the target may keep deleted keys; a later run compares the keys if it can read the target, for which an \
+         encrypted backup needs --identity"
+    )]
+    UncheckedTombstones(TopicPartition),
+    #[error(
+        "the target keeps {} that partition {partition} has deleted, because compaction removed the tombstones before \
+         they were copied; copy the topic to a new topic or a new backup",
+        kt_ops::words::count(*.keys, "key")
+    )]
+    MissedTombstones { partition: TopicPartition, keys: usize },
+    #[error(
+        "the backup may have missed tombstones of partition {0}, so a restore would bring back deleted keys; run the \
+         backup again, with --identity if it is encrypted"
+    )]
+    RevivedKeys(TopicPartition),
+    #[error(
+        "partition {0} of the target has deleted its oldest restored records, which cannot be put before the newer \
+         ones; restore the topic under another name with --rename, or delete it in the target first"
+    )]
+    PartlyDeleted(TopicPartition),
     /// Why the offsets of groups were not set.
     #[error("{0}")]
     Groups(String),

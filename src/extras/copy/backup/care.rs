@@ -11,6 +11,8 @@ use std::time::Duration;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use kt_formats::TopicPartition;
 use kt_java::lang::now_ms;
+use kt_ops::plan::Reviewer;
+use kt_ops::words::count;
 
 use super::claim::Claim;
 use super::manifest::{Manifest, PartitionView, StoredTopic};
@@ -72,13 +74,31 @@ impl Pruned {
         pruned.iter().flat_map(|partition| partition.files.clone()).collect()
     }
 
+    /// Describes what each topic is about to lose. `cause` is the subject of the sentences.
+    pub(crate) fn losses(pruned: &[Self], cause: &str) -> Vec<String> {
+        let mut losses = Vec::new();
+
+        for partitions in pruned.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
+            let records = partitions.iter().map(|pruned| pruned.records as usize).sum();
+            let files = partitions.iter().map(|pruned| pruned.files.len()).sum();
+
+            losses.push(format!(
+                "{cause} deletes {} in {} of topic {} from the backup",
+                count(records, "record"),
+                count(files, "file"),
+                partitions[0].partition.topic
+            ));
+        }
+        losses
+    }
+
     /// Says how many records each topic has lost.
     pub(crate) fn report(pruned: &[Self], watcher: &dyn Watcher) {
         for partitions in pruned.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
             let records = partitions.iter().map(|pruned| pruned.records as usize).sum();
             watcher.tell(&format!(
                 "pruned {} of topic {}",
-                kt_ops::words::count(records, "record"),
+                count(records, "record"),
                 partitions[0].partition.topic
             ));
         }
@@ -141,7 +161,7 @@ fn summarize_partition(view: PartitionView<'_>, stored: &StoredTopic) -> Partiti
     let parts = [
         ("configs", topic.configs.is_some()),
         ("acls", topic.acls.is_some()),
-        ("groups", topic.groups.is_some()),
+        ("groups", topic.groups.is_some() && !stored.details.may_lack_groups),
         ("schemas", topic.schemas.is_some()),
     ];
     let mut with = Vec::new();
@@ -203,6 +223,9 @@ impl Backup {
             damaged: Vec::new(),
             gaps: self.gaps(&view.name, 0),
         };
+        if view.partition.account.may_lack_tombstones {
+            checked.gaps.push(Shortfall::RevivedKeys(view.name.clone()));
+        }
         let mut archived_count = 0;
 
         for (segment, offsets) in view.files() {
@@ -261,7 +284,7 @@ impl Backup {
 
     /// Plans to remove the files whose records are all older than `before_ms`.
     ///
-    /// It prunes the `named` topics, or by default all topics whose records also expire in their cluster.
+    /// It looks at the `named` topics, or by default at all, and prunes those whose records also expire in their cluster.
     ///
     /// # Errors
     /// The backup lacks a named topic, another process is writing to it, or the store does not respond.
@@ -290,16 +313,13 @@ impl Backup {
                     continue;
                 }
 
-                // A topic whose records do not expire, such as a compacted one, is only pruned if the user names it.
-                let is_named = !named.is_empty();
-                if !is_named && !stored.details.expires() {
+                if !stored.details.expires() {
                     spared.push(name.clone());
                     continue;
                 }
 
                 stored.fill_in_contents(name, &*store, &keys)?;
-                let spares_live_keys = !is_named;
-                partitions.extend(stored.prune(name, before_ms, spares_live_keys));
+                partitions.extend(stored.prune(name, before_ms));
 
                 let mut first_files = stored
                     .partitions
@@ -323,11 +343,14 @@ impl Backup {
 }
 
 impl Pruning {
-    /// Replaces the manifest, and only then deletes the files, so that the backup is valid at any time.
+    /// Asks the reviewer, replaces the manifest, and only then deletes the files, so that the backup is valid at any
+    /// time.
     ///
     /// # Errors
-    /// The backup has changed since the plan, or a file cannot be deleted.
-    pub async fn apply(mut self) -> Result {
+    /// The user declines, the backup has changed since the plan, or a file cannot be deleted.
+    pub async fn apply(mut self, reviewer: &Reviewer) -> Result {
+        reviewer.confirm_losses(&Pruned::losses(&self.partitions, "pruning"))?;
+
         run_blocking(move || {
             if self.partitions.is_empty() {
                 return Ok(());
@@ -407,21 +430,20 @@ impl StoredTopic {
             return Vec::new();
         }
 
-        let spares_live_keys = true;
-        self.prune(name, age_limit_ms(keep), spares_live_keys)
+        self.prune(name, age_limit_ms(keep))
     }
 
     /// Removes the files that are older than `before_ms` from the manifest, without deleting them.
     ///
-    /// To leave no hole, it stops at the first file of a partition that is newer or has no timestamps. With
-    /// `spares_live_keys`, it also stops at the first record that a compacted source may still have.
-    fn prune(&mut self, name: &str, before_ms: i64, spares_live_keys: bool) -> Vec<Pruned> {
+    /// To leave no hole, it stops at the first file of a partition that is newer or has no timestamps. It
+    /// also stops at the first record that a compacted source may still have.
+    fn prune(&mut self, name: &str, before_ms: i64) -> Vec<Pruned> {
         let directory = self.directory_name(name).to_owned();
         let is_compacted = self.details.tombstone_ms().is_some();
         let mut pruned = Vec::new();
 
         for ((number, stored), offsets) in (0..).zip(&mut self.partitions).zip(&mut self.source.partitions) {
-            let end_limit = if spares_live_keys && is_compacted {
+            let end_limit = if is_compacted {
                 stored.source_start.unwrap_or(0)
             } else {
                 i64::MAX

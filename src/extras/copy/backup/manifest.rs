@@ -27,7 +27,7 @@ use crate::inventory::{Topic, TopicDetails};
 
 /// The newest format version. The checksum is computed from the parsed types, so an older kt that drops an unknown
 /// field would see a mismatch. A new field therefore needs a new version.
-const VERSION: u64 = 4;
+const VERSION: u64 = 5;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Manifest {
@@ -221,13 +221,19 @@ impl StoredTopic {
     /// The oldest format version that has all the fields which this topic uses.
     fn version(&self) -> u64 {
         let details = &self.details;
+        let needs_version_5 = !details.cleanup_configs.is_empty()
+            || details.access.is_some()
+            || details.may_lack_groups
+            || !details.usage.levels.is_empty();
         let needs_version_4 = details.replication_factor.is_some()
             || !details.inherited_configs.is_empty()
             || self.directory.is_some()
             || self.partitions.iter().any(|partition| partition.source_start.is_some());
 
-        if needs_version_4 {
+        if needs_version_5 {
             VERSION
+        } else if needs_version_4 {
+            4
         } else if !details.offset_metadata.is_empty() {
             3
         } else {

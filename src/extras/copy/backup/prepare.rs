@@ -12,12 +12,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_formats::TopicPartition;
+use kt_ops::harm::{Harm, HarmId};
 
 use super::care::{self, Pruned};
 use super::claim::Claim;
 use super::manifest::{Manifest, Partition, PartitionView, StoredTopic};
-use super::packing::Recipient;
-use super::read::Damage;
+use super::packing::{Keys, Recipient};
+use super::read::{Backup, Damage};
 use super::segment::{Flaw, Segment};
 use super::store::{Listing, Place, Revision, Store, run_blocking};
 use super::unlisted;
@@ -29,6 +30,7 @@ use crate::inventory::{Groups, Inventory, Topic, TopicDetails};
 use crate::options::Options;
 use crate::planning::read_plan::ReadPlan;
 use crate::transfer::sink::{ResumePoint, SourcePartition};
+use crate::transfer::source::{Kind, Source};
 
 /// The options for writing to a backup. Without `compresses` or `recipients`, the settings of the last run apply.
 #[derive(Clone, Debug)]
@@ -36,6 +38,8 @@ pub struct BackupOptions {
     pub place: Place,
     pub compresses: Option<bool>,
     pub recipients: Vec<Recipient>,
+    /// Writing needs no secret keys. With them, a run can look for deleted keys in an encrypted backup.
+    pub keys: Keys,
     /// If set, the run prunes the files of its topics that are older than this.
     pub keep: Option<Duration>,
 }
@@ -60,6 +64,7 @@ impl Prepared {
     /// Opens the backup, and checks that the topics in `inventory` fit it. `notify` shows a line to the user.
     pub async fn new(
         backup_options: BackupOptions,
+        source: &Source,
         inventory: &Inventory,
         options: &Options,
         notify: &dyn Fn(&str),
@@ -80,6 +85,7 @@ impl Prepared {
         for (topic, name) in inventory.topics.iter().zip(&prepared.names) {
             prepared.check_topic(topic, name, notify)?;
         }
+        prepared.keep_encryption(source, options, notify)?;
         prepared.choose_packing(notify)?;
         Ok(prepared)
     }
@@ -227,6 +233,32 @@ impl Prepared {
         }
     }
 
+    /// Encrypts a new copy of an encrypted backup to the same keys, unless the user has chosen others.
+    fn keep_encryption(&mut self, source: &Source, options: &Options, notify: &dyn Fn(&str)) -> Result {
+        let Kind::Backup(source) = &source.0 else {
+            return Ok(());
+        };
+        let has_recipients = self.is_encrypted() || !self.backup_options.recipients.is_empty();
+        if source.recipients().is_empty() || has_recipients || !options.checks(HarmId::UNENCRYPTED_COPY) {
+            return Ok(());
+        }
+
+        if self.revision.is_none() {
+            notify("the copy is encrypted to the same keys as its source");
+            self.backup_options.recipients = source.recipients().to_vec();
+            return Ok(());
+        }
+
+        options.permit(Harm::new(
+            HarmId::UNENCRYPTED_COPY,
+            format!(
+                "{} is encrypted, and {} would get its records in the clear",
+                source.place, self.backup_options.place
+            ),
+            "copy it to a new directory, or add --encrypt-to",
+        ))
+    }
+
     /// Decides how this run compresses and encrypts its files.
     fn choose_packing(&mut self, notify: &dyn Fn(&str)) -> Result {
         let is_new_backup = self.revision.is_none();
@@ -272,8 +304,35 @@ impl Prepared {
         })
     }
 
-    pub fn is_encrypted(&self) -> bool {
+    fn is_encrypted(&self) -> bool {
         self.manifest.packing.encoding().is_encrypted()
+    }
+
+    /// Whether earlier runs have stored any record.
+    pub fn has_records(&self) -> bool {
+        let mut views = self.manifest.topics.keys().flat_map(|topic| self.manifest.views(topic));
+
+        views.any(|view| !view.partition.segments.is_empty())
+    }
+
+    /// Opens what earlier runs have stored, and describes this run's topics as they are there. Returns `None` if
+    /// the backup is new, or is encrypted and there is no key.
+    pub fn stored(&self) -> Option<(Source, Vec<Topic>)> {
+        if self.is_encrypted() && self.backup_options.keys.is_empty() {
+            return None;
+        }
+
+        let backup = Backup {
+            place: self.backup_options.place.clone(),
+            store: self.store.clone(),
+            manifest: Arc::new(self.manifest.clone()),
+            revision: self.revision.clone()?,
+            keys: self.backup_options.keys.clone(),
+        };
+        let topics = self.names.iter().map(|name| backup.topic(name).unwrap_or_default());
+        let topics = topics.collect();
+
+        Some((backup.into(), topics))
     }
 
     /// The names that this run's topics have in the backup.
@@ -440,6 +499,10 @@ impl StoredTopic {
         if topic.configs.is_some() {
             self.details.inherited_configs.clone_from(&details.inherited_configs);
         }
+        if topic.groups.is_some() {
+            self.details.may_lack_groups = details.may_lack_groups;
+        }
+        self.details.access = details.access.or(self.details.access);
 
         let partition_count = topic.partitions.len().max(self.partitions.len());
         self.source.partitions.resize(partition_count, 0..0);
@@ -452,9 +515,17 @@ impl StoredTopic {
         Ok(())
     }
 
+    /// Stores the cleanup policy and its limits, if the source has told them.
+    pub fn note_cleanup(&mut self, details: &TopicDetails) {
+        if details.cleanup.is_some() {
+            self.details.cleanup = details.cleanup;
+            self.details.cleanup_configs.clone_from(&details.cleanup_configs);
+        }
+    }
+
     /// Stores what decides which files may be pruned.
     fn set_cleanup(&mut self, topic: &Topic, details: &TopicDetails) {
-        self.details.cleanup = details.cleanup.or(self.details.cleanup);
+        self.note_cleanup(details);
 
         let needs_starts = self.details.expires() && self.details.tombstone_ms().is_some();
         for (partition, offsets) in self.partitions.iter_mut().zip(&topic.partitions) {

@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use super::manifest::{Manifest, StoredTopic};
-use super::packing::Keys;
+use super::packing::{Keys, Recipient};
 use super::segment::Flaw;
 use super::store::{Place, Revision, Store, run_blocking};
 use crate::accounting::account::Account;
@@ -90,8 +90,9 @@ impl Backup {
         })
     }
 
-    pub(crate) fn is_encrypted(&self) -> bool {
-        self.manifest.packing.encoding().is_encrypted()
+    /// The keys to which its new files are encrypted.
+    pub(crate) fn recipients(&self) -> &[Recipient] {
+        &self.manifest.packing.recipients
     }
 
     pub fn topics(&self) -> Vec<String> {
@@ -113,7 +114,6 @@ impl Backup {
     }
 
     /// The name that a topic had in its cluster.
-    #[cfg(feature = "schemas")]
     pub(crate) fn original_name(&self, name: &str) -> Option<&str> {
         Some(&self.manifest.topics.get(name)?.source.name)
     }
@@ -141,8 +141,7 @@ impl Backup {
             let mut topic = self.topic(name)?;
             let lacks = |what| {
                 refused(format!(
-                    "the backup of {name} was made without '--with {what}'; name the parts that it has with --with, or \
-                     add '--with nothing'"
+                    "the backup has no {what} of topic {name}; omit them from --with"
                 ))
             };
             topic.keep(with).map_err(lacks)?;

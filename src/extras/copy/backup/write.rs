@@ -163,7 +163,7 @@ impl Writer {
     pub fn note_configs(&mut self, topics: &[Topic], details: &[TopicDetails]) {
         for (index, (topic, details)) in topics.iter().zip(details).enumerate() {
             let stored = self.stored_topic(index);
-            stored.details.cleanup = details.cleanup.or(stored.details.cleanup);
+            stored.note_cleanup(details);
             stored.source.max_message_bytes = stored.source.max_message_bytes.max(topic.max_message_bytes);
 
             if topic.configs.is_some() {

@@ -1,6 +1,7 @@
 //! Decides the replication factor and the configs of a topic in the target.
 //!
-//! The topic gets the source's settings, with three exceptions:
+//! A new topic always gets the cleanup policy and the retention that apply to its source. If configs are copied, a
+//! topic also gets the source's other settings. There are three exceptions:
 //!
 //! - The user's `--replication-factor` and `--config` take precedence.
 //! - It cannot have more replicas than the target has brokers, nor need more in-sync replicas than it has.
@@ -11,12 +12,14 @@
 //! ones afterwards. The ledger stores them, so that the next run sets them if this one is killed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use kt_client::admin::{ConfigEntry, ConfigSource};
+use kt_client::admin::{Admin, ConfigEntry, ConfigSource, ResourceType};
 use kt_formats::wire::ErrorCode;
 use kt_ops::write_target::Limits;
 use serde::{Deserialize, Serialize};
 
+use super::survey::{self, setting};
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Topic, TopicDetails};
 use crate::options::Options;
@@ -26,8 +29,13 @@ pub(crate) const MIN_ISR: &str = "min.insync.replicas";
 pub(crate) const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 pub(crate) const LOG_APPEND_TIME: &str = "LogAppendTime";
 const CREATE_TIME: &str = "CreateTime";
-const CLEANUP_POLICY: &str = "cleanup.policy";
-pub(crate) const RETENTIONS: [&str; 2] = ["retention.ms", "retention.bytes"];
+pub(crate) const CLEANUP_POLICY: &str = "cleanup.policy";
+pub(crate) const RETENTION_MS: &str = "retention.ms";
+pub(crate) const RETENTION_BYTES: &str = "retention.bytes";
+pub(crate) const RETENTIONS: [&str; 2] = [RETENTION_MS, RETENTION_BYTES];
+/// How long compaction spares a tombstone, and any record.
+const COMPACTION_LIMITS: [&str; 2] = ["delete.retention.ms", "min.compaction.lag.ms"];
+pub(crate) const UNLIMITED: &str = "-1";
 /// Kafka 3.6 has replaced the last of these by the other two.
 const TIMESTAMP_LIMITS: [&str; 3] = [
     "message.timestamp.after.max.ms",
@@ -50,18 +58,91 @@ pub(crate) struct Setting {
 pub(crate) type Settings = BTreeMap<String, Setting>;
 
 pub(super) fn settings_of(entries: &[ConfigEntry]) -> Settings {
-    let setting = |entry: &ConfigEntry| {
+    let setting_of = |entry: &ConfigEntry| {
         let setting = Setting {
             value: entry.value.clone()?,
             is_override: entry.source == ConfigSource::DynamicTopicConfig,
         };
         Some((entry.name.clone(), setting))
     };
-    entries.iter().filter_map(setting).collect()
+    entries.iter().filter_map(setting_of).collect()
 }
 
 fn value_in<'a>(settings: &'a Settings, key: &str) -> Option<&'a str> {
     settings.get(key).map(|setting| setting.value.as_str())
+}
+
+/// Returns the configs of one broker, or `None` if it does not describe them.
+pub(super) async fn broker_configs(admin: &Admin) -> Result<Option<Vec<ConfigEntry>>> {
+    let first_broker = admin.cluster().await?.nodes.keys().next().map(i32::to_string);
+    let brokers: Vec<_> = first_broker.into_iter().collect();
+    let with_short_timeout = admin.with_timeout(Duration::from_secs(2));
+
+    let mut responses = survey::configs(&with_short_timeout, ResourceType::Broker, &brokers).await;
+    Ok(responses.pop().and_then(Result::ok))
+}
+
+/// Returns the configs that a new topic would have. The result is empty if the brokers do not tell.
+pub(crate) async fn default_topic_configs(admin: &Admin) -> Result<Vec<ConfigEntry>> {
+    let mut configs = broker_configs(admin).await?.unwrap_or_default();
+
+    // A broker's durations in milliseconds have no value by default. They then come from a config with a larger unit.
+    let in_ms = |name: &str, unit_ms: i64| {
+        let amount: i64 = setting(&configs, name)?.parse().ok()?;
+        Some(amount.saturating_mul(unit_ms).max(-1).to_string())
+    };
+    let retention_ms = in_ms("log.retention.minutes", 60_000).or(in_ms("log.retention.hours", 3_600_000));
+    let segment_ms = in_ms("log.roll.hours", 3_600_000);
+
+    for entry in &mut configs {
+        entry.name = match entry.name.as_str() {
+            "message.max.bytes" => MAX_BYTES,
+            "log.roll.ms" => "segment.ms",
+            name => name.trim_start_matches("log.").trim_start_matches("cleaner."),
+        }
+        .to_owned();
+
+        match entry.name.as_str() {
+            RETENTION_MS if entry.value.is_none() => entry.value.clone_from(&retention_ms),
+            "segment.ms" if entry.value.is_none() => entry.value.clone_from(&segment_ms),
+            _ => {}
+        }
+    }
+    Ok(configs)
+}
+
+/// Returns a topic's cleanup policy, and those limits that have an effect under it.
+pub(crate) fn cleanup_configs(entries: &[ConfigEntry]) -> Configs {
+    let Some(policy) = setting(entries, CLEANUP_POLICY) else {
+        return Configs::new();
+    };
+
+    // Before Kafka 4.2, a topic needs some policy, so it keeps everything by an unlimited retention.
+    if policy.is_empty() {
+        let keys = [CLEANUP_POLICY, RETENTION_MS, RETENTION_BYTES];
+        return Configs::from(keys.map(|key| (key.to_owned(), permissive_value(key).to_owned())));
+    }
+
+    let mut keys = vec![CLEANUP_POLICY];
+    if policy.contains("delete") {
+        keys.extend(RETENTIONS);
+    }
+    if policy.contains("compact") {
+        keys.extend(COMPACTION_LIMITS);
+    }
+
+    keys.into_iter()
+        .filter_map(|key| Some((key.to_owned(), setting(entries, key)?.to_owned())))
+        .collect()
+}
+
+/// Whether a topic keeps records with the value `new` of one of its [`cleanup_configs`] that it loses with `old`.
+pub(crate) fn keeps_more(key: &str, new: &str, old: &str) -> bool {
+    if key == CLEANUP_POLICY {
+        return old.contains("delete") && !new.contains("delete");
+    }
+
+    retention_limit(new) > retention_limit(old)
 }
 
 /// Whether a topic config is not copied, because it depends on the source's brokers.
@@ -136,7 +217,7 @@ fn permissive_value(key: &str) -> &'static str {
         TIMESTAMP_TYPE => CREATE_TIME,
         // Before Kafka 4.2, a topic needs some policy, so it gets this one with an unlimited retention.
         CLEANUP_POLICY => "delete",
-        _ if RETENTIONS.contains(&key) => "-1",
+        _ if RETENTIONS.contains(&key) => UNLIMITED,
         _ => "9223372036854775807",
     }
 }
@@ -156,9 +237,16 @@ pub(super) struct TargetTopic<'a> {
     pub brokers: usize,
     /// False only if the user is known to lack AlterConfigs on the topic.
     pub may_alter: bool,
+    /// The retention configs that have to be unlimited, because they would delete the copied records.
+    pub lifted: Vec<&'static str>,
 }
 
 impl TargetTopic<'_> {
+    /// The limits before the copy. The permissive values that an interrupted run has left are not the real configs.
+    pub fn limits_before(&self) -> Limits {
+        Limits::of(|key| value_in(&self.deferred, key).or(value_in(&self.current, key)))
+    }
+
     /// Drops the deferred configs that no longer have their permissive value, because somebody has set them since.
     pub fn respect_later_changes(&mut self) {
         let current = &self.current;
@@ -209,6 +297,7 @@ pub(super) fn plan(
     };
 
     let mut desired = source_configs(topic, details, target, &before);
+    add_cleanup(&mut desired, topic, details, target, &before);
     if let Some(known) = &target.known {
         plan.unknown = desired.keys().filter(|key| !known.contains(*key)).cloned().collect();
         desired.retain(|key, _| known.contains(key));
@@ -221,6 +310,18 @@ pub(super) fn plan(
         add_requirements(&mut desired, topic, &before);
     }
     fit_min_isr(&mut desired, target, plan.replication_factor, &before, notify);
+
+    let is_cleanup_unknown = details.cleanup.is_none() && topic.configs.is_none();
+    if is_cleanup_unknown && !target.exists && !options.configs.contains_key(RETENTION_MS) {
+        desired.insert(RETENTION_MS.to_owned(), UNLIMITED.to_owned());
+        notify(&format!(
+            "topic {} gets {RETENTION_MS}={UNLIMITED}, because the cleanup policy of its source is unknown",
+            target.name
+        ));
+    }
+    for key in &target.lifted {
+        desired.insert((*key).to_owned(), UNLIMITED.to_owned());
+    }
     desired.extend(options.configs.clone());
 
     plan.goal = before;
@@ -321,6 +422,30 @@ fn source_configs(topic: &Topic, details: &TopicDetails, target: &TargetTopic<'_
     configs.extend(overrides.clone());
     configs.retain(|key, _| !is_never_copied(key));
     configs
+}
+
+/// Adds the source's cleanup configs where the target's defaults differ. A topic that exists gets them only if configs
+/// are copied, in place of a default that keeps less.
+fn add_cleanup(
+    desired: &mut Configs,
+    topic: &Topic,
+    details: &TopicDetails,
+    target: &TargetTopic<'_>,
+    before: &Settings,
+) {
+    let may_change = topic.configs.is_some() && target.may_alter;
+
+    for (key, value) in details.known_cleanup_configs() {
+        let is_needed = match before.get(&key) {
+            Some(old) if old.value == value => false,
+            Some(old) if target.exists => may_change && !old.is_override && keeps_more(&key, &value, &old.value),
+            Some(_) | None => !target.exists,
+        };
+
+        if is_needed {
+            desired.entry(key).or_insert(value);
+        }
+    }
 }
 
 fn min_isr(value: Option<&str>) -> i16 {

@@ -16,6 +16,7 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::groups::changes::SetOffsets;
 use kt_ops::groups::{Committed, Kind, states};
+use kt_ops::harm::{Harm, HarmId};
 use kt_ops::plan::Plan;
 
 use super::history::History;
@@ -35,11 +36,30 @@ pub(crate) struct Remarks {
     pub gaps: Vec<String>,
     /// The other messages, which do not make the copy incomplete.
     pub warnings: Vec<String>,
+    /// The groups that stay past records in the target which they have not read in the source.
+    pub ahead: Vec<String>,
     /// The offsets that were planned for each group. The list is empty if the group need not move.
     pub moves: Vec<(String, Vec<(TopicPartition, i64)>)>,
 }
 
 impl Remarks {
+    /// The harm of the groups that are [ahead](Self::ahead), if there are any.
+    pub fn skipped_input(&self) -> Option<Harm> {
+        if self.ahead.is_empty() {
+            return None;
+        }
+
+        Some(Harm::new(
+            HarmId::SKIPPED_INPUT,
+            format!(
+                "the offsets of {} in the target are past records that are unread in the source, and a copy never \
+                 moves a group back",
+                wording::list("group", &self.ahead)
+            ),
+            "reset those offsets to the earliest in the target, or delete them there, and run this again",
+        ))
+    }
+
     /// Adds a message that names the groups which get new offsets, if there are any.
     fn announce_moved_groups(&mut self) {
         let mut moved = Vec::new();
@@ -96,6 +116,8 @@ pub(crate) fn commits<'a>(topic: &'a Topic, details: &'a TopicDetails, partition
 struct TargetPartition<'a> {
     partition: TopicPartition,
     log_start: i64,
+    /// The end offset before this run.
+    log_end: i64,
     /// The offset after the last record that the source has too.
     copied_end: i64,
     /// The offsets that copies account for. All other records were written by the target's own producers, so no group
@@ -141,11 +163,12 @@ impl<'a> Translation<'a> {
                 continue;
             }
 
-            let log_start = partition.offsets(&history.target_topics).start;
+            let offsets = partition.offsets(&history.target_topics);
             let target = TargetPartition {
                 partition: partition.named(&history.target_topics),
-                log_start,
-                copied_end: log_start,
+                log_start: offsets.start,
+                log_end: offsets.end,
+                copied_end: offsets.start,
                 copied: Ranges::default(),
                 commits: commits
                     .into_iter()
@@ -192,7 +215,7 @@ impl<'a> Translation<'a> {
     }
 
     /// Commits the translated offsets in the target. A dry run only reports what would happen.
-    pub async fn apply(self, admin: &Admin, is_dry_run: bool) -> Result<Remarks> {
+    pub async fn apply(&self, admin: &Admin, is_dry_run: bool) -> Result<Remarks> {
         let mut remarks = Remarks::default();
 
         // Fetching a group's offsets would make a new cluster create `__consumer_offsets`. A dry run must change
@@ -215,14 +238,14 @@ impl<'a> Translation<'a> {
 
             // Only a dry run has unlisted groups. They have no offsets yet and cannot be active, so `set` is skipped.
             for group in unlisted_groups {
-                let offsets = safe_moves(group, &desired[group], &Committed::new(), &mut remarks);
+                let offsets = safe_moves(group, &desired[group], &Committed::new(), is_dry_run, &mut remarks);
                 remarks.moves.push((group.clone(), offsets));
             }
 
             let mut to_commit = Offsets::new();
             let fetched = committed_offsets(admin, kind, groups_to_fetch.into_iter(), &mut remarks.gaps).await;
             for (group, committed) in fetched {
-                let offsets = safe_moves(&group, &desired[&group], &committed, &mut remarks);
+                let offsets = safe_moves(&group, &desired[&group], &committed, is_dry_run, &mut remarks);
                 remarks.moves.push((group.clone(), offsets.clone()));
                 to_commit.insert(group, offsets);
             }
@@ -277,18 +300,13 @@ impl<'a> Translation<'a> {
                 let desired = &desired[group.as_str()];
                 async move {
                     let updated = update_metadata(admin, &group, committed, desired).await;
-                    updated.map_err(|e| {
-                        format!(
-                            "warning: the offset metadata of group '{group}' was not set: {}",
-                            e.text()
-                        )
-                    })
+                    updated.map_err(|e| format!("the offset metadata of group '{group}' was not set: {}", e.text()))
                 }
             })
             .collect();
 
         let failures = join_all(updates).await.into_iter().filter_map(Result::err);
-        remarks.warnings.extend(failures);
+        remarks.gaps.extend(failures);
     }
 }
 
@@ -325,6 +343,7 @@ fn safe_moves(
     group: &str,
     desired: &[(&TargetPartition<'_>, i64)],
     committed: &Committed,
+    is_before_copy: bool,
     remarks: &mut Remarks,
 ) -> Vec<(TopicPartition, i64)> {
     let mut moves = Vec::new();
@@ -342,7 +361,9 @@ fn safe_moves(
         // A group that has read all copied records in the source may have read on in the target. That needs no warning.
         let is_ahead_in_target = current.is_some_and(|current| current > desired_offset);
         let has_read_all_copies = desired_offset >= target.copied_end;
-        if is_ahead_in_target && !has_read_all_copies {
+        // An offset beyond the end of the log is left over from other records.
+        let is_stale = is_before_copy && current > Some(target.log_end);
+        if is_ahead_in_target && (!has_read_all_copies || is_stale) {
             ahead_in_target.push(partition);
         }
         if reachable < desired_offset {
@@ -354,9 +375,9 @@ fn safe_moves(
     }
 
     if !ahead_in_target.is_empty() {
+        remarks.ahead.push(group.to_owned());
         remarks.warnings.push(format!(
-            "warning: group '{group}' is further ahead in {} of the target than in the source, and keeps its \
-             offsets; if it should read those records again, delete its offsets in the target, and run this again",
+            "group '{group}' is further ahead in {} of the target than in the source, and keeps its offsets",
             wording::list("partition", &ahead_in_target)
         ));
     }

@@ -91,6 +91,14 @@ pub async fn restore_groups(
         }
     }
 
+    // Among all groups, some have simply read on. A group that was named is expected to resume where the source has it.
+    if !named_groups.is_empty() {
+        let is_dry_run = true;
+        if let Some(harm) = translation.apply(&target.admin, is_dry_run).await?.skipped_input() {
+            options.permit(harm)?;
+        }
+    }
+
     let remarks = translation.apply(&target.admin, options.is_dry_run).await?;
     report_moves(&remarks, notify);
     Ok(remarks.gaps.into_iter().map(Shortfall::Groups).collect())

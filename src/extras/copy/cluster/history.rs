@@ -12,6 +12,7 @@
 //! - The source's and the target's topics are two lists in the same order. `SourcePartition::topic` indexes both.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::Range;
 use std::path::Path;
 
 use kt_client::wording;
@@ -69,15 +70,13 @@ pub(super) enum RecordedBy {
     RelatedCopy(Direction),
 }
 
-/// What the offset mappings show about the target. Each set holds indexes of topics.
-#[derive(Default)]
-struct TargetContents {
-    /// A related copy has transferred records of the topic.
-    with_related_copy: BTreeSet<usize>,
-    /// The target has deleted copies of records that the source still has.
-    with_deleted_copies: BTreeSet<usize>,
-    /// The target still has copies of records that the source still has.
-    with_remaining_copies: BTreeSet<usize>,
+/// The copies that a partition of the target has deleted, although the source still has their records.
+#[derive(Debug)]
+pub(crate) struct DeletedCopies {
+    /// From the first to the last of their offsets in the source.
+    pub offsets: Range<i64>,
+    /// Whether the partition still has later copies.
+    pub has_remaining: bool,
 }
 
 #[derive(Debug)]
@@ -85,7 +84,7 @@ pub(crate) struct History {
     pub(super) ledger: Ledger,
     target: Source,
     /// Whether the target is the cluster that the records originally came from.
-    is_origin: bool,
+    pub is_origin: bool,
     /// The topics of the target, with the offsets that they had before this run.
     pub(super) target_topics: Vec<Topic>,
     /// One entry for each topic.
@@ -156,7 +155,7 @@ impl History {
             target_topics,
             related_copies: Vec::new(),
         };
-        history.check_target(target, notify).await?;
+        history.check_target(target, options).await?;
 
         let sides = Sides {
             source,
@@ -175,7 +174,7 @@ impl History {
             };
 
             for other in ledgers::list(dir, may_be_related)? {
-                let related_copy = RelatedCopy::load(other, direction, &sides, &options, notify).await?;
+                let related_copy = RelatedCopy::load(other, direction, &sides, options).await?;
                 history.related_copies.extend(related_copy);
             }
         }
@@ -197,6 +196,16 @@ impl History {
             ResumeState::Resumed(number) => Some((number, partition.number)),
             ResumeState::FirstRun | ResumeState::TargetReplaced | ResumeState::Restarted(_) => None,
         }
+    }
+
+    /// Whether this run continues an earlier run for a topic.
+    pub fn is_resumed(&self, topic: usize) -> bool {
+        matches!(self.resume_states[topic], ResumeState::Resumed(_))
+    }
+
+    /// Whether the target had a topic before this run.
+    pub fn exists(&self, topic: usize) -> bool {
+        !self.target_topics[topic].partitions.is_empty()
     }
 
     fn position(&self, partition: SourcePartition) -> Option<&Position> {
@@ -247,7 +256,7 @@ impl History {
         (0..deferred.len()).try_for_each(|topic| self.set_deferred_configs(topic, &deferred[topic]))
     }
 
-    /// Moves a partition back to the offset at which the source was truncated.
+    /// Moves a partition back to an offset, from which on its records are copied again.
     pub fn rewind(&mut self, partition: SourcePartition, offset: i64) -> Result {
         match self.ledger_key(partition) {
             Some(key) => self.ledger.rewind(key, offset),
@@ -257,7 +266,7 @@ impl History {
 
     /// Refuses a target that has lost what was copied. Then finds out which in-flight batches of a run that was
     /// killed have reached the target.
-    async fn check_target(&mut self, target: &Cluster, notify: &dyn Fn(&str)) -> Result {
+    async fn check_target(&mut self, target: &Cluster, options: &Options) -> Result {
         let resumed: Vec<_> = SourcePartition::all(&self.target_topics)
             .filter_map(|partition| Some((partition, self.position(partition)?)))
             .collect();
@@ -288,69 +297,76 @@ impl History {
             }
         }
 
-        recover::recover(target, &mut self.ledger, &ends, notify).await
+        recover::recover(target, &mut self.ledger, &ends, options).await
     }
 
-    /// Compares the offset mappings with the log start offsets of both sides.
-    fn target_contents(&mut self, source_topics: &[Topic]) -> Result<TargetContents> {
+    /// Compares this copy's offset mappings with the log start offsets of both sides.
+    pub fn deleted_copies(&mut self, source_topics: &[Topic]) -> Result<BTreeMap<SourcePartition, DeletedCopies>> {
         let target_topics = self.target_topics.clone();
-        let mut contents = TargetContents::default();
+        let mut deleted = BTreeMap::<SourcePartition, Range<i64>>::new();
+        let mut with_remaining = BTreeSet::new();
 
         self.for_each_mapping(&mut |partition, recorded_by, mapping| {
-            if mapping.is_outdated {
-                return;
-            }
-            if recorded_by != RecordedBy::ThisCopy {
-                contents.with_related_copy.insert(partition.topic);
-                return;
-            }
-
             let source_start = partition.offsets(source_topics).start;
             let (_deleted_in_source, still_in_source) = mapping.split(source_start);
-            let Some(mapping) = still_in_source else { return };
+            let Some(mapping) = still_in_source.filter(|mapping| !mapping.is_outdated) else {
+                return;
+            };
 
             let target_start = partition.offsets(&target_topics).start;
-            if mapping.target < target_start {
-                contents.with_deleted_copies.insert(partition.topic);
+            let first_remaining = mapping.source.start + (target_start - mapping.target);
+            let (gone, remaining) = mapping.split(first_remaining);
+
+            if remaining.is_some() {
+                with_remaining.insert(partition);
             }
-            if mapping.in_target().end > target_start {
-                contents.with_remaining_copies.insert(partition.topic);
+            if let Some(gone) = gone.filter(|_| recorded_by == RecordedBy::ThisCopy) {
+                let offsets = deleted.entry(partition).or_insert(gone.source.clone());
+                *offsets = offsets.start.min(gone.source.start)..offsets.end.max(gone.source.end);
             }
         })?;
-        Ok(contents)
+
+        let copies = deleted.into_iter().map(|(partition, offsets)| {
+            let has_remaining = with_remaining.contains(&partition);
+            (partition, DeletedCopies { offsets, has_remaining })
+        });
+        Ok(copies.collect())
     }
 
-    /// Reports records in the target that the user may not expect, and copied records that the target has deleted.
-    /// Refuses to append to a topic that was replaced, or that belongs to a schema registry.
+    /// Returns the offsets in the target of the copies of a partition's records from `source_start` on.
+    pub fn copies_from(&mut self, partition: SourcePartition, source_start: i64) -> Result<Ranges> {
+        let mut offsets = Ranges::default();
+
+        self.for_each_mapping(&mut |mapped, _, mapping| {
+            if mapped == partition
+                && !mapping.is_outdated
+                && let (_, Some(later)) = mapping.split(source_start)
+            {
+                offsets.insert(later.in_target());
+            }
+        })?;
+        Ok(offsets)
+    }
+
+    /// Reports records in the target that the user may not expect. Refuses to append to a topic that was replaced, or
+    /// that belongs to a schema registry.
     fn check_contents(&mut self, source_topics: &[Topic], notify: &dyn Fn(&str)) -> Result {
-        let TargetContents {
-            with_related_copy,
-            with_deleted_copies,
-            with_remaining_copies,
-        } = self.target_contents(source_topics)?;
+        let mut with_related_copy = BTreeSet::new();
+        self.for_each_mapping(&mut |partition, recorded_by, mapping| {
+            if !mapping.is_outdated && recorded_by != RecordedBy::ThisCopy {
+                with_related_copy.insert(partition.topic);
+            }
+        })?;
 
         for (index, target_topic) in self.target_topics.iter().enumerate() {
-            // A topic that has never had a record has nothing unexpected, and cannot have deleted anything.
+            // A topic that has never had a record has nothing unexpected.
             if target_topic.is_unused() {
                 continue;
             }
-
             let name = &target_topic.name;
-            if with_deleted_copies.contains(&index) {
-                let advice = if with_remaining_copies.contains(&index) {
-                    "--rename copies everything to a new topic".to_owned()
-                } else {
-                    restart_advice(&source_topics[index].name)
-                };
-                notify(&format!(
-                    "warning: topic {name} of the target has deleted records that an earlier run has copied; {advice}; \
-                     if retention has deleted them, also add --config retention.ms=-1 --config retention.bytes=-1"
-                ));
-            }
 
             // The remaining checks are for a topic whose records no ledger explains.
-            let is_resumed = matches!(self.resume_states[index], ResumeState::Resumed(_));
-            if is_resumed || with_related_copy.contains(&index) {
+            if self.is_resumed(index) || with_related_copy.contains(&index) {
                 continue;
             }
             if self.resume_states[index] == ResumeState::TargetReplaced {

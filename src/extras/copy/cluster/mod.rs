@@ -8,10 +8,12 @@
 //! 3. [`recover`] completes the ledger of a run that was killed with batches in flight.
 //! 4. [`relatives`] finds the ledgers of other copies between the same topics.
 //! 5. [`history`] combines all those ledgers. They determine which records to skip, and where groups resume.
-//! 6. [`prepare`] checks the target, and creates its topics and ACLs. [`configs`] decides their replicas and configs.
+//! 6. [`prepare`] checks the target, and creates its topics and ACLs. [`configs`] decides their replicas and configs,
+//!    and [`access`] their ACLs.
 //! 7. [`mod@write`] produces the records.
 //! 8. [`groups`] translates committed offsets, and [`groups_only`] does that without copying records.
 
+mod access;
 pub(crate) mod configs;
 pub(crate) mod groups;
 mod groups_only;

@@ -7,36 +7,38 @@
 //! The *ledger* is the local file that records what earlier runs have copied, and a [`History`] combines it with the
 //! ledgers of other copies between the same topics.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::time::Duration;
 
 use kt_client::admin::{
-    AclBinding, AclOperation, AclResourceType, Admin, ConfigEntry, ConfigResource, NewPartitions, NewTopic,
-    PatternType, ResourcePattern, ResourceType, TopicDescription,
+    AclBinding, AclOperation, Admin, ConfigEntry, ConfigResource, NewPartitions, NewTopic, ResourceType,
+    TopicDescription,
 };
 use kt_client::producer::{self, Producer};
 use kt_client::{ApiError, wording};
 use kt_formats::wire::ErrorCode;
 use kt_ops::acls::changes::AddAcls;
 use kt_ops::configs::changes::AlterConfigs;
-use kt_ops::plan::losses::{self, Loss};
-use kt_ops::plan::{Edit, Gate, Outcome, Plans};
+use kt_ops::plan::{Edit, Gate, Occasion, Outcome, Plans, Resource};
 use kt_ops::topics::changes::{AddPartitions, Definition};
 use kt_ops::write_target::Limits;
 use tokio::time::Instant;
 
 use super::Writer;
-use super::configs::{self, ConfigPlan, Configs, DEFAULT_MAX_BYTES, MAX_BYTES, Rejection, Settings, TargetTopic};
+use super::access::{Acls, TargetAccess};
+use super::configs::{self, ConfigPlan, Configs, DEFAULT_MAX_BYTES, Rejection, Settings, TargetTopic};
 use super::groups::{Remarks, Translation};
 use super::history::{self, History};
 use super::ledger::{Ledger, OffsetMapping};
-use super::survey::{self, setting};
+use super::survey;
 use crate::error::{Result, refused};
-use crate::inventory::{Snapshot, Topic};
+use crate::inventory::{Snapshot, Topic, TopicDetails};
 use crate::options::Options;
 use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
 use crate::transfer::source::{Cluster, Source};
+
+/// For the index of a topic, the retention configs that have to be unlimited.
+pub(crate) type Lifted = BTreeMap<usize, Vec<&'static str>>;
 
 /// A target cluster that has been checked, but not changed. The vectors have one entry for each topic, and describe it
 /// as it will be after the planned changes.
@@ -45,6 +47,11 @@ pub(crate) struct Prepared {
     cluster: Cluster,
     /// The names of the topics in the target.
     names: Vec<String>,
+    /// The descriptions of the topics before the copy. A topic that the target lacks is `None`.
+    existing_topics: Vec<Option<TopicDescription>>,
+    /// The configs of those that exist.
+    existing_configs: Vec<Result<Vec<ConfigEntry>, ApiError>>,
+    new_acls: Vec<AclBinding>,
     /// The changes to the target, which [`Prepared::start`] applies.
     plans: Plans,
     /// The permissive configs for existing topics. The copy reverts them itself, so they stay out of the journal.
@@ -60,6 +67,8 @@ pub(crate) struct Prepared {
     pub limits: Vec<usize>,
     /// What retention and compaction do in each topic.
     pub cleanups: Vec<Limits>,
+    /// What they did before the copy, or would do by default.
+    pub cleanups_before: Vec<Limits>,
     /// Whether the user lacks permission to describe the topic's configs.
     pub are_configs_hidden: Vec<bool>,
 }
@@ -103,35 +112,6 @@ fn fail_on_rejection(outcomes: &[Outcome]) -> Result {
     Ok(())
 }
 
-/// Returns the configs that a new topic would have, derived from those of one broker. If the broker does not describe
-/// its configs, the result is empty, and Kafka's defaults are assumed.
-async fn default_topic_configs(admin: &Admin) -> Result<Vec<ConfigEntry>> {
-    let first_broker = admin.cluster().await?.nodes.keys().next().map(i32::to_string);
-    let brokers: Vec<_> = first_broker.into_iter().collect();
-    let with_short_timeout = admin.with_timeout(Duration::from_secs(2));
-
-    let mut responses = survey::configs(&with_short_timeout, ResourceType::Broker, &brokers).await;
-    let Some(Ok(mut configs)) = responses.pop() else {
-        return Ok(Vec::new());
-    };
-
-    // A broker's `log.retention.ms` has no value by default. Its retention then comes from `log.retention.hours`.
-    let hours = setting(&configs, "log.retention.hours").and_then(|hours| hours.parse::<i64>().ok());
-
-    // Rename the broker's configs to their topic equivalents, such as `log.retention.ms` to `retention.ms`.
-    for entry in &mut configs {
-        entry.name = entry
-            .name
-            .replace("message.max.bytes", MAX_BYTES)
-            .trim_start_matches("log.")
-            .to_owned();
-        if entry.name == "retention.ms" && entry.value.is_none() {
-            entry.value = hours.map(|hours| hours.saturating_mul(3_600_000).to_string());
-        }
-    }
-    Ok(configs)
-}
-
 /// Describes each topic in the target, and checks it. A topic that does not exist there is `None`.
 async fn describe_target_topics(
     admin: &Admin,
@@ -170,7 +150,6 @@ struct Changes {
     new_partitions: Vec<AddPartitions>,
     configs: Vec<AlterConfigs>,
     temporary_configs: Vec<AlterConfigs>,
-    acls: Vec<AclBinding>,
     /// The names of the source's configs that are skipped, because the target does not know them.
     unknown_configs: BTreeSet<String>,
 }
@@ -205,21 +184,6 @@ impl Changes {
         self.temporary_configs
             .extend(set_configs(&target.name, &plan.temporary));
     }
-
-    /// Plans a literal ACL for each entry that applies to the topic in the source, even through a prefix or a wildcard.
-    fn add_acls(&mut self, topic: &Topic, name: &str) {
-        let pattern = ResourcePattern {
-            resource_type: AclResourceType::Topic,
-            name: name.to_owned(),
-            pattern_type: PatternType::Literal,
-        };
-        for entry in topic.acls.iter().flatten() {
-            self.acls.push(AclBinding {
-                pattern: pattern.clone(),
-                entry: entry.clone(),
-            });
-        }
-    }
 }
 
 /// Returns `None` if there is nothing to set.
@@ -252,23 +216,31 @@ impl Prepared {
             .flatten()
             .map(|topic| topic.name.clone())
             .collect();
-        let (target_topics, existing_configs) = tokio::join!(
+        let (target_topics, acls, existing_configs) = tokio::join!(
             survey::copies(&cluster.admin, names, &existing_topics),
+            Acls::read(&cluster.admin),
             survey::configs(&cluster.admin, ResourceType::Topic, &existing_names)
         );
 
+        let target_side = (&cluster, target_topics?);
+        let history = History::read(ledger, ledger_dir, (source, inventory), target_side, options, notify).await?;
+
+        let access = TargetAccess {
+            admin: &cluster.admin,
+            acls: acls?,
+            source,
+            history: &history,
+            options,
+        };
+        let new_acls = access.plan(snapshot, notify).await?;
+
         let mut prepared = Self {
-            history: History::read(
-                ledger,
-                ledger_dir,
-                (source, inventory),
-                (&cluster, target_topics?),
-                options,
-                notify,
-            )
-            .await?,
+            history,
             cluster,
             names: names.clone(),
+            existing_topics,
+            existing_configs,
+            new_acls,
             plans: Plans::default(),
             temporary_configs: Plans::default(),
             deferred: Vec::new(),
@@ -276,34 +248,49 @@ impl Prepared {
             follows: options.follows,
             limits: Vec::new(),
             cleanups: Vec::new(),
+            cleanups_before: Vec::new(),
             are_configs_hidden: Vec::new(),
         };
         prepared
-            .plan(snapshot, options, &existing_topics, existing_configs, notify)
+            .plan(&inventory.topics, &snapshot.details, options, &Lifted::new(), notify)
             .await?;
         Ok(prepared)
     }
 
+    /// Plans the changes again, with unlimited values for some retention configs.
+    pub async fn lift_retention(&mut self, read_plan: &ReadPlan, lifted: &Lifted) -> Result {
+        self.plans = Plans::default();
+        self.temporary_configs = Plans::default();
+        self.deferred.clear();
+        self.removable.clear();
+        self.limits.clear();
+        self.cleanups.clear();
+        self.cleanups_before.clear();
+        self.are_configs_hidden.clear();
+
+        // The first plan has shown the notes.
+        self.plan(&read_plan.topics, &read_plan.facts, &read_plan.options, lifted, &|_| {})
+            .await
+    }
+
     /// Plans the changes to the target, and validates them with a dry run. It also fills the vectors that describe each
     /// topic after those changes, such as `limits`.
-    ///
-    /// `existing_topics` has an entry for every topic, but `existing_configs` only for those that exist in the target.
     async fn plan(
         &mut self,
-        snapshot: &Snapshot,
+        topics: &[Topic],
+        details: &[TopicDetails],
         options: &Options,
-        existing_topics: &[Option<TopicDescription>],
-        existing_configs: Vec<Result<Vec<ConfigEntry>, ApiError>>,
+        lifted: &Lifted,
         notify: &dyn Fn(&str),
     ) -> Result {
-        let topics = &snapshot.inventory.topics;
+        let existing_topics = self.existing_topics.clone();
         let brokers = self.cluster.admin.cluster().await?.nodes.len();
 
         // These requests are needed only if a topic has to be created.
         let mut default_configs = Vec::new();
         let mut known_configs = None;
         if let Some(first_missing) = existing_topics.iter().position(Option::is_none) {
-            default_configs = default_topic_configs(&self.cluster.admin).await?;
+            default_configs = configs::default_topic_configs(&self.cluster.admin).await?;
 
             let has_configs = topics
                 .iter()
@@ -315,7 +302,7 @@ impl Prepared {
         }
 
         let mut changes = Changes::default();
-        let mut existing_configs = existing_configs.into_iter();
+        let mut existing_configs = self.existing_configs.clone().into_iter();
         for (index, existing) in existing_topics.iter().enumerate() {
             let topic = &topics[index];
             let name = &options.names[index];
@@ -331,6 +318,7 @@ impl Prepared {
                 may_alter: existing
                     .as_ref()
                     .is_none_or(|existing| survey::allows(existing, AclOperation::AlterConfigs)),
+                lifted: lifted.get(&index).cloned().unwrap_or_default(),
             };
             if target.exists {
                 // A description lists every config that the target supports. Without one, all count as supported.
@@ -340,12 +328,11 @@ impl Prepared {
                 target.respect_later_changes();
             }
 
-            let plan = configs::plan(topic, &snapshot.details[index], &target, options, notify)?;
+            let plan = configs::plan(topic, &details[index], &target, options, notify)?;
             match existing {
                 Some(existing) => changes.update_topic(topic, existing, &plan),
                 None => changes.create_topic(topic, name, &plan),
             }
-            changes.add_acls(topic, name);
             changes.unknown_configs.extend(plan.unknown.iter().cloned());
 
             if !plan.deferred.is_empty() {
@@ -354,19 +341,15 @@ impl Prepared {
                     configs::in_words(&plan.deferred)
                 ));
             }
-            self.record_plan(plan, target.exists && target.current.is_empty());
+            self.record_plan(plan, &target);
         }
 
         self.store_and_validate(changes, notify).await
     }
 
-    /// Stores the changes in `plans`, except for ACLs that the target already has, and validates them with a dry run.
-    async fn store_and_validate(&mut self, mut changes: Changes, notify: &dyn Fn(&str)) -> Result {
+    /// Stores the changes in `plans`, and validates them with a dry run.
+    async fn store_and_validate(&mut self, changes: Changes, notify: &dyn Fn(&str)) -> Result {
         let admin = &self.cluster.admin;
-        if !changes.acls.is_empty() {
-            let existing = survey::acls(admin).await?;
-            changes.acls.retain(|acl| !existing.contains(acl));
-        }
         if !changes.unknown_configs.is_empty() {
             let keys: Vec<_> = changes.unknown_configs.into_iter().collect();
             let keys = wording::list("config", &keys);
@@ -376,7 +359,7 @@ impl Prepared {
         self.plans.push(changes.new_topics);
         self.plans.push(changes.new_partitions);
         self.plans.push(changes.configs);
-        self.plans.push(AddAcls::all(changes.acls));
+        self.plans.push(AddAcls::all(self.new_acls.clone()));
         self.plans.read(admin).await;
         fail_on_rejection(&self.plans.dry_run(admin).await)?;
 
@@ -387,8 +370,9 @@ impl Prepared {
     }
 
     /// Appends one topic's entry to `limits` and each of the other vectors.
-    fn record_plan(&mut self, plan: ConfigPlan, are_configs_hidden: bool) {
+    fn record_plan(&mut self, plan: ConfigPlan, target: &TargetTopic<'_>) {
         let limits = plan.limits();
+        let are_configs_hidden = target.exists && target.current.is_empty();
 
         // A user may have Write without DescribeConfigs. Then no limit is assumed, and the broker rejects what is too
         // large.
@@ -400,6 +384,7 @@ impl Prepared {
         self.limits.push(limits.max_message_bytes.unwrap_or(fallback));
 
         self.cleanups.push(limits);
+        self.cleanups_before.push(target.limits_before());
         self.are_configs_hidden.push(are_configs_hidden);
         self.deferred.push(plan.deferred);
         self.removable.push(plan.removable);
@@ -414,15 +399,35 @@ impl Prepared {
         self.plans.edits()
     }
 
-    /// Returns the target's records that the new configs would destroy. The caller shows these as hazards, so this also
-    /// tells the client's `Gate` not to review the same edits again when they are applied.
-    pub async fn losses(&self) -> Vec<Loss> {
-        Gate::accept(&self.cluster.admin, self.edits());
-        losses::of(&self.cluster.admin, &self.edits()).await
+    /// Whether the user is not known to lack AlterConfigs on a topic.
+    pub fn may_alter(&self, topic: usize) -> bool {
+        let existing = self.existing_topics[topic].as_ref();
+
+        existing.is_none_or(|existing| survey::allows(existing, AclOperation::AlterConfigs))
+    }
+
+    /// Lets the gate refuse the harms of the planned changes, and ask before their losses.
+    pub async fn review(&self, options: &Options) -> Result {
+        let mut admin = self.cluster.admin.clone();
+
+        // A client that only reads has no reviewer.
+        if options.is_dry_run || admin.attachment::<Gate>().is_none() {
+            let gate = Gate::without_journal();
+            gate.set_reviewer(options.reviewer.clone());
+            admin = gate.guard(&admin);
+        }
+
+        // New partitions only follow those of the source, so they split no key that the source has not split.
+        let mut edits = self.edits();
+        edits.retain(|edit| !matches!(edit.thing, Resource::Partitions { .. }));
+        Gate::review(&admin, &edits, Occasion::Named).await?;
+
+        Gate::accept(&admin, self.edits());
+        Ok(())
     }
 
     /// Translates the offsets of groups as if all records had been appended to the target, and commits nothing.
-    pub async fn dry_run_groups(mut self, read_plan: &ReadPlan) -> Result<Remarks> {
+    pub async fn dry_run_groups(&mut self, read_plan: &ReadPlan) -> Result<Remarks> {
         let ranges = &read_plan.to_read.ranges;
         let partitions = ranges.iter().map(|range| range.partition);
         let mut translation = Translation::new(&mut self.history, &read_plan.topics, &read_plan.facts, partitions)?;

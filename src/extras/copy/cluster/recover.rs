@@ -8,10 +8,12 @@ use std::collections::HashMap;
 
 use kt_formats::TopicPartition;
 use kt_formats::record::Batch;
+use kt_ops::harm::{Harm, HarmId};
 use kt_ops::records::{Cause, Gap, Span};
 
 use super::ledger::{Entry, Ledger, NO_PRODUCER, PartitionKey};
 use crate::error::{Result, refused};
+use crate::options::Options;
 use crate::transfer::source::{Cluster, FetchedBatches, Step};
 
 /// A partition of the target: its key in the ledger, and its current end offset.
@@ -25,14 +27,14 @@ pub(super) async fn recover(
     target: &Cluster,
     ledger: &mut Ledger,
     ends: &HashMap<TopicPartition, TargetEnd>,
-    notify: &dyn Fn(&str),
+    options: &Options,
 ) -> Result {
     // A closed ledger has no batches in flight.
     if ledger.state.is_closed {
         return Ok(());
     }
 
-    let spans = spans_to_search(ledger, ends, notify);
+    let spans = spans_to_search(ledger, ends, options)?;
     let mut stream = target.read(spans, &[], None, "read_uncommitted")?;
     loop {
         match stream.next().await? {
@@ -51,9 +53,9 @@ pub(super) async fn recover(
     }
 }
 
-/// Returns the offsets that the target has gained since the last acknowledged batch. Warns about the partitions in
+/// Returns the offsets that the target has gained since the last acknowledged batch. Refuses the partitions in
 /// which the batches cannot be recognized, because they had no producer id.
-fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, TargetEnd>, notify: &dyn Fn(&str)) -> Vec<Span> {
+fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, TargetEnd>, options: &Options) -> Result<Vec<Span>> {
     let mut spans = Vec::new();
     let mut unrecognizable = Vec::new();
 
@@ -80,14 +82,17 @@ fn spans_to_search(ledger: &Ledger, ends: &HashMap<TopicPartition, TargetEnd>, n
     if !unrecognizable.is_empty() {
         unrecognizable.sort();
         let partitions = kt_client::wording::list("partition", &unrecognizable);
-        notify(&format!(
-            "warning: the last run had enable.idempotence=false, so its last records in {partitions} may be copied \
-             twice"
-        ));
+        options.permit(Harm::new(
+            HarmId::DUPLICATE_RECORDS,
+            format!(
+                "the last run had enable.idempotence=false, so its last records in {partitions} may be copied twice"
+            ),
+            "delete the topic in the target, and copy it again without that property",
+        ))?;
     }
 
     spans.sort_by(|a, b| a.partition.cmp(&b.partition));
-    spans
+    Ok(spans)
 }
 
 /// Records the arrival of each batch in `fetched` that has the ledger's producer id.

@@ -11,6 +11,7 @@
 
 use std::collections::HashMap;
 
+use kt_ops::harm::{Harm, HarmId};
 use uuid::Uuid;
 
 use super::history::Sides;
@@ -79,7 +80,7 @@ fn identity(name: &str, id: Uuid) -> (&str, Uuid) {
 
 /// Decides whether this copy may start while a related copy is copying the topic `name`. That is allowed only in the
 /// same direction, and only if this copy selects records by a filter or an end time.
-fn check_concurrent_copy(name: &str, direction: Direction, options: &Options, notify: &dyn Fn(&str)) -> Result {
+fn check_concurrent_copy(name: &str, direction: Direction, options: &Options) -> Result {
     if direction == Direction::Opposite {
         return Err(refused(format!(
             "a copy of topic {name} in the other direction is running, so records would be copied in a loop; \
@@ -92,11 +93,13 @@ fn check_concurrent_copy(name: &str, direction: Direction, options: &Options, no
         )));
     }
 
-    notify(&format!(
-        "warning: a copy of topic {name} with other options is running; \
-         records that both select are copied twice"
-    ));
-    Ok(())
+    options.permit(Harm::new(
+        HarmId::DUPLICATE_RECORDS,
+        format!(
+            "a copy of topic {name} with other options is running, and records that both select would be copied twice"
+        ),
+        "wait for that copy to end, or stop it",
+    ))
 }
 
 impl RelatedCopy {
@@ -106,7 +109,6 @@ impl RelatedCopy {
         direction: Direction,
         sides: &Sides<'_>,
         options: &Options,
-        notify: &dyn Fn(&str),
     ) -> Result<Option<Self>> {
         let source = Endpoint {
             storage: sides.source,
@@ -139,14 +141,9 @@ impl RelatedCopy {
         // A running copy holds the lock of its ledger.
         let is_running = related_copy.ledger.check_unlocked().is_err();
         if is_running {
-            check_concurrent_copy(
-                &sides.source_topics[first_partition.topic].name,
-                direction,
-                options,
-                notify,
-            )?;
+            check_concurrent_copy(&sides.source_topics[first_partition.topic].name, direction, options)?;
         } else {
-            related_copy.recover(&keys, to, notify).await?;
+            related_copy.recover(&keys, to, options).await?;
         }
 
         related_copy.link_unchanged_logs(&keys, from, to).await?;
@@ -185,7 +182,7 @@ impl RelatedCopy {
         &mut self,
         keys: &HashMap<SourcePartition, PartitionKey>,
         to: Endpoint<'_>,
-        notify: &dyn Fn(&str),
+        options: &Options,
     ) -> Result {
         let Kind::Cluster(target) = &to.storage.0 else {
             return Ok(());
@@ -196,7 +193,7 @@ impl RelatedCopy {
             let end_offset = partition.offsets(to.topics).end;
             ends.insert(partition.named(to.topics), TargetEnd { key, end_offset });
         }
-        recover::recover(target, &mut self.ledger, &ends, notify).await
+        recover::recover(target, &mut self.ledger, &ends, options).await
     }
 
     /// Links the partitions whose logs, on both sides, are still the logs that the related copy has read and written.

@@ -9,8 +9,8 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use kt_client::admin::{
-    AclBinding, AclOperation, AclResourceType, Admin, ConfigEntry, ConfigSource, IsolationLevel, ListGroupsOptions,
-    OffsetSpec, ResourceType, TopicDescription,
+    AclBinding, AclOperation, Admin, ConfigEntry, ConfigSource, IsolationLevel, ListGroupsOptions, OffsetSpec,
+    ResourceType, TopicDescription,
 };
 use kt_client::{ApiError, wording};
 use kt_formats::TopicPartition;
@@ -20,8 +20,8 @@ pub(crate) use kt_ops::configs::{configs, setting};
 use kt_ops::lag::Visibility;
 pub(crate) use kt_ops::storage::{describe_new, offsets};
 
-use super::configs::{LOG_APPEND_TIME, MIN_ISR, TIMESTAMP_TYPE};
-use super::open_transactions;
+use super::configs::{LOG_APPEND_TIME, MIN_ISR, TIMESTAMP_TYPE, cleanup_configs};
+use super::{access, open_transactions};
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Cleanup, Groups, Inventory, Snapshot, Topic, TopicDetails, With};
 use crate::transfer::source::{Cluster, Source, offsets_of};
@@ -159,6 +159,7 @@ pub(crate) async fn reread_configs(admin: &Admin, topics: &mut [Topic], details:
         match configs {
             Ok(configs) => {
                 details.cleanup = cleanup(&configs);
+                details.cleanup_configs = cleanup_configs(&configs);
                 topic.max_message_bytes = setting(&configs, "max.message.bytes").and_then(|bytes| bytes.parse().ok());
                 if topic.configs.is_some() {
                     topic.configs = Some(overrides(&configs));
@@ -211,8 +212,17 @@ pub(crate) async fn snapshot(cluster: &Cluster, request: Request<'_>, notify: &d
     }
 
     let (mut topics, mut details) = describe_topics(admin, request.names, request.with).await?;
-    if request.with.acls {
-        read_acls(admin, &mut topics).await?;
+    if request.with.acls || request.with.all {
+        access::read(admin, &mut topics, &mut details, request.with.acls).await?;
+    }
+
+    let without_configs = topics.iter().filter(|topic| topic.configs.is_none());
+    let without_configs: Vec<_> = without_configs.map(|topic| &topic.name).collect();
+    if request.with.all && !without_configs.is_empty() {
+        notify(&format!(
+            "skipping the configs of {}, for which you lack DescribeConfigs",
+            wording::list("topic", &without_configs)
+        ));
     }
 
     let online: Vec<_> = partitions_of(&topics)
@@ -224,7 +234,7 @@ pub(crate) async fn snapshot(cluster: &Cluster, request: Request<'_>, notify: &d
 
     // The high watermarks precede the last stable offsets, so that records which arrive in between do not look like
     // an open transaction.
-    let (starts, high_watermarks) = if request.with.groups {
+    let (starts, high_watermarks) = if request.with.groups || request.with.all {
         // The starts precede the groups, so that the copy notices if Kafka Streams purges records beyond its offsets.
         let starts = list_offsets(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
         denied_groups = read_groups(admin, &mut topics, &mut details).await?;
@@ -301,9 +311,10 @@ async fn describe_topics(admin: &Admin, names: &[String], with: With) -> Result<
             topic => topic?,
         };
 
+        let copies_configs = with.configs || (with.all && configs.is_ok());
         let configs = match configs {
-            // If configs are not copied, they only supply limits, and the copy can do without those.
-            Err(_) if !with.configs => Vec::new(),
+            // If configs are not required, the copy can do without them.
+            Err(e) if !with.configs && (!with.all || e.is_authorization()) => Vec::new(),
             Err(e) if e.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
                 let operations = if unreadable(admin, std::slice::from_ref(&name)).await.is_empty() {
                     "DescribeConfigs"
@@ -319,7 +330,8 @@ async fn describe_topics(admin: &Admin, names: &[String], with: With) -> Result<
         details.push(TopicDetails {
             cleanup: cleanup(&configs),
             replication_factor: replication_factor(&topic),
-            inherited_configs: if with.configs {
+            cleanup_configs: cleanup_configs(&configs),
+            inherited_configs: if copies_configs {
                 inherited(&configs)
             } else {
                 BTreeMap::new()
@@ -331,8 +343,8 @@ async fn describe_topics(admin: &Admin, names: &[String], with: With) -> Result<
             id: topic.topic_id,
             partitions: vec![0..0; topic.partitions.len()],
             max_message_bytes: setting(&configs, "max.message.bytes").and_then(|bytes| bytes.parse().ok()),
-            configs: with.configs.then(|| overrides(&configs)),
-            groups: with.groups.then(Groups::new),
+            configs: copies_configs.then(|| overrides(&configs)),
+            groups: (with.groups || with.all).then(Groups::new),
             ..Topic::default()
         });
     }
@@ -341,20 +353,6 @@ async fn describe_topics(admin: &Admin, names: &[String], with: With) -> Result<
         return Err(Error::Topics(unfit));
     }
     Ok((topics, details))
-}
-
-async fn read_acls(admin: &Admin, topics: &mut [Topic]) -> Result {
-    let bindings = acls(admin).await?;
-
-    for topic in topics {
-        let entries: BTreeSet<_> = bindings
-            .iter()
-            .filter(|acl| kt_ops::acls::changes::covers(&acl.pattern, AclResourceType::Topic, &topic.name))
-            .map(|acl| acl.entry.clone())
-            .collect();
-        topic.acls = Some(entries.into_iter().collect());
-    }
-    Ok(())
 }
 
 /// Reads the cleanup policy, the share groups and the offset metadata of topics that were described earlier. If a group

@@ -21,6 +21,9 @@ pub(crate) struct Digest {
     pub record: u64,
     /// The hash of the key.
     pub key: u64,
+    /// The same without the schema id that a copy may translate.
+    pub bare_key: u64,
+    pub has_key: bool,
     /// The hash of the key and the value, without the schema ids that a copy may translate.
     pub content: u64,
     pub is_tombstone: bool,
@@ -38,7 +41,8 @@ impl Digest {
     fn of(record: &Record<'_>) -> Self {
         let (key_id, bare_key) = split_schema_id(record.key);
         let (value_id, bare_value) = split_schema_id(record.value);
-        let key = BuildHasherDefault::<DefaultHasher>::new().hash_one(record.key);
+        let key_hasher = BuildHasherDefault::<DefaultHasher>::new();
+        let key = key_hasher.hash_one(record.key);
 
         let mut hasher = DefaultHasher::new();
         (bare_key, bare_value).hash(&mut hasher);
@@ -55,6 +59,12 @@ impl Digest {
             record: hasher.finish(),
             content,
             key,
+            bare_key: if key_id.is_empty() {
+                key
+            } else {
+                key_hasher.hash_one(bare_key)
+            },
+            has_key: record.key.is_some(),
             is_tombstone: record.value.is_none(),
         }
     }

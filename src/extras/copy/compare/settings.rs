@@ -9,13 +9,19 @@ use crate::cluster::configs::{MAX_BYTES, RETENTIONS, is_never_copied, restricts_
 use crate::cluster::survey;
 use crate::error::Result;
 use crate::inventory::Topic;
-use crate::transfer::source::Source;
+use crate::transfer::source::{Kind, Source};
 
 /// Returns a topic's effective configs. For a cluster, they include the defaults. A backup only has what it stored.
 async fn effective_configs(topic: &Topic, side: &Source) -> Result<BTreeMap<String, String>> {
-    let Some(admin) = side.admin() else {
-        return Ok(topic.configs.clone().unwrap_or_default());
+    let admin = match &side.0 {
+        Kind::Cluster(cluster) => &cluster.admin,
+        Kind::Backup(backup) => {
+            let mut configs = backup.facts(&topic.name).known_cleanup_configs();
+            configs.extend(topic.configs.clone().unwrap_or_default());
+            return Ok(configs);
+        }
     };
+
     let entries = survey::configs(admin, ResourceType::Topic, std::slice::from_ref(&topic.name))
         .await
         .remove(0)?;
@@ -63,7 +69,7 @@ async fn config_differences(
         effective_configs(topic, comparison.source),
         effective_configs(target_topic, comparison.target)
     )?;
-    // A backup has no defaults among its configs, but it may have recorded the topic's effective size limit.
+    // A backup has few defaults among its configs, but it may have recorded the topic's effective size limit.
     if let Some(bytes) = topic.max_message_bytes {
         in_source.insert(MAX_BYTES.to_owned(), bytes.to_string());
     }

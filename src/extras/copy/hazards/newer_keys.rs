@@ -9,11 +9,13 @@
 
 use std::collections::HashMap;
 
+use kt_formats::TopicPartition;
+use kt_ops::harm::{Harm, HarmId};
 use kt_ops::words::count;
 
-use super::{Hazard, Overlap};
+use super::Overlap;
 use crate::accounting::ranges::Ranges;
-use crate::error::{Error, Result, refused};
+use crate::error::{Error, Result};
 use crate::options::{NewerKeys, Options};
 use crate::transfer::sink::SourcePartition;
 
@@ -38,12 +40,41 @@ struct Conflicts {
     outdated: Vec<i64>,
 }
 
+pub(super) fn refuse_open_transaction(options: &Options, partition: &TopicPartition) -> Result {
+    if options.newer_keys == NewerKeys::Overwrite {
+        return Ok(());
+    }
+
+    options.permit(Harm::new(
+        HarmId::OVERWRITTEN_VALUES,
+        format!(
+            "older records may replace newer ones that wait behind an open transaction in the compacted partition \
+             {partition} of the target"
+        ),
+        "stop the topic's producers, and run this again when the transaction has ended",
+    ))
+}
+
+/// For a target that the user cannot read. Records without keys replace nothing.
+async fn refuse_unchecked(options: &Options, overlap: &Overlap<'_>, topic: &str) -> Result {
+    let first = overlap.source.open_tolerantly()?.next().await?;
+    if options.newer_keys == NewerKeys::Overwrite || !first.is_some_and(|record| record.has_key) {
+        return Ok(());
+    }
+
+    options.permit(Harm::new(
+        HarmId::OVERWRITTEN_VALUES,
+        format!("older records may replace newer values in topic {topic} of the target, which you cannot read"),
+        "ask for Read and DescribeConfigs on the topic, or copy to a new topic with --rename",
+    ))
+}
+
 /// Checks the overlaps of compacted topics, and acts on the conflicts as `--newer-keys` says. Returns the offsets of
 /// the source that the copy has to skip.
 pub(super) async fn check(
     options: &Options,
     overlaps: &[Overlap<'_>],
-    hazards: &mut Vec<Hazard>,
+    losses: &mut Vec<String>,
     notify: &dyn Fn(&str),
 ) -> Result<Vec<(SourcePartition, Ranges)>> {
     let keeps_newer = options.newer_keys == NewerKeys::Keep;
@@ -55,10 +86,9 @@ pub(super) async fn check(
 
         for overlap in topic_overlaps {
             let conflicts = match find_conflicts(overlap, keeps_newer).await {
-                // Without the permission to read, the copy can still go on with a hazard. But `--newer-keys keep` has
-                // to know which records to skip, so it fails.
+                // `--newer-keys keep` has to know which records to skip, so it fails without the permission to read.
                 Err(Error::Kafka(e)) if e.is_authorization() && !keeps_newer => {
-                    hazards.push(Hazard::UnknownKeys(topic.clone()));
+                    refuse_unchecked(options, overlap, &topic).await?;
                     break;
                 }
                 conflicts => conflicts?,
@@ -73,18 +103,22 @@ pub(super) async fn check(
         if keys == 0 {
             continue;
         }
+
+        let effect = format!(
+            "older records would replace the newer values or tombstones of {} in topic {topic} of the target",
+            count(keys, "key")
+        );
         match options.newer_keys {
             NewerKeys::Keep => notify(&format!(
                 "skipping the records of {} with newer values in topic {topic} of the target",
                 count(keys, "key")
             )),
-            NewerKeys::Overwrite => hazards.push(Hazard::NewerKeys { topic, keys }),
-            NewerKeys::Refuse => {
-                let hazard = Hazard::NewerKeys { topic, keys };
-                return Err(refused(format!(
-                    "{hazard}; add '--newer-keys keep' to skip those records, or '--newer-keys overwrite'"
-                )));
-            }
+            NewerKeys::Overwrite => losses.push(effect),
+            NewerKeys::Refuse => options.permit(Harm::new(
+                HarmId::OVERWRITTEN_VALUES,
+                effect,
+                "add '--newer-keys keep' to skip those records",
+            ))?,
         }
     }
     Ok(skipped)
@@ -129,7 +163,7 @@ async fn last_target_records(overlap: &Overlap<'_>, first_hash: u64) -> Result<(
 
     let mut digests = overlap.target.open_tolerantly()?;
     while let Some(digest) = digests.next().await? {
-        if !(first_hash..=last_hash).contains(&digest.key) {
+        if !digest.has_key || !(first_hash..=last_hash).contains(&digest.key) {
             continue;
         }
 

@@ -6,56 +6,80 @@
 
 use std::collections::HashSet;
 
-use super::{Hazard, Overlap};
+use kt_client::admin::{IsolationLevel, OffsetSpec};
+use kt_ops::harm::{Harm, HarmId};
+
+use super::Overlap;
 use crate::compare::digests::Log;
-use crate::error::{Error, Result, refused};
+use crate::error::{Error, Result};
 use crate::options::{Options, Start};
 use crate::planning::look_ahead::SAMPLE;
 
-/// How many partitions of each topic are sampled.
+/// How many partitions of each topic are sampled. A copy from the beginning would repeat records in all of them, but a
+/// range such as `--last 1h` may overlap with the last one in only a few.
 const SAMPLED_PARTITIONS: usize = 3;
+const SAMPLED_PARTITIONS_OF_RANGE: usize = 50;
 
-/// Returns a hazard for each topic that would get duplicates. For a copy from the beginning, that is an error instead.
-pub(super) async fn check(options: &Options, overlaps: &[Overlap<'_>]) -> Result<Vec<Hazard>> {
-    let mut hazards = Vec::new();
+/// Refuses a topic that would get duplicates.
+pub(super) async fn check(options: &Options, overlaps: &[Overlap<'_>]) -> Result {
     // `--restart` copies records again on purpose. `handover` is set if this job takes over from another job, and
     // resumes exactly where that one stopped.
-    if options.restarts || options.handover.is_some() {
-        return Ok(hazards);
+    if options.restarts || options.handover.is_some() || !options.checks(HarmId::DUPLICATE_RECORDS) {
+        return Ok(());
     }
+
+    let max_partitions = match options.start {
+        Start::First => SAMPLED_PARTITIONS,
+        Start::Offset(_) | Start::Time(_) | Start::Last(_) => SAMPLED_PARTITIONS_OF_RANGE,
+    };
 
     for topic_overlaps in overlaps.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
-        if has_common_record(topic_overlaps).await? {
-            hazards.push(Hazard::Repeats(
-                options.names[topic_overlaps[0].partition.topic].clone(),
-            ));
+        let topic = &options.names[topic_overlaps[0].partition.topic];
+        let sampled = &topic_overlaps[..topic_overlaps.len().min(max_partitions)];
+
+        if has_common_record(sampled).await? {
+            options.permit(Harm::new(
+                HarmId::DUPLICATE_RECORDS,
+                format!(
+                    "topic {topic} of the target already has records of this copy, but there is no ledger of that \
+                     here, so they would be there twice"
+                ),
+                "run it with the journal directory of the earlier run (KT_JOURNAL), or start later with --from-time",
+            ))?;
         }
     }
-
-    // Ranges such as `--last 1h` may overlap on purpose, so only a copy from the beginning is refused.
-    if matches!(options.start, Start::First)
-        && let Some(hazard) = hazards.first()
-    {
-        return Err(refused(format!(
-            "{hazard}; run it with the journal directory of the earlier run (KT_JOURNAL), start later with \
-             --from-time, or copy everything again with --restart"
-        )));
-    }
-    Ok(hazards)
+    Ok(())
 }
 
-/// Whether any sampled partition of one topic has a record on both sides.
+/// Whether any of these partitions has a record on both sides.
 async fn has_common_record(partitions: &[Overlap<'_>]) -> Result<bool> {
-    for overlap in partitions.iter().take(SAMPLED_PARTITIONS) {
-        match samples_intersect(overlap).await {
-            Ok(true) => return Ok(true),
-            Ok(false) => {}
-            // A user with Write permission on a target may lack Read permission. The copy then runs without this check.
-            Err(Error::Kafka(e)) if e.is_authorization() => break,
-            Err(e) => return Err(e),
+    for overlap in partitions {
+        let has_common = match samples_intersect(overlap).await {
+            // A user with Write permission on a target may lack Read permission.
+            Err(Error::Kafka(e)) if e.is_authorization() => has_first_timestamp(overlap).await?,
+            has_common => has_common?,
+        };
+
+        if has_common {
+            return Ok(true);
         }
     }
     Ok(false)
+}
+
+/// Whether a foreign record of the target has the very timestamp of the first record to copy. That needs only Describe.
+async fn has_first_timestamp(overlap: &Overlap<'_>) -> Result<bool> {
+    let first = overlap.source.open_tolerantly()?.next().await?;
+    let (Some(first), Some(admin)) = (first, overlap.target.source.admin()) else {
+        return Ok(false);
+    };
+
+    let partition = overlap.partition.named(overlap.target.topics);
+    let lookups = [(partition, OffsetSpec::Timestamp(first.timestamp.max(0)))];
+    let responses = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+
+    let mut found = responses.into_iter().filter_map(|(_, response)| response.ok());
+    Ok(found.any(|record| record.timestamp == first.timestamp && overlap.foreign.contains(record.offset)))
 }
 
 /// Whether samples of both sides have a record in common. Either side may have deleted its oldest records, so the

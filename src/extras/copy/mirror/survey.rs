@@ -21,7 +21,9 @@ use kt_ops::identity::{Identity, Kinship};
 use super::Flow;
 use super::trail::TopicIds;
 use super::trouble::{self, Warnings};
-use crate::cluster::configs::{DEFAULT_MAX_BYTES, MAX_BYTES};
+use crate::cluster::configs::{
+    Configs, DEFAULT_MAX_BYTES, MAX_BYTES, cleanup_configs, default_topic_configs, keeps_more,
+};
 use crate::cluster::survey::{self as cluster_survey, setting};
 use crate::error::{Error, Result, refused};
 
@@ -378,20 +380,29 @@ impl<'a> TopicSurvey<'a> {
         };
         let is_supported = |key: &str| supported_configs.as_ref().is_none_or(|names| names.contains(key));
 
+        let mut defaults = Vec::new();
+        if !source_configs.is_empty() {
+            defaults = default_topic_configs(self.target).await?;
+        }
+
         let mut new_topics = Vec::new();
         for topic in without_copy(pairs) {
-            let Some(configs) = source_configs.get(&topic.name) else {
+            let Some(entries) = source_configs.get(&topic.name) else {
                 continue;
             };
+
+            let mut configs = self.inherited_cleanup(entries);
+            configs.retain(|key, value| setting(&defaults, key) != Some(value));
+
+            let desired = self.desired_configs(entries);
+            configs.extend(desired.filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned()))));
+            configs.retain(|key, _| is_supported(key));
+
             new_topics.push(NewTopic {
                 name: self.flow.names.remote(&topic.name),
                 partitions: Some(i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX)),
                 replication_factor: Some(self.flow.replication_factor),
-                configs: self
-                    .desired_configs(configs)
-                    .filter(|(key, _)| is_supported(key))
-                    .filter_map(|(key, value)| Some((key.into(), value?.into())))
-                    .collect(),
+                configs: configs.into_iter().collect(),
                 ..NewTopic::default()
             });
         }
@@ -470,6 +481,18 @@ impl<'a> TopicSurvey<'a> {
         })
     }
 
+    /// Returns the cleanup policy and the limits that a source topic has from the file or the defaults of its broker.
+    /// MirrorMaker 2 does not copy them, so that a copy may delete what its source keeps.
+    fn inherited_cleanup(&self, entries: &[ConfigEntry]) -> Configs {
+        let is_inherited = |entry: &ConfigEntry| entry.is_default() || entry.source == ConfigSource::StaticBrokerConfig;
+
+        let mut configs = cleanup_configs(entries);
+        configs.retain(|key, _| {
+            self.flow.configs.admits(key) && entries.iter().any(|entry| entry.name == *key && is_inherited(entry))
+        });
+        configs
+    }
+
     /// Updates the configs of the topics' copies, if the flow syncs configs. In either case, it returns the
     /// `max.message.bytes` of each copy, by the name of the source topic.
     async fn sync_configs(&mut self, names: Vec<String>) -> Result<HashMap<String, usize>> {
@@ -534,8 +557,22 @@ impl<'a> TopicSurvey<'a> {
             .map(|entry| (entry.name.as_str(), entry.value.as_deref()))
             .collect();
 
+        let inherited = self.inherited_cleanup(in_source);
+        let mut desired_configs: BTreeMap<_, _> = self.desired_configs(in_source).collect();
+
+        for (key, value) in &inherited {
+            let keeps_less = setting(in_target, key).is_some_and(|current| keeps_more(key, value, current));
+
+            // The target's default must not take the place of an override, because it may keep less than the source.
+            let would_lose_override =
+                desired_configs.contains_key(key.as_str()) && overrides.contains_key(key.as_str());
+            if keeps_less || would_lose_override {
+                desired_configs.insert(key, Some(value));
+            }
+        }
+
         let mut ops = Vec::new();
-        for (key, desired) in self.desired_configs(in_source) {
+        for (key, desired) in desired_configs {
             let is_supported = in_target.iter().any(|entry| entry.name == key);
             let current = overrides.get(key).copied().flatten();
             if !is_supported || current == desired {

@@ -59,7 +59,7 @@ impl ReadPlan {
                 let what =
                     format!("{waiting} records of partition {partition} are due, but wait behind offset {offset}");
                 tell(&format!(
-                    "warning: {what}, which is newer; a later run copies them, and so does a fixed --until-time"
+                    "{what}, which is newer; a later run copies them, and so does a fixed --until-time"
                 ));
             }
         }

@@ -1,10 +1,9 @@
 //! A [`Job`] is one run of a copy, and the entry point of this crate.
 //!
 //! [`Job::prepare`] plans the run, and makes every check that is possible without changing the target. The caller can
-//! then show the planned edits and hazards, before [`Job::execute`] sets up the target and copies the records.
+//! then show the planned edits, before [`Job::execute`] sets up the target and copies the records.
 //!
-//! An *inventory* lists the source's topics to copy. A *hazard* is something that the copy would destroy, duplicate or
-//! expose. A *gap*, or `Shortfall`, is something that should be copied but is missing. A *ledger* is the local file in
+//! An *inventory* lists the source's topics to copy. A *gap*, or `Shortfall`, is something that should be copied but is missing. A *ledger* is the local file in
 //! which a copy to a cluster records its progress.
 
 use std::collections::{BTreeSet, HashMap};
@@ -13,6 +12,7 @@ use std::path::PathBuf;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use kt_client::consumer::Scope;
+use kt_formats::boxed;
 use kt_ops::plan::Edit;
 use kt_ops::records::{Filter, Pattern};
 
@@ -20,7 +20,7 @@ use crate::Watcher;
 use crate::accounting::shortfall::Shortfall;
 use crate::catalog::SchemaTranslator;
 use crate::error::{Error, Result, about, refused};
-use crate::hazards::{self, Hazard};
+use crate::hazards;
 use crate::inventory::{Inventory, Snapshot, Topic};
 use crate::options::Options;
 use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
@@ -55,6 +55,14 @@ impl Prepared {
             Self::Backup(target) => target.earlier(partition),
         }
     }
+
+    /// Whether the target has got any record through earlier runs.
+    pub fn has_copies(&mut self) -> Result<bool> {
+        Ok(match self {
+            Self::Cluster(target) => !target.history.first_copied()?.is_empty(),
+            Self::Backup(target) => target.has_records(),
+        })
+    }
 }
 
 /// A copy that is ready to run.
@@ -62,7 +70,9 @@ impl Prepared {
 pub struct Job {
     pub(crate) read_plan: ReadPlan,
     pub(crate) target: Prepared,
-    hazards: Vec<Hazard>,
+    /// The losses that the options ask for, apart from those of changed configs.
+    losses: Vec<String>,
+    is_reviewed: bool,
     /// Holds the ledger of a copy that cannot be resumed.
     _temporary_ledger_dir: Option<tempfile::TempDir>,
 }
@@ -119,9 +129,17 @@ async fn may_have_same_topic(target: &Cluster, topic: &Topic) -> bool {
     }
 }
 
-/// Fails for the topics that the user cannot read, and warns of groups that the user cannot see.
-async fn check_permissions(source: &Source, topics: &[Topic], tell: &dyn Fn(&str)) -> Result {
-    let Some(admin) = source.admin() else { return Ok(()) };
+/// Fails for the topics that the user cannot read, and notes whether there may be groups that the user cannot see.
+async fn check_permissions(source: &Source, snapshot: &mut Snapshot, tell: &dyn Fn(&str)) -> Result {
+    let topics = &snapshot.inventory.topics;
+
+    let Some(admin) = source.admin() else {
+        let mut pairs = topics.iter().zip(&snapshot.details);
+        if pairs.any(|(topic, details)| topic.groups.is_some() && details.may_lack_groups) {
+            tell("the backup has only the groups that its user was allowed to describe");
+        }
+        return Ok(());
+    };
 
     let names: Vec<_> = topics.iter().map(|topic| topic.name.clone()).collect();
     let (unreadable, hidden_groups) = tokio::join!(
@@ -132,10 +150,23 @@ async fn check_permissions(source: &Source, topics: &[Topic], tell: &dyn Fn(&str
         return Err(Error::Topics(unreadable));
     }
 
-    if let Some(reason) = hidden_groups? {
+    let hidden_groups = hidden_groups?;
+    if let Some(reason) = hidden_groups {
         tell(&format!("warning: {reason}"));
     }
+    for details in &mut snapshot.details {
+        details.may_lack_groups = hidden_groups.is_some() || !snapshot.denied_groups.is_empty();
+    }
     Ok(())
+}
+
+/// A live group would seem to lag in a renamed topic that it never reads, so it gets offsets there only on request.
+fn drop_groups_of_renamed(topics: &mut [Topic], options: &Options) {
+    for (topic, name) in topics.iter_mut().zip(&options.names) {
+        if topic.name != *name && !options.with.groups {
+            topic.groups = None;
+        }
+    }
 }
 
 impl Job {
@@ -155,21 +186,25 @@ impl Job {
 
     async fn plan_and_check(
         source: Source,
-        snapshot: Snapshot,
+        mut snapshot: Snapshot,
         target: Target,
         mut options: Options,
         tell: &dyn Fn(&str),
     ) -> Result<Self> {
         let began_ms = kt_java::lang::now_ms();
-        let inventory = &snapshot.inventory;
 
-        check_no_collisions(&source, &target, inventory, &options.names).await?;
+        check_no_collisions(&source, &target, &snapshot.inventory, &options.names).await?;
+        hazards::exclusions::check(&source, &snapshot.inventory.topics, &options).await?;
 
         let is_from_backup = source.admin().is_none();
         if options.follows && is_from_backup {
             return Err(refused("a backup cannot be followed"));
         }
-        check_permissions(&source, &inventory.topics, tell).await?;
+        if matches!(target, Target::Cluster { .. }) {
+            drop_groups_of_renamed(&mut snapshot.inventory.topics, &options);
+        }
+        check_permissions(&source, &mut snapshot, tell).await?;
+        let inventory = &snapshot.inventory;
 
         let mut to_read = OffsetsToRead::default();
         let mut limits = None;
@@ -177,7 +212,7 @@ impl Job {
 
         let target = match target {
             Target::Backup(backup_options) => {
-                let mut target = backup::Prepared::new(backup_options, inventory, &options, tell).await?;
+                let mut target = backup::Prepared::new(backup_options, &source, inventory, &options, tell).await?;
                 target
                     .set_aside_replaced_topics(&source, &inventory.topics, tell)
                     .await?;
@@ -228,7 +263,8 @@ impl Job {
         let mut job = Self {
             read_plan,
             target,
-            hazards: Vec::new(),
+            losses: Vec::new(),
+            is_reviewed: false,
             _temporary_ledger_dir: temporary_ledger_dir,
         };
 
@@ -236,17 +272,37 @@ impl Job {
         job.choose_offsets(tell).await?;
         job.read_plan.stop_at_horizon(tell).await?;
         job.look_ahead(tell).await?;
+        job.look_for_missed_tombstones(tell).await?;
 
-        job.hazards = match &mut job.target {
+        job.losses = match &mut job.target {
             Prepared::Cluster(target) => hazards::of_cluster(&mut job.read_plan, target, tell).await?,
-            Prepared::Backup(target) => hazards::of_backup(&job.read_plan, target).await?,
+            Prepared::Backup(target) => hazards::of_backup(&mut job.read_plan, target, tell).await?,
         };
         Ok(job)
     }
 
-    /// What the copy would destroy, duplicate or expose. The user should see these before the job runs.
-    pub fn hazards(&self) -> &[Hazard] {
-        &self.hazards
+    /// Passes the planned changes through the gate, which asks before a loss. Running the job does that, too, so this
+    /// is for a caller that makes changes of its own first.
+    ///
+    /// # Errors
+    /// A change would do harm, or the user declines.
+    #[boxed(?Send)]
+    pub async fn review(&mut self) -> Result {
+        if self.is_reviewed {
+            return Ok(());
+        }
+
+        let options = &self.read_plan.options;
+        if let Prepared::Cluster(target) = &self.target {
+            target.review(options).await?;
+        }
+
+        // A job that takes over from another job has the same options, and so the same losses.
+        if options.handover.is_none() {
+            options.reviewer.confirm_losses(&self.losses)?;
+        }
+        self.is_reviewed = true;
+        Ok(())
     }
 
     pub fn source(&self) -> &Source {
@@ -299,13 +355,15 @@ impl Job {
     /// # Errors
     /// The target cannot be set up. Later errors are in the summary.
     pub fn execute<'a>(
-        self,
+        mut self,
         translator: Option<&'a dyn SchemaTranslator>,
         pattern: Option<Pattern>,
         watcher: &'a dyn Watcher,
         stop: LocalBoxFuture<'a, ()>,
     ) -> LocalBoxFuture<'a, Result<Summary>> {
         async move {
+            self.review().await?;
+
             // The temporary directory is bound to a name, so that it lasts until the copy has ended.
             let Self {
                 read_plan,

@@ -13,18 +13,19 @@ use std::collections::BTreeSet;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use kt_formats::TopicPartition;
-use kt_formats::record::Batch;
+use kt_formats::record::{Batch, Record};
 
 use crate::accounting::purges;
 use crate::accounting::shortfall::{Shortfall, restart_advice};
 use crate::catalog::SchemaTranslator;
 use crate::cluster;
 use crate::error::{Error, Result, refused};
+use crate::hazards::masks;
 use crate::options::Start;
 use crate::planning::job::{Job, Prepared};
 use crate::planning::read_plan::ReadPlan;
 use crate::transfer::shape::Piece;
-use crate::transfer::sink::OffsetRange;
+use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::Step;
 
 /// How many offsets of each partition are read by the checks that only take a sample.
@@ -51,11 +52,13 @@ impl Job {
     /// # Errors
     /// The errors that the copy would end with.
     pub fn dry_run<'a>(
-        self,
+        mut self,
         translator: Option<&'a dyn SchemaTranslator>,
         tell: &'a dyn Fn(&str),
     ) -> LocalBoxFuture<'a, Result<Vec<Shortfall>>> {
         async move {
+            self.review().await?;
+
             let Self { read_plan, target, .. } = self;
             let options = &read_plan.options;
             let mut gaps = read_plan.to_read.gaps.clone();
@@ -92,7 +95,7 @@ impl Job {
                 }
             }
 
-            if let Prepared::Cluster(target) = target
+            if let Prepared::Cluster(mut target) = target
                 && read_plan.held_back.is_empty()
             {
                 let remarks = target.dry_run_groups(&read_plan).await?;
@@ -141,7 +144,7 @@ impl ReadPlan {
     ///
     /// If a topic allows larger batches in the source than in the target, reading goes on to the end. Otherwise it
     /// stops as soon as there is a record to copy and each mask has matched.
-    async fn check_sizes_and_masks(&self) -> Result {
+    async fn check_sizes_and_masks(&mut self) -> Result {
         let shapers = self.shapers(None);
         let masks = &self.options.masks;
 
@@ -160,6 +163,7 @@ impl ReadPlan {
 
         let mut scan = self.source.scan(&ranges, &self.topics)?;
         let mut mask_hits = vec![false; masks.len()];
+        let mut similar_fields = vec![None; masks.len()];
         let mut has_records = false;
         while reads_all || !has_records || mask_hits.contains(&false) {
             let Some(fetched) = scan.next_load().await? else { break };
@@ -168,28 +172,44 @@ impl ReadPlan {
             let topic = scan.source_partition(&fetched.partition).topic;
             let pieces = shapers[topic].shape(&fetched, &mut mask_hits)?;
             has_records |= pieces.iter().any(|piece| piece.batch.is_some());
+
+            masks::look_for_similar_fields(masks, &mask_hits, &fetched, &mut similar_fields)?;
         }
 
-        // Without records, no mask can match. If the copy is resumed, its first run has checked the masks, and the few
-        // records that have come since may well lack the field.
-        if !has_records || self.to_read.is_resumed {
-            return Ok(());
+        masks::refuse_near_misses(&self.options, &mask_hits, &similar_fields)?;
+
+        // Once the masks have been checked, the few records that come later may well lack a field.
+        if has_records && !self.to_read.are_masks_checked {
+            masks::require_hits(&self.options, &mask_hits)?;
+            self.to_read.are_masks_checked = true;
         }
-        for (mask, has_matched) in masks.iter().zip(mask_hits) {
-            if !has_matched {
-                return Err(refused(format!("--mask {mask}: no record has this field")));
+        Ok(())
+    }
+
+    /// Calls `each` with the records in `ranges` as the target would get them, except for their offsets and schema ids.
+    pub async fn visit(&self, ranges: &[OffsetRange], mut each: impl FnMut(SourcePartition, &Record<'_>)) -> Result {
+        let shapers = self.shapers(None);
+        let mut mask_hits = vec![false; self.options.masks.len()];
+
+        let mut scan = self.source.scan(ranges, &self.topics)?;
+        while let Some(fetched) = scan.next_load().await? {
+            let partition = scan.source_partition(&fetched.partition);
+            let pieces = shapers[partition.topic].shape(&fetched, &mut mask_hits)?;
+
+            for bytes in pieces.iter().filter_map(|piece| piece.batch.as_ref()) {
+                let Some(batch) = Batch::parse(bytes)? else { continue };
+
+                let mut records = batch.records()?;
+                while let Some(record) = records.next().transpose()? {
+                    each(partition, &record);
+                }
             }
         }
         Ok(())
     }
 
-    /// Returns the topics that have a batch to copy in `ranges` for which `test` holds. `test` gets the topic's index,
-    /// and the batch's first timestamp.
-    pub async fn topics_with(
-        &self,
-        ranges: &[OffsetRange],
-        test: impl Fn(usize, i64) -> bool,
-    ) -> Result<BTreeSet<usize>> {
+    /// Returns the topics that have any record to copy in `ranges`.
+    async fn topics_with_records(&self, ranges: &[OffsetRange]) -> Result<BTreeSet<usize>> {
         let shapers = self.shapers(None);
         let mut scan = self.source.scan(ranges, &self.topics)?;
         let candidates: BTreeSet<_> = ranges.iter().map(|range| range.partition.topic).collect();
@@ -202,21 +222,11 @@ impl ReadPlan {
             let topic = scan.source_partition(&fetched.partition).topic;
             let pieces = shapers[topic].shape(&fetched, &mut mask_hits)?;
 
-            for bytes in pieces.iter().filter_map(|piece| piece.batch.as_ref()) {
-                if let Ok(Some(batch)) = Batch::parse(bytes)
-                    && test(topic, batch.header.base_timestamp)
-                {
-                    found.insert(topic);
-                    break;
-                }
+            if pieces.iter().any(|piece| piece.batch.is_some()) {
+                found.insert(topic);
             }
         }
         Ok(found)
-    }
-
-    /// Returns the topics that have any record to copy in `ranges`.
-    async fn topics_with_records(&self, ranges: &[OffsetRange]) -> Result<BTreeSet<usize>> {
-        self.topics_with(ranges, |_topic, _timestamp| true).await
     }
 
     /// Reports a backup that has older records than the backup that was restored before. All backups of a cluster share
@@ -264,7 +274,7 @@ impl ReadPlan {
     }
 
     /// Looks for records that would be appended after newer records, which another copy has already written. That is
-    /// refused for a compacted topic, and a warning otherwise.
+    /// refused for a compacted topic, and a note otherwise.
     async fn check_order(&self, target: &cluster::Prepared, tell: &dyn Fn(&str)) -> Result {
         // `copied_end` is the source offset after the last record that other copies have written to the target.
         let mut older = self.to_read.ranges.clone();
@@ -288,7 +298,7 @@ impl ReadPlan {
                     restart_advice(name)
                 )));
             }
-            tell(&format!("warning: {what}"));
+            tell(&what);
         }
         Ok(())
     }

@@ -2,12 +2,16 @@
 //!
 //! 1. [`job`] is the entry point. It prepares a copy with the following steps, and then executes it.
 //! 2. [`read_plan`] is the result of those steps, which `transfer` carries out.
-//! 3. [`offsets`] chooses the offsets that this run has to read.
+//! 3. [`offsets`] chooses the offsets that this run has to read. [`deleted_copies`] adds those that the target has
+//!    lost.
 //! 4. [`horizon`] ends the run before the records that are too new for a relative end time.
 //! 5. [`look_ahead`] reads records without writing them, to find what would fail halfway.
+//! 6. [`tombstones`] looks for the keys whose deletion the copy has missed.
 
+mod deleted_copies;
 pub(crate) mod horizon;
 pub(crate) mod job;
 pub(crate) mod look_ahead;
 pub(crate) mod offsets;
 pub(crate) mod read_plan;
+pub(crate) mod tombstones;

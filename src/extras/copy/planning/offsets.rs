@@ -29,7 +29,7 @@ use crate::transfer::sink::{OffsetRange, ResumePoint, SourcePartition};
 use crate::transfer::source::Kind;
 
 /// How far earlier runs have come, in the partitions that they have copied.
-type ResumePoints = BTreeMap<SourcePartition, ResumePoint>;
+pub(super) type ResumePoints = BTreeMap<SourcePartition, ResumePoint>;
 
 impl Job {
     /// Fills in the ranges and the accounts of the read plan.
@@ -43,6 +43,10 @@ impl Job {
             }
         }
         self.check_earlier_runs(&mut resume_points, tell).await?;
+
+        let has_read_records = resume_points.values().any(|point| point.account.mark.is_some());
+        self.read_plan.to_read.are_masks_checked = has_read_records && self.target.has_copies()?;
+        self.rewind_emptied_partitions(&mut resume_points, tell).await?;
 
         let consumed = self.read_plan.consumed().await?;
         for (partition, resume_point) in &mut resume_points {
@@ -415,7 +419,7 @@ impl ReadPlan {
             for lost in stored.lost.within(&(from..i64::MAX)).iter() {
                 account.lost.insert(lost);
             }
-            account.may_lack_tombstones |= stored.may_lack_tombstones;
+            account.may_lack_tombstones = stored.may_lack_tombstones;
         }
 
         // Leading records that the target already has are not read, except for the last one. The account keeps that
@@ -458,20 +462,6 @@ impl ReadPlan {
             tell(&format!(
                 "warning: earlier runs could not copy {}",
                 wording::brief(&lost)
-            ));
-        }
-
-        let may_lack_tombstones: Vec<_> = self
-            .to_read
-            .accounts
-            .iter()
-            .filter(|(_, account)| account.may_lack_tombstones)
-            .map(|(partition, _)| partition.named(&self.topics))
-            .collect();
-        if !may_lack_tombstones.is_empty() {
-            tell(&format!(
-                "warning: an earlier run may have missed tombstones of {}",
-                wording::list("partition", &may_lack_tombstones)
             ));
         }
     }

@@ -13,6 +13,7 @@ use crate::accounting::shortfall::Shortfall;
 use crate::catalog::SchemaTranslator;
 use crate::inventory::{Topic, TopicDetails};
 use crate::options::Options;
+use crate::planning::tombstones::MissedTombstones;
 use crate::transfer::shape::Shaper;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::Source;
@@ -78,6 +79,10 @@ pub(crate) struct OffsetsToRead {
     pub gaps: Vec<Shortfall>,
     /// Whether any partition continues from an earlier run.
     pub is_resumed: bool,
+    /// Whether the masks have been tried on records, by this run or an earlier one.
+    pub are_masks_checked: bool,
+    /// The tombstones that a backup has missed, and gets in this run.
+    pub missed_tombstones: HashMap<SourcePartition, MissedTombstones>,
 }
 
 /// The records of a partition that the target already has, through other copies between the same topics.

@@ -1,8 +1,10 @@
-//! Reads schemas from the source's registry into a [`Catalog`]. Each schema comes after the schemas that it references.
+//! Reads schemas from the source into a [`Catalog`]. Each schema comes after the schemas that it references.
 
-use kt_schemas::client::{Client, ClientError, Version};
-use kt_schemas::framing::SchemaId;
+use std::collections::BTreeSet;
 
+use kt_schemas::client::Version;
+
+use super::origin::Origin;
 use crate::catalog::Catalog;
 use crate::error::{Result, refused};
 use crate::inventory::Schema;
@@ -11,24 +13,21 @@ const MAX_REFERENCE_DEPTH: usize = 100;
 
 impl Catalog {
     /// Adds all versions of a subject that are not deleted. A missing subject is no error.
-    pub(super) fn add_subject(&mut self, registry: &Client, subject: &str) -> Result {
-        for number in ClientError::if_found(registry.versions(subject))?.unwrap_or_default() {
-            if let Some(version) = ClientError::if_found(registry.version(subject, &number.to_string()))? {
-                self.add_with_references(registry, version, 0)?;
-            }
+    pub(super) fn add_subject(&mut self, origin: &Origin<'_>, subject: &str) -> Result {
+        for version in origin.versions(subject)? {
+            self.add_with_references(origin, version, 0)?;
         }
         Ok(())
     }
 
     /// Adds the schema whose id was found in a record, together with its subject if possible. `topic_subject` is the
-    /// key or value subject of the record's topic. Returns whether the registry has the schema.
-    pub(super) fn add_id(&mut self, registry: &Client, id: u32, topic_subject: &str) -> Result<bool> {
-        let Some(schema) = ClientError::if_found(registry.text_of(&SchemaId::Id(id), Some(topic_subject)))? else {
+    /// key or value subject of the record's topic. Returns whether the source has the schema.
+    pub(super) fn add_id(&mut self, origin: &Origin<'_>, id: u32, topic_subject: &str) -> Result<bool> {
+        let Some(schema) = origin.text(id, topic_subject)? else {
             return Ok(false);
         };
 
-        // Errors are ignored, because some registries do not support this request, and some users lack the permission.
-        let subjects = registry.subjects_of(id).unwrap_or_default();
+        let subjects = origin.subjects_of(id);
         // Besides the topic's own subject, only those named after a record type are tried, such as `com.example.Order`.
         // The key and value subjects of other topics belong to the copies of those topics.
         let record_name_subjects = subjects
@@ -37,7 +36,7 @@ impl Catalog {
             .filter(|name| !name.ends_with("-key") && !name.ends_with("-value"));
 
         for subject in std::iter::once(topic_subject).chain(record_name_subjects) {
-            self.add_subject(registry, subject)?;
+            self.add_subject(origin, subject)?;
             if self.schemas.iter().any(|schema| schema.id == id) {
                 return Ok(true);
             }
@@ -52,11 +51,24 @@ impl Catalog {
             id,
             schema,
         };
-        self.add_with_references(registry, retired, 0)?;
+        self.add_with_references(origin, retired, 0)?;
         Ok(true)
     }
 
-    fn add_with_references(&mut self, registry: &Client, found: Version, depth: usize) -> Result {
+    /// Adds the compatibility levels of the subjects that have none yet.
+    pub(super) fn add_levels(&mut self, origin: &Origin<'_>) {
+        let subjects: BTreeSet<_> = self.schemas.iter().map(|schema| &schema.subject).collect();
+
+        for subject in subjects {
+            if !self.usage.levels.contains_key(subject)
+                && let Some(level) = origin.level(subject)
+            {
+                self.usage.levels.insert(subject.clone(), level);
+            }
+        }
+    }
+
+    fn add_with_references(&mut self, origin: &Origin<'_>, found: Version, depth: usize) -> Result {
         let Version {
             subject,
             version,
@@ -75,8 +87,8 @@ impl Catalog {
         }
 
         for reference in &schema.references {
-            let referenced = registry.any_version(&reference.subject, reference.version)?;
-            self.add_with_references(registry, referenced, depth + 1)?;
+            let referenced = origin.any_version(&reference.subject, reference.version)?;
+            self.add_with_references(origin, referenced, depth + 1)?;
         }
 
         self.schemas.push(Schema {

@@ -12,33 +12,56 @@ use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 
 use kt_formats::record::Record;
+use kt_ops::harm::{Consent, Harm, HarmId};
 use kt_ops::plan::{Edit, Gate};
-use kt_schemas::client::{Client, ClientError};
+use kt_schemas::client::Client;
 use kt_schemas::framing::{KEY_HEADER, VALUE_HEADER};
 use kt_schemas::record::{Dialect, Framed};
 
+use super::origin::Origin;
 use super::register::{Mode, Registrar, TargetVersions};
 use super::subject_of;
 use crate::catalog::{Catalog, SchemaTranslator, Side, id_of};
-use crate::error::{Result, refused};
+use crate::error::Result;
 use crate::inventory::Topic;
 use crate::transfer::source::Source;
 
 /// Java's `LongSerializer` writes this many bytes, and most of its numbers begin with a zero byte.
-const LONG_BYTES: usize = 8;
+pub(super) const LONG_BYTES: usize = 8;
 /// After this many unknown ids in the keys or the values of a topic, no more ids are looked up for them.
 const MAX_UNKNOWN_IDS: usize = 1000;
 
+/// Whether the header that names the schema of a key or a value has a numeric id rather than a GUID. `None` if the
+/// record has no such header.
+pub(super) fn has_id_in_header(side: Side, record: &Record<'_>) -> Option<bool> {
+    let name = if side == Side::Key { KEY_HEADER } else { VALUE_HEADER };
+    let header = record
+        .headers
+        .into_iter()
+        .find(|header| header.key == name.as_bytes())?;
+
+    Some(header.value.and_then(id_of).is_some())
+}
+
+pub(super) fn untranslated_header(topic: &str, side: Side) -> Harm {
+    Harm::new(
+        HarmId::WRONG_SCHEMA_ID,
+        format!("{side}s of topic {topic} have their schema id in a header, where it is not translated"),
+        "skip the topic with --exclude, or import the schemas with their ids and add --keep-schema-ids",
+    )
+}
+
 /// The registries between which schemas are copied, and the options for it.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Route<'a> {
-    /// The source's registry. A backup as the source needs none, because it contains its schemas.
-    pub from: Option<&'a Client>,
+    /// Where the source's schemas are read, besides those that a backup has stored with its topics.
+    pub from: Option<Origin<'a>>,
     /// The target's registry. A backup as the target needs none, because it stores the schemas itself.
     pub to: Option<&'a Client>,
     pub gate: Option<&'a Gate>,
+    pub consent: Consent,
     pub is_dry_run: bool,
-    /// Whether a record whose schema the source lacks is copied as it is. Otherwise, it fails the copy.
+    /// Whether a record whose schema the source lacks is copied as it is. Otherwise, it is a harm.
     pub keeps_unknown_ids: bool,
     /// Receives warnings and notes.
     pub tell: fn(&str),
@@ -96,8 +119,12 @@ impl SideState {
 }
 
 impl TopicSchemas {
-    fn new(source: &Source, topic: &Topic, copy_name: &str) -> Self {
-        let (name, catalog) = source.catalog(topic);
+    fn new(source: &Source, origin: Option<&Origin<'_>>, topic: &Topic, copy_name: &str) -> Self {
+        let (name, mut catalog) = source.catalog(topic);
+        if let Some(origin) = origin {
+            catalog.add_levels(origin);
+        }
+
         Self {
             name,
             copy_name: copy_name.to_owned(),
@@ -142,22 +169,22 @@ impl<'a> SchemaCopier<'a> {
         let mode = if route.is_dry_run { Mode::DryRun } else { Mode::Register };
         let registrar = route
             .to
-            .map(|to| Registrar::new(to, route.gate, mode).with_source(route.from));
+            .map(|to| Registrar::new(to, route.gate, mode).with_source(route.from.clone()));
         let topics = topics
             .iter()
             .zip(names)
-            .map(|(topic, name)| RefCell::new(TopicSchemas::new(source, topic, name)));
+            .map(|(topic, name)| RefCell::new(TopicSchemas::new(source, route.from.as_ref(), topic, name)));
         let copier = Self {
-            route,
-            registrar: RefCell::new(registrar),
             topics: topics.collect(),
+            route: route.clone(),
+            registrar: RefCell::new(registrar),
         };
 
         // A dry run over all topics comes first, so that an incompatible schema is found before any is registered.
         if let Some(to) = route.to
             && !route.is_dry_run
         {
-            let mut dry_run = Registrar::new(to, None, Mode::DryRun).with_source(route.from);
+            let mut dry_run = Registrar::new(to, None, Mode::DryRun).with_source(route.from.clone());
             for topic in copier.topics.iter().map(RefCell::borrow) {
                 dry_run.register_missing(
                     &topic.catalog,
@@ -202,13 +229,11 @@ impl<'a> SchemaCopier<'a> {
     fn translate(&self, topic: &mut TopicSchemas, side: Side, record: &Record<'_>) -> Result<Option<u32>> {
         let has_subject = topic.sides[side as usize].has_subject;
 
-        let id_header = if side == Side::Key { KEY_HEADER } else { VALUE_HEADER };
-        let mut headers = record.headers.into_iter();
-        if let Some(header) = headers.find(|header| header.key == id_header.as_bytes()) {
-            // A header has either a numeric id or a GUID. A GUID is the same in every registry, so it needs no warning
-            // if its schema is copied with the topic's subject.
-            let has_numeric_id = header.value.and_then(id_of).is_some();
-            if has_numeric_id || !has_subject {
+        // A GUID is the same in every registry, so it needs no warning if its schema is copied with the topic's subject.
+        if let Some(is_numeric) = has_id_in_header(side, record) {
+            if is_numeric && self.route.to.is_some() {
+                self.route.consent.permit(untranslated_header(&topic.name, side))?;
+            } else if is_numeric || !has_subject {
                 self.warn_once(topic, side, "has its schema id in a header, which is not translated");
             }
             return Ok(None);
@@ -229,11 +254,13 @@ impl<'a> SchemaCopier<'a> {
 
         // The source has no schema for the id.
         if has_subject && self.route.to.is_some() && !self.route.keeps_unknown_ids {
-            return Err(refused(format!(
-                "its {side} has schema id {id}, of which the source has no schema; --keep-unknown-ids copies such \
-                 records as they are"
-            )));
+            self.route.consent.permit(Harm::new(
+                HarmId::WRONG_SCHEMA_ID,
+                format!("its {side} has schema id {id}, of which the source has no schema"),
+                "start after the record with --partition and --offset, or skip the topic with --exclude",
+            ))?;
         }
+
         // Without a subject, bytes that look like a serialized number need no warning.
         let may_be_plain_number = id == 0 || bytes.len() == LONG_BYTES;
         if has_subject || !may_be_plain_number {
@@ -249,8 +276,8 @@ impl<'a> SchemaCopier<'a> {
         let state = &mut topic.sides[side as usize];
         let subject = subject_of(&topic.name, side);
 
-        // Without a source registry, the catalog already has all schemas that can be found.
-        let Some(registry) = self.route.from else {
+        // Without an origin, the catalog already has all schemas that can be found.
+        let Some(origin) = &self.route.from else {
             return Ok(false);
         };
         // This fails for the id 0, which no registry assigns.
@@ -263,7 +290,7 @@ impl<'a> SchemaCopier<'a> {
 
         // Without a subject, the bytes may only look as if they had a schema id, so they must decode with the schema.
         if !state.has_subject {
-            let Some(schema) = ClientError::if_found(registry.schema_of(&framed.id, Some(&subject)))? else {
+            let Some(schema) = origin.schema(id, &subject)? else {
                 state.unknown_ids.insert(id);
                 return Ok(false);
             };
@@ -280,11 +307,12 @@ impl<'a> SchemaCopier<'a> {
             }
         }
 
-        if !topic.catalog.add_id(registry, id, &subject)? {
+        if !topic.catalog.add_id(origin, id, &subject)? {
             state.unknown_ids.insert(id);
             return Ok(false);
         }
         topic.catalog.usage.ids.insert((side, id));
+        topic.catalog.add_levels(origin);
         self.register_new_schemas(topic)?;
         Ok(true)
     }

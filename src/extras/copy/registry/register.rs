@@ -16,6 +16,7 @@ use kt_ops::plan::{Edit, Gate, Resource, State};
 use kt_schemas::client::{Client, ClientError, Reference, SchemaText, Setting, Version};
 use kt_schemas::{Dependency, Direction};
 
+use super::origin::Origin;
 use super::subject_of;
 use crate::catalog::{Catalog, Side};
 use crate::error::{Result, refused};
@@ -45,12 +46,14 @@ pub(crate) struct Registrar<'a> {
     /// If it is set, each registration passes through it, and is written to the journal of changes.
     gate: Option<&'a Gate>,
     mode: Mode,
-    /// The source's registry, to look up versions that were deleted there after an earlier copy.
-    source: Option<&'a Client>,
+    /// The source's schemas, to look up versions that were deleted there after an earlier copy.
+    source: Option<Origin<'a>>,
     /// Maps a subject and version in the target to the version number in the source, or to [`RETIRED_VERSION`].
     source_versions: HashMap<(String, i64), i64>,
     /// The schemas that a dry run would have added to each subject.
     planned: HashMap<String, Vec<PlannedSchema>>,
+    /// The subjects that are new in the target, with the compatibility levels that they have in the source.
+    new_subjects: HashMap<String, String>,
     /// The registrations that were attempted or planned.
     pub edits: Vec<Edit>,
     /// Messages about schemas that went to a fallback subject.
@@ -76,7 +79,7 @@ fn find_referenced(earlier: &[Schema], subject: &str, version: i64) -> Option<us
 }
 
 /// Parses the schema at `index`, with all schemas that it references directly or indirectly.
-fn parse(schemas: &[Schema], index: usize) -> Option<kt_schemas::Schema> {
+pub(super) fn parse(schemas: &[Schema], index: usize) -> Option<kt_schemas::Schema> {
     let mut referenced = BTreeSet::new();
     let mut pending = vec![index];
     while let Some(current) = pending.pop() {
@@ -169,12 +172,13 @@ impl<'a> Registrar<'a> {
             source: None,
             source_versions: HashMap::new(),
             planned: HashMap::new(),
+            new_subjects: HashMap::new(),
             edits: Vec::new(),
             notes: Vec::new(),
         }
     }
 
-    pub fn with_source(self, source: Option<&'a Client>) -> Self {
+    pub fn with_source(self, source: Option<Origin<'a>>) -> Self {
         Self { source, ..self }
     }
 
@@ -266,6 +270,9 @@ impl<'a> Registrar<'a> {
             return Ok(fallback);
         }
         if self.is_newer_than_latest(&subject, schema)? {
+            if let Some(level) = catalog.usage.levels.get(&schema.subject) {
+                self.give_level_to_new_subject(&subject, level)?;
+            }
             self.check_compatible_in_dry_run(&subject, text, parse(&catalog.schemas, index).as_ref())?;
             return Ok(subject);
         }
@@ -282,6 +289,46 @@ impl<'a> Registrar<'a> {
             schema.version
         ));
         Ok(fallback)
+    }
+
+    /// A subject that exists in the target keeps its level.
+    fn give_level_to_new_subject(&mut self, subject: &str, level: &str) -> Result {
+        let is_known = self.mode == Mode::Import || self.new_subjects.contains_key(subject);
+        if is_known || ClientError::if_found(self.registry.versions(subject))?.is_some() {
+            return Ok(());
+        }
+        self.new_subjects.insert(subject.to_owned(), level.to_owned());
+
+        // A user who may register schemas may lack the permission to read or change this setting.
+        let current = self.registry.setting(Setting::Compatibility, Some(subject));
+        if self.mode == Mode::Register
+            && current.is_ok_and(|current| current != level)
+            && let Err(e) = self.registry.set(Setting::Compatibility, Some(subject), level)
+        {
+            self.notes.push(format!(
+                "warning: subject {subject} did not get the compatibility level {level}: {e}"
+            ));
+        }
+        Ok(())
+    }
+
+    /// A new subject gets all versions of its source, also one that was registered there under a laxer level.
+    fn register_in_history(&self, subject: &str, schema: &SchemaText) -> Result<(), ClientError> {
+        const INCOMPATIBLE: i64 = 409;
+
+        let normalize = false;
+        let register = || self.registry.register(subject, schema, normalize).map(drop);
+        let set_level = |level: &str| self.registry.set(Setting::Compatibility, Some(subject), level);
+
+        match (register(), self.new_subjects.get(subject)) {
+            (Err(ClientError::Refused { code: INCOMPATIBLE, .. }), Some(level)) => {
+                set_level("NONE")?;
+                let registered = register();
+                set_level(level)?;
+                registered
+            }
+            (registered, _) => registered,
+        }
     }
 
     fn planned(&self, subject: &str) -> &[PlannedSchema] {
@@ -310,7 +357,7 @@ impl<'a> Registrar<'a> {
         }
 
         // The target's latest version may be an earlier version that the source has deleted since it was copied.
-        let Some(source) = self.source else { return Ok(false) };
+        let Some(source) = &self.source else { return Ok(false) };
         let mut earlier_versions = (1..schema.version)
             .rev()
             .filter_map(|number| source.any_version(&schema.subject, number).ok());
@@ -327,7 +374,7 @@ impl<'a> Registrar<'a> {
         text: Option<&SchemaText>,
         parsed: Option<&kt_schemas::Schema>,
     ) -> Result {
-        if self.mode != Mode::DryRun {
+        if self.mode != Mode::DryRun || self.new_subjects.contains_key(subject) {
             return Ok(());
         }
 
@@ -396,8 +443,7 @@ impl<'a> Registrar<'a> {
             return Ok(new);
         }
 
-        let normalize = false;
-        let register = || self.registry.register(subject, &new.schema, normalize).map(drop);
+        let register = || self.register_in_history(subject, &new.schema);
 
         // After some errors, such as a timeout, the registry may have the schema anyway. `may_be_applied` tells the
         // gate which errors those are.

@@ -8,6 +8,8 @@ use kt_ops::records::members::Members;
 use kt_ops::records::path::{Part, Path, Step};
 use serde_json::value::RawValue;
 
+use crate::hazards::exclusions::is_near_miss;
+
 /// A path such as `value.customer.email` or `value.items[].card`.
 #[derive(Clone, Debug)]
 pub struct Mask {
@@ -93,16 +95,37 @@ fn placeholder(json: &str) -> &'static str {
     }
 }
 
+/// The JSON may follow a schema id (a zero byte and four more), or a UTF-8 byte order mark.
+fn json_of(bytes: &[u8]) -> serde_json::Result<&RawValue> {
+    match bytes {
+        [0, _, _, _, _, json @ ..] | [0xef, 0xbb, 0xbf, json @ ..] | json => serde_json::from_slice(json),
+    }
+}
+
 impl Mask {
+    /// Returns a field of a key or a value that stands where the path expects one with almost the same name.
+    pub(crate) fn similar_field(&self, bytes: &[u8]) -> Option<String> {
+        let json = json_of(bytes).ok()?;
+
+        for (depth, step) in self.steps.iter().enumerate() {
+            let Step::Field(expected) = step else { continue };
+
+            let mut parents = Vec::new();
+            find(json, &[&self.steps[..depth], &[Step::Each]].concat(), &mut parents).ok()?;
+
+            let objects = parents.into_iter().flat_map(serde_json::from_str::<Members<'_>>);
+            let names: Vec<_> = objects.flat_map(|members| members.0).map(|(name, _)| name).collect();
+            if !names.contains(expected) {
+                return names.into_iter().find(|name| is_near_miss(expected, name));
+            }
+        }
+        None
+    }
+
     /// Returns the masked key or value, or `None` if it does not have the field.
     pub(crate) fn apply(&self, bytes: &[u8]) -> serde_json::Result<Option<Vec<u8>>> {
-        // The JSON may follow a schema id (a zero byte and four more), or a UTF-8 byte order mark.
-        let json = match bytes {
-            [0, _, _, _, _, json @ ..] | [0xef, 0xbb, 0xbf, json @ ..] | json => json,
-        };
-
         let mut fields = Vec::new();
-        find(serde_json::from_slice(json)?, &self.steps, &mut fields)?;
+        find(json_of(bytes)?, &self.steps, &mut fields)?;
         if fields.is_empty() {
             return Ok(None);
         }

@@ -30,15 +30,16 @@ use tokio::time::Instant;
 use self::groups::GroupOffsets;
 use crate::accounting::account::{Account, Ids};
 use crate::accounting::purges;
-use crate::accounting::ranges::overlap;
 use crate::accounting::shortfall::Shortfall;
 use crate::backup::Pruned;
 use crate::catalog::SchemaTranslator;
 use crate::cluster::survey;
 use crate::error::{Error, Result, refused};
+use crate::hazards::masks;
 use crate::inventory::{Topic, TopicDetails};
 use crate::options::Handover;
 use crate::planning::read_plan::ReadPlan;
+use crate::planning::tombstones::MissedTombstones;
 use crate::transfer::shape::{Piece, Shaper};
 use crate::transfer::sink::{OffsetRange, Sink, SourcePartition, Written};
 use crate::transfer::source::{Change, FetchedBatches, Kind, Scan, Step};
@@ -54,6 +55,8 @@ const REFRESH_TIMEOUT: Duration = Duration::from_secs(10);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The configs of 100 topics are read at each checkpoint, and those of more topics less often.
 const CONFIGS_INTERVAL_PER_TOPIC: Duration = Duration::from_millis(50);
+/// A running copy that is behind by less than this is not suspected of missing tombstones, however short-lived they are.
+const MIN_TOMBSTONE_MS: i64 = 60_000;
 /// Timers fire late. The rate limiter makes up for a delay up to this long, so that the copy reaches the allowed rate.
 const MAX_TIMER_DELAY: Duration = Duration::from_millis(20);
 
@@ -110,21 +113,9 @@ pub(crate) struct ReadLoop<'a> {
     pending_groups: Option<GroupOffsets>,
     /// What was deleted from repartition topics before it was read, and is not yet known to be a purge or a loss.
     unexplained_deletions: Vec<OffsetRange>,
-}
-
-/// Whether some of the fetched offsets have no record, so that compaction may have removed one. Transaction markers
-/// leave the same holes.
-fn has_holes(fetched: &FetchedBatches) -> bool {
-    let mut covered = 0;
-    for batch in fetched.parsed() {
-        let header = batch.header;
-        let has_record_at_every_offset = header.record_count == header.last_offset_delta + 1;
-        if has_record_at_every_offset {
-            let offsets = overlap(&(header.base_offset..header.next_offset()), &fetched.offsets);
-            covered += offsets.end - offsets.start;
-        }
-    }
-    covered < fetched.offsets.end - fetched.offsets.start
+    are_masks_checked: bool,
+    /// The tombstones that are yet to be written.
+    missed_tombstones: HashMap<SourcePartition, MissedTombstones>,
 }
 
 /// Returns when the rate limit allows the next write, after a write of `bytes` that was allowed at `allowed_at`.
@@ -178,6 +169,8 @@ impl<'a> ReadLoop<'a> {
             started_ms: now_ms(),
             pending_groups: GroupOffsets::of_plan(read_plan),
             unexplained_deletions: Vec::new(),
+            are_masks_checked: read_plan.to_read.are_masks_checked,
+            missed_tombstones: read_plan.to_read.missed_tombstones.clone(),
             handover,
         }
     }
@@ -348,10 +341,25 @@ impl<'a> ReadLoop<'a> {
     fn shape_and_account(&mut self, from: SourcePartition, fetched: &FetchedBatches) -> Result<Vec<Piece>> {
         let options = &self.read_plan.options;
         let mut mask_hits = vec![false; options.masks.len()];
-        let pieces = self.shapers[from.topic].shape(fetched, &mut mask_hits)?;
-
         let mut account = self.accounts[&from].clone();
         account.observe(fetched);
+
+        let mut completed = None;
+        if let Some(missed) = self.missed_tombstones.get_mut(&from) {
+            completed = Some(missed.fill_holes(fetched)?);
+
+            if missed.keys.is_empty() {
+                self.missed_tombstones.remove(&from);
+                account.may_lack_tombstones = false;
+            }
+        }
+        let pieces = self.shapers[from.topic].shape(completed.as_ref().unwrap_or(fetched), &mut mask_hits)?;
+
+        // A copy that follows its source may have begun without any record on which to try its masks.
+        if !self.are_masks_checked && pieces.iter().any(|piece| piece.batch.is_some()) {
+            masks::require_hits(options, &mask_hits)?;
+            self.are_masks_checked = true;
+        }
 
         // The account remembers whether schema ids were kept or translated, so that a mix of both is noticed.
         let has_translated = self
@@ -366,13 +374,9 @@ impl<'a> ReadLoop<'a> {
             account.ids = Some(Ids::Kept);
         }
 
-        if self.may_have_missed_tombstones(from, fetched) {
+        if !account.may_lack_tombstones && self.may_have_missed_tombstones(from, fetched) {
             account.may_lack_tombstones = true;
-            let name = &fetched.partition.topic;
-            self.tell_once(format!(
-                "warning: topic {name} was not read to its end within its delete.retention.ms, so compaction may \
-                 have removed tombstones, and deleted keys may remain in the target; check with --verify"
-            ));
+            self.add_shortfall(Shortfall::UncheckedTombstones(fetched.partition.clone()));
         }
 
         self.update_account(from, |old| *old = account)?;
@@ -387,20 +391,16 @@ impl<'a> ReadLoop<'a> {
             return false;
         };
 
+        // Planning has dealt with the time before this run.
         let account = &self.accounts[&from];
-        let is_at_risk = match account.complete_ms.or(account.began_ms) {
-            Some(since_ms) => {
-                // A tombstone matters only if an earlier record was read, which it could delete. The account's `mark`
-                // is the fingerprint of such a record.
-                let has_read_records = account.mark.is_some();
-                has_read_records && now_ms() - since_ms > tombstone_ms
-            }
-            // Version 1 of the file formats stores neither times nor marks.
-            None => true,
-        };
+        let since_ms = account.complete_ms.unwrap_or(0).max(self.read_plan.began_ms);
+        let is_late = now_ms() - since_ms > tombstone_ms.max(MIN_TOMBSTONE_MS);
 
+        // A tombstone matters only if an earlier record was read, which it could delete. The account's `mark` is the
+        // fingerprint of such a record.
+        let has_read_records = account.mark.is_some();
         let is_from_cluster = self.read_plan.source.admin().is_some();
-        is_at_risk && is_from_cluster && has_holes(fetched)
+        is_late && has_read_records && is_from_cluster && fetched.has_holes()
     }
 
     fn update_account(&mut self, from: SourcePartition, change: impl FnOnce(&mut Account)) -> Result {
@@ -572,6 +572,16 @@ impl<'a> ReadLoop<'a> {
             };
             if self.positions[&range.partition] >= range.offsets.end {
                 self.set_complete_until(range.partition, as_of.map(|ms| ms.min(until)))?;
+            }
+        }
+
+        // The new offsets had too few holes for these tombstones, because an earlier run has passed theirs.
+        if matches!(ending, Ending::Done) {
+            for (partition, missed) in std::mem::take(&mut self.missed_tombstones) {
+                self.add_shortfall(Shortfall::MissedTombstones {
+                    partition: partition.named(&read_plan.topics),
+                    keys: missed.keys.len(),
+                });
             }
         }
 

@@ -22,6 +22,7 @@ use kt_formats::record::{Batch, Record};
 use kt_ops::records::{self, Chunk, Gap, LeaderTimeouts, Partitions, Selection, Span};
 use uuid::Uuid;
 
+use crate::accounting::ranges::overlap;
 use crate::accounting::shortfall::Shortfall;
 use crate::backup::{self, Backup, Damage};
 use crate::cluster::survey;
@@ -76,6 +77,21 @@ impl FetchedBatches {
         batches.filter(|batch| {
             batch.header.base_offset < self.offsets.end && batch.header.next_offset() > self.offsets.start
         })
+    }
+
+    /// Whether some of the offsets have no record, so that compaction may have removed one. Transaction markers leave
+    /// the same holes.
+    pub fn has_holes(&self) -> bool {
+        let mut covered = 0;
+        for batch in self.parsed() {
+            let header = batch.header;
+            let has_record_at_every_offset = header.record_count == header.last_offset_delta + 1;
+            if has_record_at_every_offset {
+                let offsets = overlap(&(header.base_offset..header.next_offset()), &self.offsets);
+                covered += offsets.end - offsets.start;
+            }
+        }
+        covered < self.offsets.end - self.offsets.start
     }
 
     /// Calls `each` with every record within `self.offsets`.
@@ -323,16 +339,10 @@ impl Source {
     /// # Errors
     /// See [`Self::survey`].
     #[boxed(?Send)]
-    pub async fn snapshot(
-        &self,
-        topics: &[String],
-        with: With,
-        options: &Options,
-        tell: &dyn Fn(&str),
-    ) -> Result<Snapshot> {
+    pub async fn snapshot(&self, topics: &[String], options: &Options, tell: &dyn Fn(&str)) -> Result<Snapshot> {
         let request = survey::Request {
             names: topics,
-            with,
+            with: options.with,
             offline: &options.offline,
             // A job that follows its source keeps the offsets of groups back until it has their records.
             waits_for_transactions: !options.follows,

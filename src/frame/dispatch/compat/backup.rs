@@ -29,14 +29,9 @@ pub(super) fn as_copy(verb: &str, words: &[String]) -> Option<Vec<String>> {
     if verb == "create" && !has("topic") && !has("include") {
         added.push(Token::option("include", Some(".*".to_owned())));
     }
-    if !has("with") && !has("groups-only") {
-        // Live groups would seem to lag in a renamed topic that they never read.
-        let parts = if verb == "restore" && has("rename") {
-            "configs"
-        } else {
-            "configs,groups"
-        };
-        added.push(Token::option("with", Some(parts.to_owned())));
+    // A copy to a backup takes all parts by itself.
+    if verb == "restore" && !has("groups-only") {
+        added.push(Token::option("with", Some("all".to_owned())));
     }
 
     Some(with_command("copy", tokens::join([added, tokens].concat())))
@@ -59,7 +54,7 @@ pub(in crate::dispatch) fn with_forms_of_copy(backup: clap::Command) -> clap::Co
             .name(name)
             .about(about)
             .long_about(format!(
-                "{about}\n\nThis is 'kt copy' with the default --with configs,groups. A restore with --rename omits the groups."
+                "{about}\n\nThis is 'kt copy' with '--with all'. A renamed topic gets groups only if --with names them."
             ))
             .mut_group("sides", |sides| sides.required(false))
             .mut_args(hide)

@@ -1,4 +1,6 @@
 //! Stores a backup in a directory. A file lock keeps other writers out, and the manifest is replaced by a rename.
+//!
+//! Only the owner can read what kt creates here, because records and configs may hold secrets.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -6,7 +8,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use kt_formats::files::sync_dir;
+use kt_formats::files::{create_dir_for_owner, create_file_for_owner, sync_dir};
 
 use super::{Listing, MANIFEST, Revision, Store};
 use crate::error::{Error, Result, about};
@@ -65,13 +67,34 @@ fn revision(bytes: &[u8]) -> Revision {
 
 /// Writes and syncs the chunks. At position 0, it creates or truncates the file.
 fn write_at(path: &Path, position: u64, chunks: &[Bytes]) -> io::Result<()> {
-    let is_new = position == 0;
-    let file = File::options().write(true).create(is_new).truncate(is_new).open(path)?;
+    let file = if position == 0 {
+        create_file_for_owner(path)?
+    } else {
+        File::options().write(true).open(path)?
+    };
 
     let mut file = BufWriter::new(file);
     file.seek(SeekFrom::Start(position))?;
     chunks.iter().try_for_each(|chunk| file.write_all(chunk))?;
     file.into_inner()?.sync_data()
+}
+
+/// Keeps other users from the files of earlier runs, which everybody may be allowed to read. The backup's own
+/// directory keeps its mode, because the user may have created it.
+#[cfg(unix)]
+fn close_subdirectories(backup: &Path) -> Result {
+    use std::os::unix::fs::PermissionsExt;
+
+    for name in names_in(backup)? {
+        let path = backup.join(name);
+        let is_open = |found: fs::Metadata| found.is_dir() && found.permissions().mode() & 0o007 != 0;
+
+        // Only the owner can change a mode, and some file systems have none.
+        if fs::symlink_metadata(&path).is_ok_and(is_open) {
+            let _ = fs::set_permissions(&path, fs::Permissions::from_mode(0o700));
+        }
+    }
+    Ok(())
 }
 
 impl Store for Directory {
@@ -117,7 +140,7 @@ impl Store for Directory {
         let write = || match path.parent() {
             // A new file is only durable once its directory has been synced, too.
             Some(dir) if position == 0 => {
-                fs::create_dir_all(dir)?;
+                create_dir_for_owner(dir)?;
                 write_at(&path, position, &chunks)?;
                 sync_dir(dir)
             }
@@ -134,7 +157,7 @@ impl Store for Directory {
         let path = self.path(&format!("unlisted/{run:08x}/{name}"));
 
         if let Some(dir) = path.parent() {
-            fs::create_dir_all(dir).map_err(about(&path))?;
+            create_dir_for_owner(dir).map_err(about(&path))?;
         }
         fs::rename(self.path(name), &path).map_err(about(&path))?;
         Ok(path)
@@ -193,7 +216,10 @@ impl Store for Directory {
     }
 
     fn lock(&self) -> Result<Option<File>> {
-        fs::create_dir_all(&self.0).map_err(about(&self.0))?;
+        create_dir_for_owner(&self.0).map_err(about(&self.0))?;
+        #[cfg(unix)]
+        close_subdirectories(&self.0)?;
+
         crate::lock(&self.path(LOCK)).map(Some)
     }
 }

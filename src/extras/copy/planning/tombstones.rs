@@ -1,0 +1,345 @@
+//! Finds the keys that a compacted source has deleted, although the copy has never seen their tombstones.
+//!
+//! A broker keeps a tombstone only for `delete.retention.ms`. If the last run is longer ago, and compaction has left
+//! holes in the new offsets, the keys of both sides are compared. A key that only the target has was deleted.
+//!
+//! A backup then gets a tombstone for it, at one of the holes. Any hole will do, because the key has no later record. A
+//! target cluster is not changed, because its own producers may be using the key, so the run reports it.
+
+use std::collections::{BTreeSet, HashMap};
+
+use bytes::Bytes;
+use kt_client::admin::{IsolationLevel, OffsetSpec};
+use kt_formats::record::{BatchOptions, RecordBatchBuilder};
+use kt_ops::words::count;
+
+use super::job::{Job, Prepared};
+use super::read_plan::ReadPlan;
+use crate::accounting::ranges::Ranges;
+use crate::accounting::shortfall::Shortfall;
+use crate::cluster::survey;
+use crate::compare::digests::{Digest, Log};
+use crate::error::{Error, Result};
+use crate::transfer::sink::{OffsetRange, SourcePartition};
+use crate::transfer::source::FetchedBatches;
+
+/// The number of keys that are held in memory at once. With more, both logs are read once for each slice of the hashes.
+const MAX_KEYS: usize = 900_000;
+/// How often the source's log is read on to its newest end. A record may be compacted away during the scan, because of
+/// a newer one beyond the end that the scan began with.
+const CATCH_UP_ROUNDS: usize = 3;
+
+/// The tombstones that a partition of a backup still needs.
+#[derive(Clone, Debug)]
+pub(crate) struct MissedTombstones {
+    pub keys: Vec<Vec<u8>>,
+    /// The last time at which the keys are known to have existed.
+    timestamp: i64,
+}
+
+impl MissedTombstones {
+    /// Returns the same records, and a tombstone at each free offset as long as there are keys left.
+    pub fn fill_holes(&mut self, fetched: &FetchedBatches) -> Result<FetchedBatches> {
+        // Each record gets a batch of its own, and the shaper joins them.
+        let mut batches = Vec::new();
+        let mut next_offset = fetched.offsets.start;
+
+        fetched.visit(|record| {
+            batches.extend((next_offset..record.offset).map_while(|offset| self.next_batch(offset)));
+
+            let mut builder = builder_at(record.offset);
+            builder.append_record(record);
+            batches.push(builder.build());
+            next_offset = record.offset + 1;
+        })?;
+        batches.extend((next_offset..fetched.offsets.end).map_while(|offset| self.next_batch(offset)));
+
+        Ok(FetchedBatches {
+            partition: fetched.partition.clone(),
+            topic_id: fetched.topic_id,
+            offsets: fetched.offsets.clone(),
+            batches,
+        })
+    }
+
+    fn next_batch(&mut self, offset: i64) -> Option<Bytes> {
+        let key = self.keys.pop()?;
+
+        let mut builder = builder_at(offset);
+        builder.append(self.timestamp, Some(&key), None);
+        Some(builder.build())
+    }
+}
+
+fn builder_at(base_offset: i64) -> RecordBatchBuilder {
+    RecordBatchBuilder::new(BatchOptions {
+        base_offset,
+        ..BatchOptions::default()
+    })
+}
+
+/// What comparing the keys of a partition has shown.
+enum Finding {
+    /// The target cannot be read, or a mask has changed its keys.
+    Unknown,
+    /// So many deleted keys are in a target cluster.
+    InCluster(usize),
+    InBackup(Vec<Vec<u8>>),
+}
+
+impl Job {
+    pub(super) async fn look_for_missed_tombstones(&mut self, tell: &dyn Fn(&str)) -> Result {
+        for partition in self.read_plan.partitions_at_risk().await? {
+            let finding = match self.compare_keys(partition).await {
+                Err(Error::Kafka(e)) if e.is_authorization() => Finding::Unknown,
+                Err(Error::Archived(_)) => Finding::Unknown,
+                finding => finding?,
+            };
+
+            self.read_plan.act_on(partition, finding, tell);
+        }
+        Ok(())
+    }
+
+    async fn compare_keys(&mut self, partition: SourcePartition) -> Result<Finding> {
+        let read_plan = &self.read_plan;
+        if read_plan.options.masks.iter().any(|mask| mask.is_key) {
+            return Ok(Finding::Unknown);
+        }
+
+        let stored = match &self.target {
+            Prepared::Backup(target) => target.stored(),
+            Prepared::Cluster(_) => None,
+        };
+        let (target, target_topics) = match (&self.target, &stored) {
+            (Prepared::Cluster(target), _) => target.history.target(),
+            (Prepared::Backup(_), Some((backup, topics))) => (backup, &topics[..]),
+            (Prepared::Backup(_), None) => return Ok(Finding::Unknown),
+        };
+
+        let mut offsets = partition.offsets(target_topics);
+        if let Some(admin) = target.admin() {
+            // Only committed records can be read.
+            let name = partition.named(target_topics);
+            let ends = survey::offsets(admin, [name.clone()], OffsetSpec::Latest, IsolationLevel::ReadCommitted);
+            offsets.end = offsets.end.min(ends.await?[&name]);
+        }
+
+        let target_log = Log {
+            source: target,
+            topics: target_topics,
+            range: OffsetRange { partition, offsets },
+            shaper: None,
+        };
+        let mut last_offsets = read_plan.keys_only_in(&target_log).await?;
+
+        // A key that retention has removed from the source was not deleted, and neither was one of the target's own.
+        let source_start = read_plan.current_offset(partition, OffsetSpec::Earliest).await?;
+        if stored.is_some() {
+            last_offsets.retain(|offset| *offset >= source_start);
+            return Ok(Finding::InBackup(keys_at(&target_log, last_offsets).await?));
+        }
+        if let Prepared::Cluster(target) = &mut self.target {
+            let copies = target.history.copies_from(partition, source_start)?;
+            last_offsets.retain(|offset| copies.contains(*offset));
+        }
+        Ok(Finding::InCluster(last_offsets.len()))
+    }
+}
+
+impl ReadPlan {
+    /// The time since the partition was last complete, as a multiple of the time for which its tombstones are kept.
+    fn delay(&self, partition: SourcePartition) -> Option<f64> {
+        let tombstone_ms = self.facts[partition.topic].tombstone_ms()?;
+        let account = &self.to_read.accounts[&partition];
+
+        // Version 1 of the file formats stores neither times nor marks.
+        let Some(since_ms) = account.complete_ms.or(account.began_ms) else {
+            return Some(f64::INFINITY);
+        };
+
+        // A tombstone matters only if an earlier record was read, which it could delete.
+        account.mark?;
+        Some((self.began_ms - since_ms) as f64 / tombstone_ms.max(1) as f64)
+    }
+
+    async fn partitions_at_risk(&self) -> Result<BTreeSet<SourcePartition>> {
+        if self.source.admin().is_none() {
+            return Ok(BTreeSet::new());
+        }
+
+        let mut at_risk = BTreeSet::new();
+        let mut late = Vec::new();
+        for range in &self.to_read.ranges {
+            if self.to_read.accounts[&range.partition].may_lack_tombstones {
+                at_risk.insert(range.partition);
+            } else if !range.offsets.is_empty() && self.delay(range.partition) > Some(1.0) {
+                late.push(range.clone());
+            }
+        }
+
+        let expected = at_risk.len() + late.len();
+        let mut scan = self.source.scan(&late, &self.topics)?;
+        while at_risk.len() < expected
+            && let Some(fetched) = scan.next_load().await?
+        {
+            if fetched.has_holes() {
+                at_risk.insert(scan.source_partition(&fetched.partition));
+            }
+        }
+        Ok(at_risk)
+    }
+
+    fn act_on(&mut self, partition: SourcePartition, finding: Finding, tell: &dyn Fn(&str)) {
+        // A daily run is often a little later than the default of one day. Only a tombstone that was written and
+        // compacted within that little time could be gone, which must not fail every target that cannot be checked.
+        const TOLERATED_DELAY: f64 = 1.25;
+
+        let name = partition.named(&self.topics);
+        let is_far_too_late = self.delay(partition) > Some(TOLERATED_DELAY);
+        let to_read = &mut self.to_read;
+        let account = to_read.accounts.entry(partition).or_default();
+
+        match finding {
+            Finding::Unknown if account.may_lack_tombstones => {
+                tell(&format!(
+                    "warning: an earlier run may have missed tombstones of partition {name}"
+                ));
+            }
+            Finding::Unknown if is_far_too_late => {
+                account.may_lack_tombstones = true;
+                to_read.gaps.push(Shortfall::UncheckedTombstones(name));
+            }
+            Finding::Unknown => {}
+            Finding::InCluster(keys) => {
+                account.may_lack_tombstones = keys > 0;
+                if keys > 0 {
+                    to_read.gaps.push(Shortfall::MissedTombstones { partition: name, keys });
+                }
+            }
+            Finding::InBackup(keys) => {
+                // The flag stays until the last of these tombstones is written.
+                account.may_lack_tombstones = !keys.is_empty();
+                if keys.is_empty() {
+                    return;
+                }
+
+                tell(&format!(
+                    "compaction has removed the tombstones of {} from partition {name}, so the backup gets new ones",
+                    count(keys.len(), "key")
+                ));
+                let timestamp = account.complete_ms.or(account.began_ms).unwrap_or(self.began_ms);
+                to_read
+                    .missed_tombstones
+                    .insert(partition, MissedTombstones { keys, timestamp });
+            }
+        }
+    }
+
+    async fn current_offset(&self, partition: SourcePartition, spec: OffsetSpec) -> Result<i64> {
+        let name = partition.named(&self.topics);
+        let Some(admin) = self.source.admin() else { return Ok(0) };
+
+        Ok(survey::offsets(admin, [name.clone()], spec, IsolationLevel::ReadCommitted).await?[&name])
+    }
+
+    /// Returns the offset of the last record of each key that has a value in `target`, and no record in the source.
+    async fn keys_only_in(&self, target: &Log<'_>) -> Result<Vec<i64>> {
+        let partition = target.range.partition;
+        let hash_of = |digest: &Digest| {
+            if self.options.translates {
+                digest.bare_key
+            } else {
+                digest.key
+            }
+        };
+
+        let mut last_offsets = Vec::new();
+        let mut next_hash = Some(0);
+        while let Some(first_hash) = next_hash {
+            let (mut by_hash, last_hash) = live_keys(target, first_hash, hash_of).await?;
+            next_hash = last_hash.checked_add(1);
+
+            let mut start = partition.offsets(&self.topics).start;
+            for _ in 0..CATCH_UP_ROUNDS {
+                let end = self.current_offset(partition, OffsetSpec::Latest).await?;
+                let source_log = Log {
+                    source: &self.source,
+                    topics: &self.topics,
+                    range: OffsetRange {
+                        partition,
+                        offsets: start..end,
+                    },
+                    shaper: None,
+                };
+
+                let mut digests = source_log.open_tolerantly()?;
+                while !by_hash.is_empty()
+                    && let Some(digest) = digests.next().await?
+                {
+                    by_hash.remove(&hash_of(&digest));
+                }
+
+                if by_hash.is_empty() || end <= start {
+                    break;
+                }
+                start = end;
+            }
+            last_offsets.extend(by_hash.into_values());
+        }
+        Ok(last_offsets)
+    }
+}
+
+/// Maps the hash of each key that has a value to the offset of its last record. It covers the hashes from `first_hash`
+/// on, as many as fit into memory, and also returns the last hash that it covers.
+async fn live_keys(
+    log: &Log<'_>,
+    first_hash: u64,
+    hash_of: impl Fn(&Digest) -> u64,
+) -> Result<(HashMap<u64, i64>, u64)> {
+    let mut by_hash = HashMap::new();
+    let mut last_hash = u64::MAX;
+
+    let mut digests = log.open_tolerantly()?;
+    while let Some(digest) = digests.next().await? {
+        let hash = hash_of(&digest);
+        if !digest.has_key || !(first_hash..=last_hash).contains(&hash) {
+            continue;
+        }
+
+        if digest.is_tombstone {
+            by_hash.remove(&hash);
+        } else {
+            by_hash.insert(hash, digest.offset);
+        }
+
+        if by_hash.len() >= MAX_KEYS {
+            last_hash = first_hash.midpoint(last_hash);
+            by_hash = by_hash.into_iter().filter(|(hash, _)| *hash <= last_hash).collect();
+        }
+    }
+    Ok((by_hash, last_hash))
+}
+
+async fn keys_at(log: &Log<'_>, offsets: Vec<i64>) -> Result<Vec<Vec<u8>>> {
+    let wanted = Ranges::of_offsets(offsets);
+    let Some(span) = wanted.iter().reduce(|first, last| first.start..last.end) else {
+        return Ok(Vec::new());
+    };
+    let range = OffsetRange {
+        partition: log.range.partition,
+        offsets: span,
+    };
+
+    let mut keys = Vec::new();
+    let mut scan = log.source.scan(&[range], log.topics)?;
+    while let Some(fetched) = scan.next_load().await? {
+        fetched.visit(|record| {
+            if wanted.contains(record.offset) {
+                keys.extend(record.key.map(<[u8]>::to_vec));
+            }
+        })?;
+    }
+    Ok(keys)
+}
