@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use kt_client::producer::partition_of;
+use kt_client::producer::{KeyPlacement, crc32_partition_of, partition_of};
 
 use super::{Facts, Outline, Target};
 use crate::harm::{Harm, HarmId};
@@ -19,7 +19,7 @@ const MAX_SOURCE_PARTITIONS: usize = 4096;
 type Partitioner = fn(&[u8], usize) -> usize;
 
 /// The default partitioners of Java and of librdkafka.
-const PARTITIONERS: [Partitioner; 2] = [partition_of, |key, count| crc32fast::hash(key) as usize % count];
+const PARTITIONERS: [Partitioner; 2] = [partition_of, crc32_partition_of];
 
 /// What the target holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -286,6 +286,12 @@ impl Target {
 
         class.is_some_and(|class| !class.trim().is_empty())
             || flag.is_some_and(|flag| flag.trim().eq_ignore_ascii_case("true"))
+            || self.key_placement() == KeyPlacement::Random
+    }
+
+    /// The producer refuses a `partitioner` that does not exist.
+    pub(super) fn key_placement(&self) -> KeyPlacement {
+        KeyPlacement::of(&self.props).unwrap_or_default()
     }
 
     /// Checks records with keys that a partitioner places which [ignores them](Self::ignores_keys).
@@ -300,7 +306,7 @@ impl Target {
                     "the partitioner ignores keys, so a key would go to several partitions of the compacted topic \
                      {topic}, and keep its old values there"
                 ),
-                "remove the properties partitioner.ignore.keys and partitioner.class",
+                "remove the properties partitioner.ignore.keys and partitioner.class, and partitioner=random",
             )
         })
     }

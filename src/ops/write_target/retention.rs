@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use kt_client::admin::{AlterConfigOp, ConfigResource, IsolationLevel, OffsetSpec, ResourceType};
-use kt_client::producer::partition_of;
+use kt_client::producer::KeyPlacement;
 use kt_formats::TopicPartition;
 use kt_formats::record::Compression;
 use kt_java::lang::now_ms;
@@ -78,6 +78,7 @@ struct Log {
 pub struct Retention {
     limits: Limits,
     compression: Compression,
+    key_placement: KeyPlacement,
     logs: Vec<Log>,
     /// The size of the records that the producer may put into any partition.
     unplaced_bytes: u64,
@@ -110,10 +111,11 @@ impl Retention {
             self.logs[0].fate = Fate::Deleted;
         }
 
-        let number = match (record.partition, record.key) {
+        let by_key = self.key_placement.partition(record.key, self.logs.len());
+        let number = match (record.partition, by_key) {
             (Some(number), _) => usize::try_from(number).unwrap_or(usize::MAX),
             (None, _) if self.logs.len() == 1 => 0,
-            (None, Some(key)) => partition_of(key, self.logs.len()),
+            (None, Some(number)) => number,
             (None, None) => return self.add_unplaced(bytes, has_expired),
         };
         let Some(log) = self.logs.get_mut(number) else { return };
@@ -191,6 +193,7 @@ impl Target {
         Retention {
             limits: facts.limits,
             compression: facts.limits.compression.unwrap_or(self.compression()),
+            key_placement: self.key_placement(),
             logs: vec![Log::default(); facts.partitions.max(1)],
             unplaced_bytes: 0,
             sample: Vec::new(),
