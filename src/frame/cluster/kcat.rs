@@ -2,6 +2,7 @@
 
 use kt_client::config_def;
 use kt_client::props::Properties;
+use kt_client::security;
 
 use crate::{CliError, CliResult};
 
@@ -218,9 +219,12 @@ impl Translation<'_> {
     }
 
     fn keytab(&mut self) {
-        let Some([principal, keytab]) = self.take(["sasl.kerberos.principal", "sasl.kerberos.keytab"], &[JAAS]) else {
-            return;
+        let [principal, keytab] = match self.take(["sasl.kerberos.principal", "sasl.kerberos.keytab"], &[JAAS]) {
+            Some(given) => given,
+            None if self.has_only_gssapi() => [None, None],
+            None => return,
         };
+
         let principal = principal.map_or_else(String::new, |name| format!(" principal={}", quoted(&name)));
         let source = match keytab {
             Some(file) => format!("useKeyTab=true storeKey=true keyTab={}", quoted(&file)),
@@ -229,6 +233,13 @@ impl Translation<'_> {
         let login = format!("com.sun.security.auth.module.Krb5LoginModule required {source}{principal};");
         self.props.set(JAAS, login);
         self.props.set_default("sasl.kerberos.service.name", "kafka");
+    }
+
+    /// Whether the mechanism is all that says how to authenticate. librdkafka then uses the ticket cache.
+    fn has_only_gssapi(&self) -> bool {
+        let is_gssapi = self.props.get("sasl.mechanism").map(str::trim) == Some("GSSAPI");
+
+        is_gssapi && !self.props.contains_key(JAAS) && !security::has_jaas_file()
     }
 
     fn oidc(&mut self) {
