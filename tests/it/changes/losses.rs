@@ -94,8 +94,8 @@ fn plans_and_undo_show_the_loss_and_who_has_not_read_it() {
 
     for line in [
         "kt undo --dry-run --accept unnamed-retention 2>&1",
-        "kt apply t.yaml --plan p.md && cat p.md",
-        "kt apply --from-plan p.md 2>&1",
+        "kt apply t.yaml --plan p.md --accept unnamed-retention && cat p.md",
+        "kt apply --from-plan p.md --accept unnamed-retention 2>&1",
     ] {
         let printed = user.succeed(line);
         assert_eq!(

@@ -21,7 +21,7 @@ const WRITERS: [(&str, Option<&str>); 20] = [
     ("lines/producer", Some("tools/console_producer/guard.rs")),
     ("ops/plan/send.rs", Some("extras/console/change/records.rs")),
     ("extras/sql/follow/job.rs", Some("extras/sql/follow/job.rs")),
-    ("extras/sql/session/write.rs", Some("extras/sql/session/write.rs")),
+    ("extras/sql/session/write.rs", Some("extras/sql/session/topics.rs")),
     ("extras/commands/datagen", Some("extras/commands/datagen/mod.rs")),
     (
         "extras/pipeline/dead_letters",

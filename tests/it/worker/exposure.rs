@@ -34,6 +34,7 @@ fn an_open_worker_has_the_file_connectors_only_with_their_jar_in_its_plugin_path
         "try.sh",
         r#"{ cat base; echo bootstrap.servers=$BOOTSTRAP_SERVERS; echo "$1"; } > worker
            ./connect-standalone.sh worker > log 2>&1 &
+           export KAFKA_CONNECT_URL=http://127.0.0.1:8083
            kt connect plugins --wait 60s | grep -c FileStream
            kt connect create source 2>&1 | grep -o 'is not available'
            kill $!; wait

@@ -46,7 +46,7 @@ fn an_owner_that_does_not_exist_is_refused() {
 #[test]
 fn a_second_start_does_not_stop_a_live_broker() {
     let script = r#"start a.env --time-limit 1h --topic old
-        kt broker --detach --port 0 --dotenv a.env --time-limit 1h 2>&1 | grep -o 'still running'
+        kt broker --detach --port 0 --dotenv a.env --time-limit 1h 2> refusal || grep -o 'still running' refusal
         kt topics list"#;
 
     assert_eq!(job(&User::of(""), script), "still running\nold\n");
