@@ -18,9 +18,9 @@ mod subjects;
 
 use std::time::Duration;
 
-use kt_client::ConnectConfig;
 use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceType};
 use kt_client::props::Properties;
+use kt_client::{Bootstrap, ConnectConfig};
 use kt_formats::record::Compression;
 use kt_java::lang::now_ms;
 use tokio::task::JoinHandle;
@@ -94,7 +94,13 @@ pub struct Target {
 
 impl Target {
     pub fn new(admin: &Admin, topic: &str) -> Self {
-        Self::of_client(&Properties::new(), topic).with_admin(admin)
+        // The consumer that samples the topic connects as this client does.
+        let ConnectConfig { bootstrap, mut props } = admin.connect_config();
+        if let Bootstrap::Servers(servers) = bootstrap {
+            props.set("bootstrap.servers", servers);
+        }
+
+        Self::of_client(&props, topic).with_admin(admin)
     }
 
     /// Connects only if it has to.

@@ -208,7 +208,7 @@ fn generated_history_gets_a_topic_that_keeps_it() {
     let (user, _broker) = User::with_broker("--override log.retention.hours=1");
     user.write("n.avsc", r#""int""#);
 
-    user.succeed("kt datagen t --avsc n.avsc -n 3 --start-time 5h");
+    user.succeed("kt datagen t --avsc n.avsc -n 3 --start-time '5h ago'");
 
     assert_eq!(user.succeed("kt configs get t retention.ms"), "-1\n");
 }
