@@ -68,7 +68,7 @@ pub enum Occasion {
     Listed,
     /// An undo has shown its plan. It always asks, and names no retention.
     Undo,
-    /// Files declare the result, and the command has shown its plan. It asks only if records are lost.
+    /// Files declare the result, and the command has shown its plan. It asks only if topics or records are lost.
     Declared,
 }
 
@@ -171,8 +171,13 @@ impl Gate {
         };
 
         let loses_records = losses.iter().any(|loss| loss.records != Some(0));
-        let asks_only_for_losses = matches!(occasion, Occasion::Named | Occasion::Declared);
-        if !loses_records && asks_only_for_losses && reviewer.protection.is_none() {
+        let needs_answer = match occasion {
+            Occasion::Named => loses_records,
+            // No file names a pruned topic, so even an empty one is worth a question.
+            Occasion::Declared => !losses.is_empty(),
+            Occasion::Listed | Occasion::Undo => true,
+        };
+        if !needs_answer && reviewer.protection.is_none() {
             return Ok(Passed::Unasked);
         }
 
