@@ -13,15 +13,7 @@ pub fn partition_of(key: &[u8], count: usize) -> usize {
 /// Like [`partition_of`], for librdkafka's default partitioner.
 #[doc(hidden)]
 pub fn crc32_partition_of(key: &[u8], count: usize) -> usize {
-    let mut crc = u32::MAX;
-    for byte in key {
-        crc ^= u32::from(*byte);
-        for _ in 0..8 {
-            crc = (crc >> 1) ^ ((crc & 1) * 0xedb8_8320);
-        }
-    }
-
-    !crc as usize % count
+    crc32fast::hash(key) as usize % count
 }
 
 /// Like [`partition_of`], for Sarama's default partitioner.
