@@ -62,7 +62,8 @@ fn a_missing_topic_is_waited_for_once_and_not_for_each_line() {
         "not written: lines 1-5000\n",
     );
 
-    assert_eq!(said.lines().count(), 3, "{said}");
+    assert!(said.contains("Create it first"), "{said}");
+    assert_eq!(said.lines().count(), 4, "{said}");
 }
 
 #[test]
@@ -212,12 +213,11 @@ fn kt_produce_obeys_or_refuses_the_settings_of_librdkafka() {
         user.fail(with_file(settings), complaint);
     }
 
-    // Only the first batch of each run is refused, and it has three records.
+    // A request has one batch of a partition. Without a limit, that would have all ten records.
     for limit in ["batch.num.messages=3", "queue.buffering.max.messages=3"] {
-        user.succeed("kt broker-ctl fail Produce NOT_ENOUGH_REPLICAS times=1");
-        user.fail(
-            &format!("seq 10 | kt produce t -X retries=0 -X {limit}"),
-            "7 records written, 3 not written",
-        );
+        let network = Network::to(&user.servers);
+        user.succeed(&format!("seq 10 | kt produce t -X {limit} --map {}", network.map));
+
+        assert!(network.count(Produce) >= 4, "{limit}");
     }
 }
