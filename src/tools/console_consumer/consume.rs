@@ -38,7 +38,7 @@ pub(crate) static COMMAND: Command = Command {
     arg.help("Start at the oldest record. That is the default, unless a group has committed offsets.")
         .help_heading(HEADING)
 }))]
-#[command(mut_arg("from_time", |arg| arg.conflicts_with_all(["offset", "from_beginning"])))]
+#[command(mut_arg("from_time", |arg| arg.conflicts_with("from_beginning")))]
 #[command(mut_arg("stop_at_end", |arg| arg.help("With --group: read up to the current end, commit, and exit.")))]
 #[command(mut_arg("isolation_level", |arg| {
     arg.help("read_committed, or read_uncommitted to see open and aborted transactions too.")
