@@ -9,6 +9,14 @@ pub fn count(n: usize, what: &str) -> String {
     format!("{n} {what}{}", if n == 1 { "" } else { "s" })
 }
 
+/// Makes the first letter a capital, so that a message can begin a sentence.
+pub fn capitalized(text: &str) -> String {
+    let mut letters = text.chars();
+    let first = letters.next().into_iter().flat_map(char::to_uppercase);
+
+    first.chain(letters).collect()
+}
+
 /// Formats a number of bytes with its unit. The sign is dropped.
 pub fn size(bytes: i64) -> String {
     ByteSize(bytes.unsigned_abs()).to_string()

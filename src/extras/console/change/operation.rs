@@ -2,6 +2,7 @@
 
 use kt_ops::harm::{Consent, HarmId};
 use kt_ops::operations::{self, Command, Error, Operation, Preview, Warning};
+use kt_ops::words::capitalized;
 
 use super::{Proposal, Work};
 use crate::page::Failure;
@@ -75,21 +76,13 @@ pub(super) fn failure(visit: &Visit, error: Error) -> Failure {
         | Error::Topic { cause, .. }
         | Error::Group { cause, .. } => cause.into(),
         Error::Harm(refused) => refused.into(),
-        Error::MissingTopics(_) => Failure::missing(sentence(&error)),
+        Error::MissingTopics(_) => Failure::missing(capitalized(&error.to_string())),
         Error::HiddenOffsets { groups, .. } if !visit.rights.allow_everywhere(Right::Look) => {
             let reason = HIDDEN_TOPICS.to_owned();
-            Failure::invalid(sentence(&Error::HiddenOffsets { groups, reason }))
+            Failure::invalid(capitalized(&Error::HiddenOffsets { groups, reason }.to_string()))
         }
-        other => Failure::invalid(sentence(&other)),
+        other => Failure::invalid(capitalized(&other.to_string())),
     }
-}
-
-fn sentence(error: &Error) -> String {
-    let text = error.to_string();
-    let mut letters = text.trim_end_matches('.').chars();
-    let first = letters.next().unwrap_or_default();
-
-    format!("{}{}.", first.to_uppercase(), letters.as_str())
 }
 
 impl Visit {

@@ -94,7 +94,8 @@ pub(super) fn propose(visit: &Visit) -> Result<Proposal, Failure> {
         && let Some(reasons) = registry.incompatibilities(subject, None, &schema).map_err(refusal)?
     {
         let faults = reasons.iter().filter(|reason| incompatibility::is_fault(reason));
-        let reasons = Vec::from_iter(faults.map(|fault| incompatibility::in_words(fault))).join("\n");
+        let lines: Vec<_> = faults.map(|fault| incompatibility::in_words(fault)).collect();
+        let reasons = lines.join("\n");
         return Err(Failure::invalid(format!(
             "It is not compatible with {subject}, whose level is {level}:\n{reasons}"
         )));

@@ -239,7 +239,7 @@ async fn respond(visit: &Visit) -> Result<Response, Failure> {
 fn start(visit: &Visit, export: Export) -> Pieces {
     let (body, pieces) = mpsc::channel(1);
     let stopping = visit.shared.jobs.stopping();
-    let own = visit.clone();
+    let visitor = visit.clone();
 
     visit.shared.jobs.spawn_to_the_end(async move || {
         let outcome = tokio::select! {
@@ -248,9 +248,9 @@ fn start(visit: &Visit, export: Export) -> Pieces {
         };
 
         match outcome {
-            Ok(()) => record(&own, Outcome::Done),
+            Ok(()) => record(&visitor, Outcome::Done),
             Err(failure) => {
-                record_failure(&own, &failure);
+                record_failure(&visitor, &failure);
                 // The server closes the connection when it stops, so this ends.
                 let _ = body.send(Err(failure)).await;
             }
