@@ -330,7 +330,7 @@ async fn prune(ui: &mut Ui, which: Which, age: Duration, is_dry_run: bool, is_ag
     }
 
     let reviewer = Reviewer {
-        ask: ui.person().filter(|_| !is_agreed),
+        ask: if is_agreed { None } else { ui.person() },
         ..Reviewer::default()
     };
     ui.out().flush()?;

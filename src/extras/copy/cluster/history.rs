@@ -320,7 +320,9 @@ impl History {
             if remaining.is_some() {
                 with_remaining.insert(partition);
             }
-            if let Some(gone) = gone.filter(|_| recorded_by == RecordedBy::ThisCopy) {
+            if let Some(gone) = gone
+                && recorded_by == RecordedBy::ThisCopy
+            {
                 let offsets = deleted.entry(partition).or_insert(gone.source.clone());
                 *offsets = offsets.start.min(gone.source.start)..offsets.end.max(gone.source.end);
             }

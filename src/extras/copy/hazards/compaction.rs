@@ -51,11 +51,12 @@ fn check_own_records(
         return Ok(());
     }
 
+    let names: Vec<_> = names.into_iter().collect();
     read_plan.options.permit(Harm::new(
         HarmId::COMPACTED_TARGET,
         format!(
             "the source's cleanup.policy would compact the records that the target already has in {}",
-            list("topic", &Vec::from_iter(names))
+            list("topic", &names)
         ),
         "copy to a new topic with --rename",
     ))

@@ -48,7 +48,9 @@ pub(crate) fn look_for_similar_fields(
 /// For every run, because a field may have been renamed.
 pub(crate) fn refuse_near_misses(options: &Options, hits: &[bool], similar_fields: &[Option<String>]) -> Result {
     for ((mask, has_hit), similar) in options.masks.iter().zip(hits).zip(similar_fields) {
-        if let Some(field) = similar.as_ref().filter(|_| !has_hit) {
+        if let Some(field) = similar
+            && !has_hit
+        {
             options.permit(Harm::new(
                 HarmId::UNMATCHED_GUARD,
                 format!("--mask {mask} would hide nothing: no record has this field"),

@@ -69,8 +69,10 @@ async fn has_common_record(partitions: &[Overlap<'_>]) -> Result<bool> {
 
 /// Whether a foreign record of the target has the very timestamp of the first record to copy. That needs only Describe.
 async fn has_first_timestamp(overlap: &Overlap<'_>) -> Result<bool> {
-    let first = overlap.source.open_tolerantly()?.next().await?;
-    let (Some(first), Some(admin)) = (first, overlap.target.source.admin()) else {
+    let Some(admin) = overlap.target.source.admin() else {
+        return Ok(false);
+    };
+    let Some(first) = overlap.source.open_tolerantly()?.next().await? else {
         return Ok(false);
     };
 

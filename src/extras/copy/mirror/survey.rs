@@ -380,10 +380,7 @@ impl<'a> TopicSurvey<'a> {
         };
         let is_supported = |key: &str| supported_configs.as_ref().is_none_or(|names| names.contains(key));
 
-        let mut defaults = Vec::new();
-        if !source_configs.is_empty() {
-            defaults = default_topic_configs(self.target).await?;
-        }
+        let defaults = self.target_defaults(&source_configs).await?;
 
         let mut new_topics = Vec::new();
         for topic in without_copy(pairs) {
@@ -460,6 +457,15 @@ impl<'a> TopicSurvey<'a> {
         self.keep_successes("read the configs of topic", names.into_iter().zip(results).collect())
     }
 
+    /// The configs of a new topic in the target. They are read only if there are source configs to compare them with.
+    async fn target_defaults(&self, source_configs: &HashMap<String, Vec<ConfigEntry>>) -> Result<Vec<ConfigEntry>> {
+        if source_configs.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        default_topic_configs(self.target).await
+    }
+
     /// Selects the configs of a source topic that its copy gets. The value `None` stands for the target's default.
     fn desired_configs<'c>(
         &self,
@@ -504,12 +510,14 @@ impl<'a> TopicSurvey<'a> {
             None => HashMap::new(),
         };
 
+        let defaults = self.target_defaults(&source_configs).await?;
+
         let mut changes = Vec::new();
         for (name, remote_name) in names.iter().zip(&remote_names) {
             if let Some(in_source) = source_configs.get(name)
                 && let Some(in_target) = target_configs.get(remote_name)
             {
-                let ops = self.config_changes(in_source, in_target);
+                let ops = self.config_changes(in_source, in_target, &defaults);
                 if !ops.is_empty() {
                     changes.push((ConfigResource::new(ResourceType::Topic, remote_name), ops));
                 }
@@ -550,7 +558,12 @@ impl<'a> TopicSurvey<'a> {
     }
 
     /// Returns the operations that give a copy the configs of its source. It skips configs that the target lacks.
-    fn config_changes(&self, in_source: &[ConfigEntry], in_target: &[ConfigEntry]) -> Vec<AlterConfigOp> {
+    fn config_changes(
+        &self,
+        in_source: &[ConfigEntry],
+        in_target: &[ConfigEntry],
+        defaults: &[ConfigEntry],
+    ) -> Vec<AlterConfigOp> {
         let overrides: BTreeMap<_, _> = in_target
             .iter()
             .filter(|entry| entry.source == ConfigSource::DynamicTopicConfig)
@@ -563,10 +576,12 @@ impl<'a> TopicSurvey<'a> {
         for (key, value) in &inherited {
             let keeps_less = setting(in_target, key).is_some_and(|current| keeps_more(key, value, current));
 
-            // The target's default must not take the place of an override, because it may keep less than the source.
+            // An override is removed only if the target's default is the source's.
             let would_lose_override =
                 desired_configs.contains_key(key.as_str()) && overrides.contains_key(key.as_str());
-            if keeps_less || would_lose_override {
+            let has_other_default = setting(defaults, key) != Some(value);
+
+            if has_other_default && (keeps_less || would_lose_override) {
                 desired_configs.insert(key, Some(value));
             }
         }
