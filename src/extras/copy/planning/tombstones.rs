@@ -316,7 +316,7 @@ async fn live_keys(
 
         if by_hash.len() >= MAX_KEYS {
             last_hash = first_hash.midpoint(last_hash);
-            by_hash = by_hash.into_iter().filter(|(hash, _)| *hash <= last_hash).collect();
+            by_hash.retain(|hash, _| *hash <= last_hash);
         }
     }
     Ok((by_hash, last_hash))
