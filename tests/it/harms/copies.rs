@@ -11,7 +11,7 @@ pub const ROWS: &[Row] = &[
         broker: "",
         setup: r#"echo '{"value":"v","timestamp":1600000000000}' | kt produce t --input-format jsonl
                 kt backup create b; kt topics create u"#,
-        harmful: "kt backup restore b --rename u",
+        harmful: "kt copy --from ./b --rename u",
         has_dry_run: true,
         state: END_OFFSETS,
         healthy: "kt backup restore b --rename new",
@@ -62,7 +62,7 @@ pub const ROWS: &[Row] = &[
         broker: "",
         setup: "seq 5 | kt produce t; kt groups reset g --topic t --to-offset 2 --execute; kt backup create b
                 kt backup restore b --rename u; kt groups reset g --topic u --to-latest --execute
-                echo 6 | kt produce t; kt backup create b",
+                echo 6 | kt produce t; kt backup create b t",
         harmful: "kt backup restore b --rename u --with groups",
         has_dry_run: true,
         state: END_OFFSETS,

@@ -314,14 +314,15 @@ impl<'a> Registrar<'a> {
 
     /// A new subject gets all versions of its source, also one that was registered there under a laxer level.
     fn register_in_history(&self, subject: &str, schema: &SchemaText) -> Result<(), ClientError> {
-        const INCOMPATIBLE: i64 = 409;
+        // Older registries use the HTTP status as the code.
+        const INCOMPATIBLE: [i64; 2] = [409, 40901];
 
         let normalize = false;
         let register = || self.registry.register(subject, schema, normalize).map(drop);
         let set_level = |level: &str| self.registry.set(Setting::Compatibility, Some(subject), level);
 
         match (register(), self.new_subjects.get(subject)) {
-            (Err(ClientError::Refused { code: INCOMPATIBLE, .. }), Some(level)) => {
+            (Err(ClientError::Refused { code, .. }), Some(level)) if INCOMPATIBLE.contains(&code) => {
                 set_level("NONE")?;
                 let registered = register();
                 set_level(level)?;
